@@ -8,6 +8,7 @@ public sealed record GossipMeshOptions
 {
     internal const int DegreeMost = 64;
     internal const int SourcesMost = 8;
+    internal const int HeadsMost = 1000;
     internal static readonly TimeSpan BackoffMost = TimeSpan.FromHours(1);
 
     /// <summary>
@@ -40,6 +41,18 @@ public sealed record GossipMeshOptions
     /// </summary>
     public int Sources { get; init; } = 1;
 
+    /// <summary>
+    /// Messages a second that tell one peer how far a busy topic got. With eight peers that tell,
+    /// a push that failed is noticed well before the next round.
+    /// </summary>
+    public int HeadsPerSecond { get; init; } = 2;
+
+    /// <summary>
+    /// Such messages that go without that limit after a quiet time: enough for new logs to find
+    /// their lanes.
+    /// </summary>
+    public int HeadsBurst { get; init; } = 32;
+
     /// <summary>Time for which a peer whose graft was refused must not try again.</summary>
     public TimeSpan Backoff { get; init; } = TimeSpan.FromMinutes(1);
 
@@ -50,7 +63,9 @@ public sealed record GossipMeshOptions
             ("degree-max", DegreeMax, 1, DegreeMost),
             ("outbound-min", OutboundMin, 0, DegreeMost),
             ("first-links", FirstLinks, 1, DegreeMost),
-            ("sources", Sources, 1, SourcesMost))
+            ("sources", Sources, 1, SourcesMost),
+            ("heads-per-second", HeadsPerSecond, 1, HeadsMost),
+            ("heads-burst", HeadsBurst, 1, HeadsMost))
         .Concat(GossipLimitOptions.OutOfRange(
             ("backoff", Backoff, TimeSpan.FromSeconds(1), BackoffMost, "1 s to 1 h")))
         .Concat(

@@ -108,6 +108,8 @@ internal static class Schema
         new("mesh.outbound-min", Count(0, 64)),
         new("mesh.first-links", Count(1, 64)),
         new("mesh.sources", Count(1, 8)),
+        new("mesh.heads-per-second", Count(1, 1000)),
+        new("mesh.heads-burst", Count(1, 1000)),
         new("mesh.backoff", Duration("1 s", "1 h")),
         new("retention.keep", Duration("0", "36500 d")),
         new("retention.topic-bytes-max", Bytes(0, PiB)),

@@ -10,6 +10,7 @@ public sealed class HeadsTests
 
     private readonly VersionVectors _versions = new(new(Some.Author(0), 1, "test", ""), new());
     private readonly Outbox _outbox = new();
+    private TimeSpan _now = TimeSpan.FromSeconds(1);
 
     public HeadsTests()
     {
@@ -48,13 +49,31 @@ public sealed class HeadsTests
         Assert.Empty(TellHeads(new Signal.HeadsDue { IsForAuthors = true }));
     }
 
+    [Fact]
+    public void Heads_beyond_the_burst_wait_and_are_told_although_nothing_grows_any_more()
+    {
+        Tell(new Signal.MeshChanged(Topic, [new(2), new(3), new(4)]));
+        var told = Enumerable.Range(0, 40).Sum(_ =>
+        {
+            Grow(author: 9);
+            return TellHeads().Length;
+        });
+        Assert.Equal(32, told);
+        Assert.Empty(TellHeads());
+
+        _now += TimeSpan.FromSeconds(0.5);
+        Assert.Equal([1], TellHeads());
+        _now += TimeSpan.FromSeconds(0.5);
+        Assert.Empty(TellHeads());
+    }
+
     private static LogDigest DigestOf(int author) =>
         new(Some.Log(author), new(1, 1, IntervalSet.Empty), 7, null, 7);
 
     private void Grow(int author) => Tell(new Signal.Advanced(Topic, DigestOf(author)));
 
     private void Tell(Signal signal) =>
-        _versions.Handle(signal, new(TimeSpan.FromSeconds(1), 1), _outbox);
+        _versions.Handle(signal, new(_now, 1), _outbox);
 
     /// <summary>Returns the links on which heads are told now.</summary>
     private long[] TellHeads(Signal.HeadsDue? due = null)

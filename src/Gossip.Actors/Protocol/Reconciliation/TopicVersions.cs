@@ -82,7 +82,6 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         Count(old, null);
         Rows = Rows.Remove(log);
         Outdate(log, old);
-        Array.ForEach([_news, _earlier, _unreported], logs => logs.Remove(log));
     }
 
     /// <param name="link">The peer of the round.</param>
@@ -111,15 +110,18 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// first, and the other an interval later: by then it mostly knows that its peer has them, too,
     /// and says nothing. An author hears of its own logs at once: its publishers may wait for that.
     /// </summary>
-    public IEnumerable<KeyValuePair<Link, LogDigest[]>> News()
+    public IEnumerable<KeyValuePair<Link, LogDigest[]>> News(GossipMeshOptions mesh, TimeSpan now)
     {
         var (grown, earlier) = (DigestsOf(_news), DigestsOf(_earlier));
         foreach (var (link, peer) in Peers.Where(peer => !peer.Value.IsOutside))
         {
+            var lacking = Array.FindAll(peer.IsDialled ? grown : earlier, peer.MayLack);
+            peer.Throttle ??= lacking.Length > 0 ? new(mesh) : null;
+            var due = peer.Throttle?.Pass(lacking.Select(digest => digest.Log), now) ?? [];
             LogDigest[] told =
             [
                 .. Array.FindAll(grown, peer.Wrote),
-                .. Array.FindAll(peer.IsDialled ? grown : earlier, peer.MayLack),
+                .. Array.FindAll(DigestsOf(due), peer.MayLack),
             ];
             if (told.Length > 0)
             {
@@ -155,7 +157,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         _unreported.UnionWith(_earlier.Where(log => Peers.Values.Any(
             peer => peer.IsOutside && peer.Did.Equals(log.Author))));
         return (
-            _earlier.Count > 0 && Peers.Values.Any(peer => !(peer.IsDialled || peer.IsOutside)),
+            Peers.Values.Any(peer => !peer.IsOutside
+                && (peer.Throttle is { IsWaiting: true }
+                    || (_earlier.Count > 0 && !peer.IsDialled))),
             _unreported.Count > 0);
     }
 
@@ -175,7 +179,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         return isNews ? view : null;
     }
 
-    private LogDigest[] DigestsOf(IEnumerable<LogId> logs) => [.. logs.Select(log => Rows[log])];
+    /// <summary>Leaves out logs that were withdrawn since they grew.</summary>
+    private LogDigest[] DigestsOf(IReadOnlyCollection<LogId> logs) =>
+        logs.Count == 0 ? [] : [.. logs.Select(Rows.GetValueOrDefault).OfType<LogDigest>()];
 
     private void Outdate(LogId log, LogDigest? old)
     {
@@ -224,146 +230,4 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         || theirs.Holdings.Floor < mine.Holdings.Floor
         || (theirs.Holdings.Head == mine.Holdings.Head
             && theirs.HeadIdPrefix != mine.HeadIdPrefix);
-}
-
-/// <summary>
-/// Holdings that one peer last claimed in one topic: a claim, never our possession.
-/// </summary>
-internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory own)
-{
-    /// <summary>Claims remembered, about 16 MiB; of other logs the peer is told all.</summary>
-    private const int ClaimsMax = 65_536;
-
-    /// <summary>Ranges above gaps in all claims, 16 MiB; of the others only the head counts.
-    /// </summary>
-    private const int RangesMax = 1 << 20;
-
-    private readonly Dictionary<LogId, Holdings> _claims = [];
-
-    /// <summary>
-    /// Logs that changed here, or that the peer claimed, since a round last found both equal.
-    /// </summary>
-    private readonly HashSet<LogId> _changed = [];
-
-    private readonly SortedDictionary<LogId, long> _heldOfOurs = [];
-    private readonly SortedSet<LogId> _news = [];
-
-    /// <summary>Slots held here that the peer has neither claimed nor written itself.</summary>
-    private long _behind;
-
-    private int _ranges;
-
-    private bool _isEqual;
-    private long _comparedAt;
-
-    public Did Did => did;
-
-    /// <summary>Whether this node dialled the peer.</summary>
-    public required bool IsDialled { get; init; }
-
-    /// <summary>Whether the link is outside the topic's mesh.</summary>
-    public bool IsOutside { get; set; }
-
-    /// <summary>How far the peer is behind this node.</summary>
-    public LagView Lag => new(did.ToString(), _behind, _isEqual && _behind == 0, _comparedAt);
-
-    /// <summary>
-    /// Called when a log of this node changes, or is new: what is counted log by log costs nothing
-    /// in a topic of many.
-    /// </summary>
-    public void Count(LogDigest? before, LogDigest? now)
-    {
-        _behind += Lacks(now) - Lacks(before);
-        if ((now ?? before) is { Log: var log })
-        {
-            _changed.Add(log);
-        }
-    }
-
-    public void Claim(IEnumerable<LogDigest> rows)
-    {
-        foreach (var digest in rows)
-        {
-            // A round shows what was held when it began: heads may have told more since.
-            if (digest.ClosedAt is null
-                && _claims.GetValueOrDefault(digest.Log)?.Head > digest.Holdings.Head)
-            {
-                continue;
-            }
-
-            // A log may have been closed since: the peer refuses what it showed as equal before.
-            var mine = topic.Rows.GetValueOrDefault(digest.Log);
-            if (!own.IsOwn(did) && own.Confirms(digest) && mine?.End > digest.Holdings.Head
-                && _heldOfOurs.GetValueOrDefault(digest.Log) != digest.Holdings.Head)
-            {
-                _heldOfOurs[digest.Log] = digest.Holdings.Head;
-                _news.Add(digest.Log);
-            }
-
-            if (_claims.Count < ClaimsMax || _claims.ContainsKey(digest.Log))
-            {
-                _behind -= Lacks(mine);
-                _ranges -= _claims.GetValueOrDefault(digest.Log)?.Islands.Count ?? 0;
-                _claims[digest.Log] = digest.Holdings.Lowest(RangesMax - _ranges);
-                _ranges += _claims[digest.Log].Islands.Count;
-                _behind += Lacks(mine);
-                _changed.Add(digest.Log);
-            }
-        }
-    }
-
-    /// <summary>Forgets all that the peer claimed.</summary>
-    public void ForgetAll()
-    {
-        _claims.Clear();
-        _ranges = 0;
-        _news.UnionWith(_heldOfOurs.Keys);
-        _heldOfOurs.Clear();
-    }
-
-    /// <summary>Takes the changed heads up to which the peer holds our own logs.</summary>
-    public IEnumerable<KeyValuePair<LogId, long>> TakeHeld()
-    {
-        var held = _news
-            .Select(log => KeyValuePair.Create(log, _heldOfOurs.GetValueOrDefault(log)))
-            .ToArray();
-        _news.Clear();
-        return held;
-    }
-
-    public bool Wrote(LogDigest digest) => digest.Log.Author.Equals(did);
-
-    /// <summary>Whether the peer has neither written nor claimed what this digest shows.</summary>
-    public bool MayLack(LogDigest digest) => !Wrote(digest) && !HasClaimed(digest);
-
-    private bool HasClaimed(LogDigest digest) =>
-        digest.ClosedAt is null
-        && _claims.TryGetValue(digest.Log, out var claim)
-        && digest.Holdings.SlotsBeyond(claim) == 0
-        && digest.Holdings.Floor >= claim.Floor;
-
-    /// <summary>
-    /// Takes what the peer has shown in a round, or this node's own digests if a round found both
-    /// equal at the time <paramref name="equalAt"/> (Unix milliseconds). Of those only the ones are
-    /// looked at that changed: a round between equal nodes costs no scan.
-    /// </summary>
-    public void Learn(IEnumerable<LogDigest> digests, long? equalAt)
-    {
-        if (digests is EqualDigests equal)
-        {
-            Claim([.. _changed.Select(equal.Of).OfType<LogDigest>()]);
-            _changed.RemoveWhere(log => !topic.Rows.TryGetValue(log, out var mine)
-                || ReferenceEquals(equal.Of(log), mine));
-        }
-        else
-        {
-            Claim(digests);
-        }
-
-        (_isEqual, _comparedAt) = (equalAt is not null, equalAt ?? _comparedAt);
-    }
-
-    private long Lacks(LogDigest? digest) => digest is null || Wrote(digest)
-        ? 0
-        : digest.Holdings.SlotsBeyond(_claims.GetValueOrDefault(digest.Log, Holdings.None));
 }

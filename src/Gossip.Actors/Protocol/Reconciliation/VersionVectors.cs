@@ -41,7 +41,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                     .ForEach(topic => Tell(topic, topic.NewsForAuthors(), outbox));
                 break;
             case Signal.HeadsDue:
-                TellHeads(outbox);
+                TellHeads(now, outbox);
                 break;
             case Signal.Subscribed(var link, var did, var topic, true) subscribed:
                 Change(topic)?.Note(link, did, subscribed.IsOutbound);
@@ -109,14 +109,14 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
         }
     }
 
-    private void TellHeads(Outbox outbox)
+    private void TellHeads(ClockReading now, Outbox outbox)
     {
         _headsDue = false;
         TopicVersions[] topics = [.. _changed.Select(id => _topics[id])];
         _changed.Clear();
         foreach (var topic in topics)
         {
-            Tell(topic, options.Push ? topic.News() : [], outbox);
+            Tell(topic, options.Push ? topic.News(options.Mesh, now.Elapsed) : [], outbox);
             ScheduleRest(topic, outbox);
             if (topic.TakeView() is { } view)
             {

@@ -27,10 +27,28 @@ internal static class MeshRows
                 s, 3, Enumerable.Repeat(Written(), 3).Select((entry, i) => Says(
                     i + 1, new GossipMessage.Announcement(Bench.Topic, [entry], []))).ToArray())
             .Count(sent => sent.Message is GossipMessage.Choke) + " choked"),
+        new("mesh.heads-per-second", "10", "42 heads", HeadsOfABusySecond),
+        new("mesh.heads-burst", "5", "7 heads", HeadsOfABusySecond),
         new("mesh.backoff", "7 s", "7 s", s => Units.Show(Peers(
                 s, 17, Says(6, new GossipMessage.Graft(Bench.Topic)))
             .Select(sent => sent.Message).OfType<GossipMessage.Prune>().Last().Backoff)),
     ];
+
+    private static string HeadsOfABusySecond(Settings s)
+    {
+        var versions = new VersionVectors(new(Bench.Own.Self, 1, "test", ""), s.Options);
+        versions.Ask(
+            default, new Signal.TopicCarried(Bench.Topic, Bench.Name),
+            new Signal.Subscribed(Bench.Link, P256Signer.Generate().Self, Bench.Topic, true)
+            {
+                IsOutbound = true,
+            });
+        return Enumerable.Range(0, 51)
+            .SelectMany(tick => versions.Ask(
+                TimeSpan.FromMilliseconds(20 * tick),
+                new Signal.Advanced(Bench.Topic, Bench.Digest), new Signal.HeadsDue()))
+            .Count(effect => effect is Effect.Tell(Signal.Send)) + " heads";
+    }
 
     private static bool IsDialled(long link) => link is >= 9 and <= 13;
 

@@ -1,0 +1,146 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Holdings that one peer last claimed in one topic: a claim, never our possession.
+/// </summary>
+internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory own)
+{
+    /// <summary>Claims remembered, about 16 MiB; of other logs the peer is told all.</summary>
+    private const int ClaimsMax = 65_536;
+
+    /// <summary>Ranges above gaps in all claims, 16 MiB; of the others only the head counts.
+    /// </summary>
+    private const int RangesMax = 1 << 20;
+
+    private readonly Dictionary<LogId, Holdings> _claims = [];
+
+    /// <summary>
+    /// Logs that changed here, or that the peer claimed, since a round last found both equal.
+    /// </summary>
+    private readonly HashSet<LogId> _changed = [];
+
+    private readonly SortedDictionary<LogId, long> _heldOfOurs = [];
+    private readonly SortedSet<LogId> _news = [];
+
+    /// <summary>Slots held here that the peer has neither claimed nor written itself.</summary>
+    private long _behind;
+
+    private int _ranges;
+
+    private bool _isEqual;
+    private long _comparedAt;
+
+    public Did Did => did;
+
+    /// <summary>Whether this node dialled the peer.</summary>
+    public required bool IsDialled { get; init; }
+
+    /// <summary>Whether the link is outside the topic's mesh.</summary>
+    public bool IsOutside { get; set; }
+
+    /// <summary>Limits the heads that the peer is told; null until there are any.</summary>
+    public HeadsThrottle? Throttle { get; set; }
+
+    /// <summary>How far the peer is behind this node.</summary>
+    public LagView Lag => new(did.ToString(), _behind, _isEqual && _behind == 0, _comparedAt);
+
+    /// <summary>
+    /// Called when a log of this node changes, or is new: what is counted log by log costs nothing
+    /// in a topic of many.
+    /// </summary>
+    public void Count(LogDigest? before, LogDigest? now)
+    {
+        _behind += Lacks(now) - Lacks(before);
+        if ((now ?? before) is { Log: var log })
+        {
+            _changed.Add(log);
+        }
+    }
+
+    public void Claim(IEnumerable<LogDigest> rows)
+    {
+        foreach (var digest in rows)
+        {
+            // A round shows what was held when it began: heads may have told more since.
+            if (digest.ClosedAt is null
+                && _claims.GetValueOrDefault(digest.Log)?.Head > digest.Holdings.Head)
+            {
+                continue;
+            }
+
+            // A log may have been closed since: the peer refuses what it showed as equal before.
+            var mine = topic.Rows.GetValueOrDefault(digest.Log);
+            if (!own.IsOwn(did) && own.Confirms(digest) && mine?.End > digest.Holdings.Head
+                && _heldOfOurs.GetValueOrDefault(digest.Log) != digest.Holdings.Head)
+            {
+                _heldOfOurs[digest.Log] = digest.Holdings.Head;
+                _news.Add(digest.Log);
+            }
+
+            if (_claims.Count < ClaimsMax || _claims.ContainsKey(digest.Log))
+            {
+                _behind -= Lacks(mine);
+                _ranges -= _claims.GetValueOrDefault(digest.Log)?.Islands.Count ?? 0;
+                _claims[digest.Log] = digest.Holdings.Lowest(RangesMax - _ranges);
+                _ranges += _claims[digest.Log].Islands.Count;
+                _behind += Lacks(mine);
+                _changed.Add(digest.Log);
+            }
+        }
+    }
+
+    /// <summary>Forgets all that the peer claimed.</summary>
+    public void ForgetAll()
+    {
+        _claims.Clear();
+        _ranges = 0;
+        _news.UnionWith(_heldOfOurs.Keys);
+        _heldOfOurs.Clear();
+    }
+
+    /// <summary>Takes the changed heads up to which the peer holds our own logs.</summary>
+    public IEnumerable<KeyValuePair<LogId, long>> TakeHeld()
+    {
+        var held = _news
+            .Select(log => KeyValuePair.Create(log, _heldOfOurs.GetValueOrDefault(log)))
+            .ToArray();
+        _news.Clear();
+        return held;
+    }
+
+    public bool Wrote(LogDigest digest) => digest.Log.Author.Equals(did);
+
+    /// <summary>Whether the peer has neither written nor claimed what this digest shows.</summary>
+    public bool MayLack(LogDigest digest) => !Wrote(digest) && !HasClaimed(digest);
+
+    private bool HasClaimed(LogDigest digest) =>
+        digest.ClosedAt is null
+        && _claims.TryGetValue(digest.Log, out var claim)
+        && digest.Holdings.SlotsBeyond(claim) == 0
+        && digest.Holdings.Floor >= claim.Floor;
+
+    /// <summary>
+    /// Takes what the peer has shown in a round, or this node's own digests if a round found both
+    /// equal at the time <paramref name="equalAt"/> (Unix milliseconds). Of those only the ones are
+    /// looked at that changed: a round between equal nodes costs no scan.
+    /// </summary>
+    public void Learn(IEnumerable<LogDigest> digests, long? equalAt)
+    {
+        if (digests is EqualDigests equal)
+        {
+            Claim([.. _changed.Select(equal.Of).OfType<LogDigest>()]);
+            _changed.RemoveWhere(log => !topic.Rows.TryGetValue(log, out var mine)
+                || ReferenceEquals(equal.Of(log), mine));
+        }
+        else
+        {
+            Claim(digests);
+        }
+
+        (_isEqual, _comparedAt) = (equalAt is not null, equalAt ?? _comparedAt);
+    }
+
+    private long Lacks(LogDigest? digest) => digest is null || Wrote(digest)
+        ? 0
+        : digest.Holdings.SlotsBeyond(_claims.GetValueOrDefault(digest.Log, Holdings.None));
+}
