@@ -22,6 +22,9 @@ internal static class BenchmarkCommand
         ["entities"] = () => new Entities(),
         ["repair"] = () => new Repair(),
         ["scale"] = () => new Scale(),
+        ["faults"] = () => new NetworkFaults(),
+        ["budgets"] = () => new Budgets(),
+        ["compare"] = () => new Compare(),
     };
 
     private static readonly Argument<string> Case = new("case")
@@ -31,7 +34,7 @@ internal static class BenchmarkCommand
 
     private static readonly Option<int?> Nodes = new("--nodes")
     {
-        Description = "Node processes: 5. scale: up to so many are simulated, 1,000.",
+        Description = "Node processes: 5; budgets: 50. scale: up to so many are simulated, 1,000.",
     };
 
     private static readonly Option<double> Seconds = new("--seconds")
@@ -99,8 +102,8 @@ internal static class BenchmarkCommand
 
     private static readonly Option<string> Against = new("--against")
     {
-        Description = "Which of them, by name.",
-        DefaultValueFactory = _ => "nats,redis,jetstream",
+        Description = "compare, or with --peers: the other systems, by name.",
+        DefaultValueFactory = _ => "nats,jetstream,redis,pubsub",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")
@@ -155,8 +158,12 @@ internal static class BenchmarkCommand
 
     private static Settings Read(ParseResult result) => new()
     {
-        Nodes = result.GetValue(Nodes)
-            ?? (result.GetValue(Case) == "scale" ? Scale.NodesUnlessSaid : 5),
+        Nodes = result.GetValue(Nodes) ?? result.GetValue(Case) switch
+        {
+            "scale" => Scale.NodesUnlessSaid,
+            "budgets" => Budgets.NodesUnlessSaid,
+            _ => 5,
+        },
         Seconds = result.GetValue(Seconds),
         WarmUp = result.GetValue(WarmUp),
         Repetitions = result.GetValue(Repetitions),

@@ -1,10 +1,13 @@
 using Gossip.Benchmarks;
+using Gossip.Benchmarks.Peers;
 using Gossip.Benchmarks.Pictures;
 using Gossip.Benchmarks.Worker;
 
 return args switch
 {
-    [NodeWorker.Verb] => await NodeWorker.RunAsync(Console.In, Console.Out),
+    [NodeWorker.Verb] => await new NodeWorker().RunAsync(Console.In, Console.Out),
+    [ComparedSystem.Verb, var name] =>
+        await ComparedSystem.Named(name).Worker().RunAsync(Console.In, Console.Out),
     [Picture.Verb] => Picture.Draw(Console.In, Console.Out),
     _ => await BenchmarkCommand.RunAsync(args),
 };

@@ -3,11 +3,8 @@ namespace Gossip.Actors.Diagnostics;
 /// <summary>A kind of work whose CPU time is measured separately.</summary>
 internal enum Stage
 {
-    /// <summary>All other work: TLS reading, the thread pool, timers.</summary>
+    /// <summary>All other work: publish calls, TLS reading, the thread pool, timers.</summary>
     Other,
-
-    /// <summary>A user's publish call, up to the mailbox.</summary>
-    Publish,
 
     /// <summary>Decoding frames into messages, with their ids.</summary>
     Decode,

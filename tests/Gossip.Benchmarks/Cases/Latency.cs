@@ -23,9 +23,8 @@ internal sealed class Latency(string name, string workload) : ICase
         using var cluster = await NodeCluster.StartAsync(settings);
         var load = new Load(cluster, settings);
         var work = new Work(settings.Concurrency ?? Concurrency);
-        var warmUp = settings.WarmUp ?? JitSeconds;
-        await load.RunAsync(work with { Seconds = warmUp / 2 });
-        await load.RunAsync(work with { Seconds = warmUp / 2, Rate = settings.Rate });
+        await load.RunAsync(
+            work with { Seconds = settings.WarmUp ?? JitSeconds, Rate = settings.Rate });
         var peers = ComparisonPrograms.Of(settings);
         for (var i = 0; i < settings.Repetitions; i++)
         {
@@ -37,9 +36,9 @@ internal sealed class Latency(string name, string workload) : ICase
             var arrived = await ArrivedAsync(cluster);
             figures["copies_mean"] = Math.Round(
                 (arrived.All - before.All) / (arrived.New - before.New), 3);
-            figures["hops_p99"] = Percentile(await load.HopsAsync(), 0.99);
+            figures["hops_p99"] = Load.Percentile(await load.HopsAsync(), 0.99);
             report.Add(figures);
-            await peers.RunAsync(workload, report, Percentile(sorted, 0.5), "p50_ms");
+            await peers.RunAsync(workload, report, Load.Percentile(sorted, 0.5), "p50_ms");
         }
 
         if (settings.IsProfiled)
@@ -68,10 +67,10 @@ internal sealed class Latency(string name, string workload) : ICase
         ["nodes"] = settings.Nodes,
         ["size"] = settings.Size,
         ["rate"] = settings.Rate,
-        ["p50_ms"] = Percentile(sorted, 0.5),
-        ["p90_ms"] = Percentile(sorted, 0.9),
-        ["p99_ms"] = Percentile(sorted, 0.99),
-        ["max_ms"] = Percentile(sorted, 1),
+        ["p50_ms"] = Load.Percentile(sorted, 0.5),
+        ["p90_ms"] = Load.Percentile(sorted, 0.9),
+        ["p99_ms"] = Load.Percentile(sorted, 0.99),
+        ["max_ms"] = Load.Percentile(sorted, 1),
         ["lost"] = phase.Lost,
         ["duplicates"] = phase.Duplicates,
         ["samples"] = sorted.Length,
@@ -79,8 +78,4 @@ internal sealed class Latency(string name, string workload) : ICase
         ["wire_bytes_per_delivery"] = Math.Round(phase.WirePerDelivery, 1),
         ["share_of_others"] = Math.Round(phase.Taken.ShareOfOthers, 3),
     };
-
-    private static double Percentile(double[] sorted, double part) => sorted.Length == 0
-        ? double.NaN
-        : Math.Round(sorted[Math.Min(sorted.Length - 1, (int)(part * sorted.Length))], 3);
 }

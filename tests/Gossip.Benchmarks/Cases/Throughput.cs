@@ -10,14 +10,11 @@ internal sealed class Throughput : ICase
     /// <summary>The first after a start are slow, until the JIT is done: shown apart.</summary>
     private const int ColdPayloads = 20_000;
 
-    /// <summary>As many as a node lets wait for their commit.</summary>
-    private const int Concurrency = 8192;
-
     public async Task RunAsync(Settings settings, Report report)
     {
         using var cluster = await NodeCluster.StartAsync(settings);
         var load = new Load(cluster, settings);
-        var flood = new Work(settings.Concurrency ?? Concurrency);
+        var flood = new Work(settings.Concurrency ?? Work.OpenCalls(settings.Size));
         var cold = await load.RunAsync(
             flood with { Count = Math.Min(ColdPayloads, settings.Count ?? ColdPayloads) });
         await load.RunAsync(flood with { Seconds = settings.WarmUpSeconds });

@@ -10,7 +10,7 @@ namespace Gossip.Benchmarks.Cluster;
 internal sealed class Load(NodeCluster cluster, Settings settings)
 {
     /// <summary>Nothing delivered anywhere for so long: what lacks is lost.</summary>
-    private static readonly TimeSpan QuietMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan QuietMax = TimeSpan.FromSeconds(45);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
@@ -26,10 +26,11 @@ internal sealed class Load(NodeCluster cluster, Settings settings)
         var nodes = cluster.Nodes.Where(n => n != work.Absent).ToArray();
         _phase++;
         await Task.WhenAll(nodes.Select(n => n.AskAsync("arm", new() { ["phase"] = _phase })));
-        var usage = new Usage(nodes.Select(n => n.Id), Time);
+        var usage = new Usage(nodes.Concat(cluster.Servers).Select(n => n.Id), Time);
         var publishing = await Task.WhenAll(nodes.Take(settings.Publishers)
             .Select((n, i) => n.AskAsync("publish", Question(i, work))));
         var published = publishing.Sum(p => p["published"]!.GetValue<long>());
+        await work.AfterPublishing();
         var received = await ReceiveAsync(nodes, published);
         var taken = usage.Stop();
         var started = publishing.Min(p => p["started"]!.GetValue<long>());
@@ -53,6 +54,11 @@ internal sealed class Load(NodeCluster cluster, Settings settings)
         return [.. answers.SelectMany(a => a["ms"]!.AsArray()).Select(l => l!.GetValue<double>())
             .Order()];
     }
+
+    /// <summary>The value below which this part of the sorted ones lies.</summary>
+    public static double Percentile(double[] sorted, double part) => sorted.Length == 0
+        ? double.NaN
+        : Math.Round(sorted[Math.Min(sorted.Length - 1, (int)(part * sorted.Length))], 3);
 
     /// <summary>Nodes that the last entries passed on their way to each other node.</summary>
     public async Task<double[]> HopsAsync()
@@ -104,6 +110,10 @@ internal sealed class Load(NodeCluster cluster, Settings settings)
 /// <summary>What is published: so long, or so many, at a rate or as fast as it goes.</summary>
 internal sealed record Work(int Concurrency)
 {
+    /// <summary>Calls of a flood: as many as a node lets wait, and 2 MiB of payloads at most.
+    /// </summary>
+    public static int OpenCalls(int size) => Math.Clamp(2 * 1024 * 1024 / size, 1, 8192);
+
     public double Seconds { get; init; } = TimeSpan.FromHours(1).TotalSeconds;
 
     public int Count { get; init; } = int.MaxValue;
@@ -113,6 +123,9 @@ internal sealed record Work(int Concurrency)
 
     /// <summary>A node that is not there: nobody waits for it.</summary>
     public NodeProcess? Absent { get; init; }
+
+    /// <summary>Runs when all is published, before the wait for its delivery.</summary>
+    public Func<Task> AfterPublishing { get; init; } = () => Task.CompletedTask;
 }
 
 /// <summary>What one phase brought and took. A delivery is one payload at one node.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.Benchmarks.Worker;
 
 namespace Gossip.Benchmarks.Cluster;
 
@@ -7,30 +8,35 @@ internal sealed class NodeCluster : IDisposable
 {
     private const string AnyPort = "127.0.0.1:0";
 
-    private static readonly TimeSpan ConnectDeadline = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan ConnectDeadline = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly List<NodeProcess> _nodes = [];
-    private readonly string _directory;
 
-    private NodeCluster(Settings settings) => _directory = Directory.CreateDirectory(Path.Combine(
+    /// <summary>A cluster without nodes.</summary>
+    public NodeCluster(Settings settings) => Folder = Directory.CreateDirectory(Path.Combine(
         settings.Directory, $"gossip-benchmark-{Environment.ProcessId}")).FullName;
+
+    /// <summary>Runs a node of ours.</summary>
+    public static string[] NodeCommand { get; } = [.. Self.Command, NodeWorker.Verb];
+
+    /// <summary>Holds all data, and is deleted in the end.</summary>
+    public string Folder { get; }
 
     public IReadOnlyList<NodeProcess> Nodes => _nodes;
 
-    public IEnumerable<int> Processes => _nodes.Select(n => n.Id);
+    /// <summary>Brokers that the nodes are clients of; they end with the cluster.</summary>
+    public List<NodeProcess> Servers { get; } = [];
 
+    public IEnumerable<int> Processes => _nodes.Concat(Servers).Select(n => n.Id);
+
+    /// <summary>Starts nodes of ours on loopback, and waits until all are connected.</summary>
     public static async Task<NodeCluster> StartAsync(Settings settings)
     {
         var cluster = new NodeCluster(settings);
         try
         {
-            for (var i = 0; i < settings.Nodes; i++)
-            {
-                await cluster.AddAsync();
-            }
-
-            await cluster.ConnectedAsync();
+            await cluster.AddAsync(settings.Nodes, NodeCommand);
             return cluster;
         }
         catch
@@ -40,6 +46,28 @@ internal sealed class NodeCluster : IDisposable
         }
     }
 
+    /// <summary>Adds nodes on loopback, and waits until all are connected.</summary>
+    public async Task AddAsync(int count, string[] command)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            await OpenAsync(Launch(command), AnyPort);
+        }
+
+        await ConnectedAsync();
+    }
+
+    /// <summary>Adds a process, in which no node runs yet.</summary>
+    public NodeProcess Launch(string[] command)
+    {
+        _nodes.Add(NodeProcess.Launch(Path.Combine(Folder, $"node{_nodes.Count}"), command));
+        return _nodes[^1];
+    }
+
+    /// <summary>Starts the node of a process, with the addresses of all others.</summary>
+    public Task OpenAsync(NodeProcess node, string listen, int phase = 0, long? after = null) =>
+        node.OpenAsync(listen, _nodes.Where(n => n != node).Select(n => n.Address), phase, after);
+
     /// <summary>Stops or kills one, and leaves its data.</summary>
     public async Task EndAsync(int index, bool isKilled)
     {
@@ -48,13 +76,13 @@ internal sealed class NodeCluster : IDisposable
     }
 
     /// <summary>The same node again: its data, its address.</summary>
-    public async Task<NodeProcess> RestartAsync(int index, int phase, long? after = null) =>
-        _nodes[index] = await LaunchAsync(
-            _nodes[index].Directory,
-            _nodes[index].Address,
-            _nodes.Where((_, i) => i != index),
-            phase,
-            after);
+    public async Task<NodeProcess> RestartAsync(int index, int phase, long? after = null)
+    {
+        var before = _nodes[index];
+        _nodes[index] = NodeProcess.Launch(before.Directory, NodeCommand);
+        await OpenAsync(_nodes[index], before.Address, phase, after);
+        return _nodes[index];
+    }
 
     /// <summary>Stops all nodes, but not their processes, and starts them again afterwards.
     /// </summary>
@@ -64,8 +92,7 @@ internal sealed class NodeCluster : IDisposable
         await meanwhile();
         foreach (var node in _nodes)
         {
-            await node.OpenAsync(
-                node.Address, _nodes.Where(n => n != node).Select(n => n.Address), 0, null);
+            await OpenAsync(node, node.Address);
         }
     }
 
@@ -101,17 +128,7 @@ internal sealed class NodeCluster : IDisposable
     public void Dispose()
     {
         _nodes.ForEach(n => n.Dispose());
-        Directory.Delete(_directory, recursive: true);
+        Servers.ForEach(n => n.Dispose());
+        Directory.Delete(Folder, recursive: true);
     }
-
-    private async Task AddAsync() => _nodes.Add(await LaunchAsync(
-        Path.Combine(_directory, $"node{_nodes.Count}"), AnyPort, _nodes, 0, null));
-
-    private static Task<NodeProcess> LaunchAsync(
-        string directory,
-        string listen,
-        IEnumerable<NodeProcess> others,
-        int phase,
-        long? after) =>
-        NodeProcess.StartAsync(directory, listen, others.Select(o => o.Address), phase, after);
 }

@@ -11,6 +11,7 @@ internal sealed class NodeProcess : IDisposable
 
     private readonly Process _process;
     private readonly SemaphoreSlim _turn = new(1);
+    private readonly long _launched = TimeProvider.System.GetTimestamp();
 
     private NodeProcess(Process process, string directory) =>
         (_process, Directory, Id) = (process, directory, process.Id);
@@ -26,35 +27,22 @@ internal sealed class NodeProcess : IDisposable
 
     public double ReadyCpuSeconds { get; private set; }
 
-    /// <summary>
-    /// A subscriber in it counts what is published in this phase and delivered after a position;
-    /// without one, after all that is there when the node has started.
-    /// </summary>
-    public static async Task<NodeProcess> StartAsync(
-        string directory, string listen, IEnumerable<string> bootstrap, int phase, long? after)
-    {
-        var launched = TimeProvider.System.GetTimestamp();
-        var start = new ProcessStartInfo(Self.Command[0], [.. Self.Command[1..], NodeWorker.Verb])
+    /// <summary>Starts a process, in which no node runs yet.</summary>
+    /// <param name="directory">For the node's data.</param>
+    /// <param name="command">Runs a <see cref="WorkerLoop"/>.</param>
+    public static NodeProcess Launch(string directory, string[] command) => new(
+        Process.Start(new ProcessStartInfo(command[0], command[1..])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
-        };
-        var node = new NodeProcess(Process.Start(start)!, directory);
-        try
-        {
-            await node.OpenAsync(listen, bootstrap, phase, after);
-            node.ReadySeconds = TimeProvider.System.GetElapsedTime(launched).TotalSeconds;
-            node.ReadyCpuSeconds = Machine.CpuSeconds(node.Id);
-            return node;
-        }
-        catch
-        {
-            node.Dispose();
-            throw;
-        }
-    }
+        })!,
+        directory);
 
-    /// <summary>Starts the node in its process, also after a question "close".</summary>
+    /// <summary>
+    /// Starts the node in its process, also after a question "close". A subscriber in it counts
+    /// what is published in this phase and delivered after a position; without one, after all that
+    /// is there when the node has started.
+    /// </summary>
     public async Task OpenAsync(
         string listen, IEnumerable<string> bootstrap, int phase, long? after)
     {
@@ -67,6 +55,8 @@ internal sealed class NodeProcess : IDisposable
             ["after"] = after,
         });
         Address = ready["address"]!.GetValue<string>();
+        ReadySeconds = TimeProvider.System.GetElapsedTime(_launched).TotalSeconds;
+        ReadyCpuSeconds = Machine.CpuSeconds(Id);
     }
 
     /// <summary>One question, one answer.</summary>
@@ -110,6 +100,7 @@ internal sealed class NodeProcess : IDisposable
         if (!_process.HasExited)
         {
             _process.Kill();
+            _process.WaitForExit();
         }
 
         _process.Dispose();

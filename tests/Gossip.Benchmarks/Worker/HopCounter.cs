@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 
@@ -12,19 +13,19 @@ internal sealed class HopCounter(GossipNode author)
     /// <summary>Enough for a percentile; each asks every peer.</summary>
     private const int EntriesMax = 20;
 
-    private readonly Queue<EntryId> _newest = [];
+    private readonly ConcurrentQueue<EntryId> _newest = [];
 
-    /// <summary>Remembers an entry, and forgets the oldest of too many.</summary>
-    public void Add(EntryId entry)
+    /// <summary>Remembers an own entry, and forgets the oldest of too many.</summary>
+    public void Add(Entry entry)
     {
-        if (_newest.Count == 0 || _newest.Last() != entry)
+        if (entry.Dot.Log.Author.Equals(author.Did))
         {
-            _newest.Enqueue(entry);
+            _newest.Enqueue(entry.Id);
         }
 
         if (_newest.Count > EntriesMax)
         {
-            _newest.Dequeue();
+            _newest.TryDequeue(out _);
         }
     }
 

@@ -2,16 +2,12 @@ using System.Text.Json.Nodes;
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
-using Gossip.Benchmarks.Cluster;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Benchmarks.Worker;
 
-/// <summary>
-/// The inside of a node process: a node as any application starts it, one that publishes and one
-/// that counts what is delivered. Does what it is told, line by line.
-/// </summary>
-internal sealed class NodeWorker
+/// <summary>A node as any application starts it, with a subscriber.</summary>
+internal sealed class NodeWorker : WorkerLoop
 {
     public const string Verb = "node";
 
@@ -21,74 +17,38 @@ internal sealed class NodeWorker
 
     private CancellationTokenSource _stop = new();
     private GossipNode? _node;
-    private Receiver? _receiver;
     private HopCounter? _hops;
     private Task<JsonObject>? _repair;
 
-    public static async Task<int> RunAsync(TextReader input, TextWriter output)
-    {
-        var worker = new NodeWorker();
-        while (await input.ReadLineAsync() is { } line)
+    protected override async Task<JsonObject> AnswerAsync(string what, JsonObject question) =>
+        what switch
         {
-            var question = JsonNode.Parse(line)!.AsObject();
-            await output.WriteLineAsync((await worker.AnswerAsync(question)).ToJsonString());
-            await output.FlushAsync();
-            if (question["do"]!.GetValue<string>() == "stop")
+            "hops" => new()
             {
-                return 0;
-            }
-        }
+                ["hops"] = new JsonArray(
+                    [.. (await _hops!.CountAsync(_stop.Token)).Select(h => (JsonNode)h)]),
+            },
+            "status" => Status(),
+            "topic" => await TopicAsync(),
+            "verify" => await VerifyAsync(),
+            "repair" => _repair is { IsCompleted: true } ? await _repair : [],
+            "profile" => Do(() => CpuProfile.ThreadClock = ThreadTime.Nanoseconds),
+            "stages" => StageTimes(),
+            "close" or "stop" => await CloseAsync(),
+            _ => await base.AnswerAsync(what, question),
+        };
 
-        // Whoever drove it is gone.
-        return 1;
-    }
+    protected override Task PublishAsync(byte[] payload) =>
+        _node!.PublishAsync(Topic, payload, CancellationToken.None);
 
-    private async Task<JsonObject> AnswerAsync(JsonObject question)
-    {
-        try
-        {
-            return question["do"]!.GetValue<string>() switch
-            {
-                "start" => await StartAsync(question),
-                "arm" => Do(() => _receiver!.Arm(question["phase"]!.GetValue<int>())),
-                "publish" => await new Publisher(_node!, _hops!, question).RunAsync(_stop.Token),
-                "poll" => _receiver!.Report(),
-                "latencies" => _receiver!.Latencies(),
-                "hops" => new()
-                {
-                    ["hops"] = new JsonArray(
-                        [.. (await _hops!.CountAsync(_stop.Token)).Select(h => (JsonNode)h)]),
-                },
-                "status" => Status(),
-                "topic" => await TopicAsync(),
-                "verify" => await VerifyAsync(),
-                "repair" => _repair is { IsCompleted: true } ? await _repair : [],
-                "profile" => Do(() => CpuProfile.ThreadClock = ThreadTime.Nanoseconds),
-                "stages" => StageTimes(),
-                "close" or "stop" => await CloseAsync(),
-                var other => throw new BenchmarkException($"unknown: {other}"),
-            };
-        }
-        catch (Exception e) when (e is GossipException or BenchmarkException)
-        {
-            return new() { ["error"] = e.Message };
-        }
-    }
-
-    private static JsonObject Do(Action action)
-    {
-        action();
-        return [];
-    }
-
-    private async Task<JsonObject> StartAsync(JsonObject question)
+    protected override async Task<string> StartAsync(string[] others, JsonObject question)
     {
         var options = new GossipOptions
         {
             Network = Network,
             DataDirectory = question["directory"]!.GetValue<string>(),
             Listen = question["listen"]!.GetValue<string>(),
-            Bootstrap = [.. question["bootstrap"]!.AsArray().Select(b => b!.GetValue<string>())],
+            Bootstrap = others,
             Topics = [Topic],
         };
         _node = await GossipNode.StartAsync(
@@ -97,10 +57,20 @@ internal sealed class NodeWorker
         _repair = RepairAsync(_node.WatchAsync(_stop.Token));
         var topic = (await _node.TopicsAsync(_stop.Token)).Single();
         // A node that was away may have caught up by now: then the caller says where to begin.
-        _receiver = new(_node, question["after"]?.GetValue<long>() ?? topic.Position);
-        _receiver.Arm(question["phase"]!.GetValue<int>());
-        _receiver.Start(_stop.Token);
-        return new() { ["address"] = _node.Address, ["store"] = _node.StoreDescription };
+        var after = question["after"]?.GetValue<long>() ?? topic.Position;
+        Receiver.Arm(question["phase"]!.GetValue<int>());
+        Receiver.Following = Task.Run(() => FollowAsync(after, _stop.Token));
+        return _node.Address!;
+    }
+
+    private async Task FollowAsync(long after, CancellationToken stop)
+    {
+        await foreach (var delivered in _node!.SubscribeAsync(Topic, after, stop))
+        {
+            using var _ = CpuProfile.Measure(Stage.Deliver);
+            _hops!.Add(delivered.Entry);
+            Receiver.Take(delivered.Entry.Payloads.Select(payload => payload.Data));
+        }
     }
 
     private static JsonObject StageTimes() => new(CpuProfile.All.Select(s =>

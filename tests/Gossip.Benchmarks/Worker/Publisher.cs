@@ -1,8 +1,4 @@
-using System.Collections.Immutable;
 using System.Text.Json.Nodes;
-using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Benchmarks.Worker;
 
@@ -10,7 +6,7 @@ namespace Gossip.Benchmarks.Worker;
 /// Publishes each payload by a call of its own: as fast as it goes with some calls open at once,
 /// one by one, or at a steady rate.
 /// </summary>
-internal sealed class Publisher(GossipNode node, HopCounter hops, JsonObject question)
+internal sealed class Publisher(Func<byte[], Task> publish, JsonObject question)
 {
     private readonly int _phase = question["phase"]!.GetValue<int>();
     private readonly int _publisher = question["publisher"]!.GetValue<int>();
@@ -24,10 +20,10 @@ internal sealed class Publisher(GossipNode node, HopCounter hops, JsonObject que
     private readonly TimeProvider _time = TimeProvider.System;
 
     /// <summary>Until the count is reached or the time is over, whichever comes first.</summary>
-    public async Task<JsonObject> RunAsync(CancellationToken stop)
+    public async Task<JsonObject> RunAsync()
     {
         var start = _time.GetTimestamp();
-        var open = new Queue<Task<ImmutableArray<Receipt>>>();
+        var open = new Queue<Task>();
         var published = 0;
         while (published < _count && _time.GetElapsedTime(start) < _duration)
         {
@@ -38,7 +34,7 @@ internal sealed class Publisher(GossipNode node, HopCounter hops, JsonObject que
             {
                 if (open.Count == _concurrency)
                 {
-                    await EndAsync(open.Dequeue());
+                    await open.Dequeue();
                 }
 
                 open.Enqueue(Publish(published));
@@ -46,13 +42,13 @@ internal sealed class Publisher(GossipNode node, HopCounter hops, JsonObject que
 
             if (_rate > 0)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(1), _time, stop);
+                await Task.Delay(TimeSpan.FromMilliseconds(1), _time);
             }
         }
 
         while (open.TryDequeue(out var call))
         {
-            await EndAsync(call);
+            await call;
         }
 
         return new()
@@ -63,14 +59,6 @@ internal sealed class Publisher(GossipNode node, HopCounter hops, JsonObject que
         };
     }
 
-    private async Task EndAsync(Task<ImmutableArray<Receipt>> call) =>
-        hops.Add((await call)[0].Entry);
-
-    private Task<ImmutableArray<Receipt>> Publish(int number)
-    {
-        using var _ = CpuProfile.Measure(Stage.Publish);
-        var sample = new Sample(_phase, _publisher, number, _time.GetTimestamp());
-        return node.PublishAsync(
-            NodeWorker.Topic, [new Payload(sample.ToBytes(_size))], CancellationToken.None);
-    }
+    private Task Publish(int number) =>
+        publish(new Sample(_phase, _publisher, number, _time.GetTimestamp()).ToBytes(_size));
 }

@@ -1,7 +1,4 @@
 using System.Text.Json.Nodes;
-using Gossip.Actors;
-using Gossip.Actors.Diagnostics;
-using Gossip.Actors.Protocol;
 
 namespace Gossip.Benchmarks.Worker;
 
@@ -9,7 +6,7 @@ namespace Gossip.Benchmarks.Worker;
 /// A subscriber as any application has one: takes each delivered payload once, tells duplicates,
 /// and notes how long it was under way. All nodes share one machine, hence one clock.
 /// </summary>
-internal sealed class Receiver(GossipNode node, long after)
+internal sealed class Receiver
 {
     /// <summary>Enough for minutes at a steady rate; a flood needs no percentiles.</summary>
     private const int LatenciesMax = 1 << 18;
@@ -17,13 +14,13 @@ internal sealed class Receiver(GossipNode node, long after)
     private readonly Lock _gate = new();
     private readonly List<double> _latencies = [];
     private readonly Dictionary<int, List<bool>> _seen = [];
-    private Task _following = Task.CompletedTask;
     private int _phase;
     private long _received;
     private long _duplicates;
     private long _last;
 
-    public void Start(CancellationToken stop) => _following = FollowAsync(stop);
+    /// <summary>The subscription that feeds it; its failure is reported.</summary>
+    public Task Following { get; set; } = Task.CompletedTask;
 
     /// <summary>From now on payloads of this phase count.</summary>
     public void Arm(int phase)
@@ -45,7 +42,7 @@ internal sealed class Receiver(GossipNode node, long after)
                 ["received"] = _received,
                 ["duplicates"] = _duplicates,
                 ["last"] = _last,
-                ["failed"] = _following.Exception?.GetBaseException().Message,
+                ["failed"] = Following.Exception?.GetBaseException().Message,
             };
         }
     }
@@ -58,32 +55,23 @@ internal sealed class Receiver(GossipNode node, long after)
         }
     }
 
-    private async Task FollowAsync(CancellationToken stop)
+    public void Take(ReadOnlySpan<byte> payload)
     {
-        await Task.Yield();
-        try
+        lock (_gate)
         {
-            await foreach (var delivered in node.SubscribeAsync(NodeWorker.Topic, after, stop))
-            {
-                Take(delivered.Entry);
-            }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // The worker stops.
+            Take(Sample.Read(payload), TimeProvider.System.GetTimestamp());
         }
     }
 
-    private void Take(Entry entry)
+    /// <summary>Takes payloads that came together.</summary>
+    public void Take(IEnumerable<ReadOnlyMemory<byte>> payloads)
     {
-        using var _ = CpuProfile.Measure(Stage.Deliver);
-        var payloads = EntryFormat.DecodePayloads(entry.PayloadList);
         var now = TimeProvider.System.GetTimestamp();
         lock (_gate)
         {
             foreach (var payload in payloads)
             {
-                Take(Sample.Read(payload.Data.Span), now);
+                Take(Sample.Read(payload.Span), now);
             }
         }
     }

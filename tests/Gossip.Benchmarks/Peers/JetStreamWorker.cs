@@ -1,0 +1,33 @@
+using System.Text.Json.Nodes;
+using Gossip.Benchmarks.Worker;
+using NATS.Client.JetStream;
+
+namespace Gossip.Benchmarks.Peers;
+
+/// <summary>
+/// A client of a stream with three replicas in files; its consumer is ordered, and acknowledges
+/// nothing.
+/// </summary>
+internal sealed class JetStreamWorker : WorkerLoop
+{
+    private NatsJSContext _streams = null!;
+
+    protected override async Task<string> StartAsync(string[] others, JsonObject question)
+    {
+        _streams = new(NatsWorker.Connect(others[0]));
+        var stream = await _streams.CreateStreamAsync(
+            new(NatsWorker.Subject, [NatsWorker.Subject]) { NumReplicas = 3 });
+        var consumer = await stream.CreateOrderedConsumerAsync();
+        Receiver.Following = Task.Run(async () =>
+        {
+            await foreach (var message in consumer.ConsumeAsync<byte[]>())
+            {
+                Receiver.Take(message.Data);
+            }
+        });
+        return "";
+    }
+
+    protected override async Task PublishAsync(byte[] payload) =>
+        (await _streams.PublishAsync(NatsWorker.Subject, payload)).EnsureSuccess();
+}
