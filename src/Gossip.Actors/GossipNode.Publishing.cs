@@ -11,13 +11,9 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// topic-unknown, topic-reserved, payload-too-large, store-…, stopped.
     /// </exception>
-    public async Task<Receipt> PublishAsync(
-        TopicName topic, ReadOnlyMemory<byte> payload, CancellationToken stop)
-    {
-        var receipts = await PublishAsync(topic, [new Payload(payload)], stop)
-            .ConfigureAwait(false);
-        return receipts[0];
-    }
+    public Task<Receipt> PublishAsync(
+        TopicName topic, ReadOnlyMemory<byte> payload, CancellationToken stop) =>
+        PublishOneAsync(topic, new(payload), stop);
 
     /// <summary>As above, a message of a type that is listed in <see
     /// cref="GossipDependencies.Messages"/>.
@@ -25,12 +21,8 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">message-type-unknown, and as above.</exception>
     [OverloadResolutionPriority(-1)] // Bytes are bytes.
     public async Task<Receipt> PublishAsync<T>(TopicName topic, T message, CancellationToken stop)
-        where T : notnull
-    {
-        var receipts = await PublishAsync(topic, [_node.Messages.Write(message)], stop)
-            .ConfigureAwait(false);
-        return receipts[0];
-    }
+        where T : notnull =>
+        await PublishOneAsync(topic, _node.Messages.Write(message), stop).ConfigureAwait(false);
 
     /// <summary>
     /// Publishes payloads as one entry of a topic that this node carries; durable here when the
@@ -56,9 +48,24 @@ public sealed partial class GossipNode
         CancellationToken stop)
     {
         PublishValidator.Check(topic);
-        PublishValidator.Check(payloads, _node.Options.Sizes);
+        PublishValidator.Check(payloads.AsSpan(), _node.Options.Sizes);
         PublishValidator.Check(options);
         return _node.Publisher.PublishAsync(
             new TopicRef(IdOf(topic), topic), payloads, options, stop);
+    }
+
+    /// <summary>Fails as an async method does, without the memory of one for each call.</summary>
+    private Task<Receipt> PublishOneAsync(TopicName topic, Payload payload, CancellationToken stop)
+    {
+        try
+        {
+            PublishValidator.Check(topic);
+            PublishValidator.Check([payload], _node.Options.Sizes);
+            return _node.Publisher.PublishAsync(new(IdOf(topic), topic), payload, stop);
+        }
+        catch (GossipException e)
+        {
+            return Task.FromException<Receipt>(e);
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
@@ -9,9 +8,9 @@ internal static class PublishValidator
     /// <exception cref="GossipException">
     /// payloads-none, payload-header-invalid, payload-too-large, payloads-too-many.
     /// </exception>
-    public static void Check(ImmutableArray<Payload> payloads, GossipLimitOptions sizes)
+    public static void Check(ReadOnlySpan<Payload> payloads, GossipLimitOptions sizes)
     {
-        if (payloads.IsDefaultOrEmpty)
+        if (payloads.IsEmpty)
         {
             throw new GossipException("payloads-none", "Publish at least one payload.");
         }

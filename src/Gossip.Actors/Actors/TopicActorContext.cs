@@ -51,7 +51,7 @@ internal sealed class TopicActorContext(
     {
         PublishValidator.Check(to);
         node.Topics.IdOf(to);
-        PublishValidator.Check(payloads, node.Options.Sizes);
+        PublishValidator.Check(payloads.AsSpan(), node.Options.Sizes);
     }
 
     /// <summary>

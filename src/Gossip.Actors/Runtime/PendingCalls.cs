@@ -15,27 +15,23 @@ internal sealed class PendingCalls
         .WhenAll(_calls.Values.Where(c => c.To is MachineId.Topic).Select(c => c.Ended))
         .WaitAsync(deadline);
 
-    /// <summary>Registers a call; its place in a queue is released with the answer.</summary>
-    public (CallId Call, Task<T> Answer) Begin<T>(MachineId to, SemaphoreSlim? room = null)
+    /// <summary>Registers a call.</summary>
+    /// <param name="to">Who answers.</param>
+    /// <param name="ended">Takes the answer or the failure, on the thread that gives it.</param>
+    public (CallId Call, Task<T> Answer) Begin<T>(MachineId to, Action<Task<T>>? ended = null)
     {
         var id = new CallId(Interlocked.Increment(ref _last));
-        var call = new Call<T>(to, room);
+        var call = new Call<T>(to, ended);
         _calls[id] = call;
         if (_closed is { } reason)
         {
             Fail(id, reason);
         }
 
-        return (id, call.Answer.Task);
+        return (id, call.Ended);
     }
 
-    public void Answer<T>(CallId id, T answer)
-    {
-        if (Take(id) is Call<T> call)
-        {
-            call.Answer.TrySetResult(answer);
-        }
-    }
+    public void Answer<T>(CallId id, T answer) => (Take(id) as Call<T>)?.Answer(answer);
 
     public void Fail(CallId id, GossipException reason) => Take(id)?.Fail(reason);
 
@@ -58,32 +54,35 @@ internal sealed class PendingCalls
         }
     }
 
-    private Call? Take(CallId id)
-    {
-        _calls.TryRemove(id, out var call);
-        call?.Room?.Release();
-        return call;
-    }
+    private Call? Take(CallId id) => _calls.TryRemove(id, out var call) ? call : null;
 
-    private abstract class Call(MachineId to, SemaphoreSlim? room)
+    private abstract class Call(MachineId to)
     {
         public MachineId To => to;
-
-        public SemaphoreSlim? Room => room;
 
         public abstract Task Ended { get; }
 
         public abstract void Fail(Exception reason);
     }
 
-    private sealed class Call<T>(MachineId to, SemaphoreSlim? room) : Call(to, room)
+    private sealed class Call<T>(MachineId to, Action<Task<T>>? ended) : Call(to)
     {
         /// <summary>The caller continues on another thread.</summary>
-        public TaskCompletionSource<T> Answer { get; } =
+        private readonly TaskCompletionSource<T> _answer =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public override Task Ended => Answer.Task;
+        public override Task<T> Ended => _answer.Task;
 
-        public override void Fail(Exception reason) => Answer.TrySetException(reason);
+        public void Answer(T answer)
+        {
+            _answer.SetResult(answer);
+            ended?.Invoke(Ended);
+        }
+
+        public override void Fail(Exception reason)
+        {
+            _answer.SetException(reason);
+            ended?.Invoke(Ended);
+        }
     }
 }

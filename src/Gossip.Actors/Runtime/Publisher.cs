@@ -7,30 +7,54 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// Sends users' calls to topics, as soon as there is a free place, and returns their answers.
 /// </summary>
-internal sealed class Publisher(SignalRouter router, NodeOutputs outputs, int callsMax)
+internal sealed class Publisher
 {
+    private readonly NodeOutputs _outputs;
+    private readonly int _callsMax;
+    private readonly PublishAccumulator _accumulator;
+
     // Never disposed: calls that wait for a place when the node stops must still get an error.
-    private readonly SemaphoreSlim _room = new(callsMax);
-    private volatile GossipException? _closed;
+    private readonly SemaphoreSlim _room;
+
+    public Publisher(SignalRouter router, NodeOutputs outputs, int callsMax)
+    {
+        (_outputs, _callsMax, _room) = (outputs, callsMax, new(callsMax));
+        _accumulator = new(router, outputs.Calls, _room);
+    }
 
     /// <summary>Calls that wait for their commit.</summary>
-    public int Waiting => callsMax - _room.CurrentCount;
+    public int Waiting => _callsMax - _room.CurrentCount;
 
     /// <summary>Whether new calls are refused because the node stops.</summary>
-    public bool IsStopping => _closed?.Code == CallErrors.Stopped.Code;
+    public bool IsStopping => _accumulator.Closed?.Code == CallErrors.Stopped.Code;
 
-    /// <summary>Refuses new calls, because the node stops.</summary>
-    public void Close() => Close(CallErrors.Stopped);
-
-    public void Close(GossipException reason) => _closed = reason;
+    /// <summary>Refuses new calls; without a reason, because the node stops.</summary>
+    public void Close(GossipException? reason = null) =>
+        _accumulator.Close(reason ?? CallErrors.Stopped);
 
     /// <exception cref="GossipException">stopped, key-rotated.</exception>
     public void ThrowIfClosed()
     {
-        if (_closed is { } reason)
+        if (_accumulator.Closed is { } reason)
         {
             throw reason;
         }
+    }
+
+    /// <summary>Publishes one payload; waits for the commit.</summary>
+    public Task<Receipt> PublishAsync(TopicRef topic, Payload payload, CancellationToken stop)
+    {
+        if (MessageTracing.IsOn || !TryEnter())
+        {
+            return FirstAsync(PublishAsync(topic, [payload], new(), stop));
+        }
+
+        var call = new IPublishCall.OfOne();
+        _accumulator.Add(topic.Id, call, [payload]);
+        return call.Task.WaitAsync(stop);
+
+        static async Task<Receipt> FirstAsync(Task<ImmutableArray<Receipt>> all) =>
+            (await all.ConfigureAwait(false))[0];
     }
 
     /// <summary>Publishes payloads; waits for the commit and, if asked to, for peers.</summary>
@@ -43,45 +67,39 @@ internal sealed class Publisher(SignalRouter router, NodeOutputs outputs, int ca
     public Task<ImmutableArray<Receipt>> PublishAsync(
         TopicId topic, ImmutableArray<Payload> payloads, PublishOptions how, CancellationToken stop)
     {
-        var committed = AskAsync(
-            topic, call => new Signal.Publish(topic, call, payloads, how.Key), stop);
+        var committed = how.Key is null && !payloads.IsEmpty
+            ? EnterAsync(AddAsync, stop)
+            : AskAsync(topic, call => new Signal.Publish(topic, call, payloads, how.Key), stop);
         return how.Acks.PeerCount == 0
             ? committed
-            : outputs.ReplicationAcks.HoldAsync(topic, committed, how, stop);
+            : _outputs.ReplicationAcks.HoldAsync(topic, committed, how, stop);
+
+        Task<ImmutableArray<Receipt>> AddAsync()
+        {
+            var call = new IPublishCall.OfMany(payloads.Length);
+            _accumulator.Add(topic, call, payloads.AsSpan());
+            return call.Task;
+        }
     }
 
     /// <summary>Sends a call to a topic; durable here when the task completes.</summary>
     public Task<ImmutableArray<Receipt>> AskAsync(
-        TopicId topic, Func<CallId, Signal.Called> ask, CancellationToken stop)
+        TopicId topic, Func<CallId, Signal.Called> ask, CancellationToken stop) =>
+        EnterAsync(() => _accumulator.SendAsync(topic, ask), stop);
+
+    private bool TryEnter()
     {
         ThrowIfClosed();
-        return _room.Wait(0, CancellationToken.None)
-            ? SendAsync(topic, ask, stop)
-            : SendLaterAsync(topic, ask, stop);
+        return _room.Wait(0, CancellationToken.None);
     }
 
-    private async Task<ImmutableArray<Receipt>> SendLaterAsync(
-        TopicId topic, Func<CallId, Signal.Called> ask, CancellationToken stop)
+    private Task<T> EnterAsync<T>(Func<Task<T>> send, CancellationToken stop) =>
+        TryEnter() ? send().WaitAsync(stop) : EnterLaterAsync(send, stop);
+
+    private async Task<T> EnterLaterAsync<T>(Func<Task<T>> send, CancellationToken stop)
     {
-        outputs.Status.Exceed(LimitKind.Publishes, 1);
+        _outputs.Status.Exceed(LimitKind.Publishes, 1);
         await _room.WaitAsync(stop).ConfigureAwait(false);
-        return await SendAsync(topic, ask, stop).ConfigureAwait(false);
-    }
-
-    private Task<ImmutableArray<Receipt>> SendAsync(
-        TopicId topic, Func<CallId, Signal.Called> ask, CancellationToken stop)
-    {
-        var (call, answer) = outputs.Calls.Begin<ImmutableArray<Receipt>>(
-            new MachineId.Topic(topic), _room);
-
-        // Looked at after the call is registered: a node that stops waits for registered calls.
-        if (_closed is { } reason)
-        {
-            outputs.Calls.Fail(call, reason);
-            return answer;
-        }
-
-        router.Tell(ask(call));
-        return answer.WaitAsync(stop);
+        return await send().WaitAsync(stop).ConfigureAwait(false);
     }
 }

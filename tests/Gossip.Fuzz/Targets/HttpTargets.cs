@@ -75,7 +75,7 @@ internal sealed class PublishBodyTarget : Target
     {
         try
         {
-            PublishValidator.Check(payloads, Options.Sizes);
+            PublishValidator.Check(payloads.AsSpan(), Options.Sizes);
         }
         catch (GossipException refusal)
         {

@@ -10,7 +10,9 @@ internal readonly record struct PayloadListSize(int Payloads, int Fields, long B
         && Fields <= ProtocolLimits.PayloadFieldsMax
         && Bytes <= ProtocolLimits.PayloadListBytesMax;
 
-    public PayloadListSize With(ImmutableArray<Payload> payloads)
+    public PayloadListSize With(ImmutableArray<Payload> payloads) => With(payloads.AsSpan());
+
+    public PayloadListSize With(ReadOnlySpan<Payload> payloads)
     {
         var (fields, bytes) = (Fields, Bytes);
         foreach (var payload in payloads)
