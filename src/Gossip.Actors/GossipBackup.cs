@@ -68,7 +68,7 @@ public static class GossipBackup
         }
         catch (SqliteException e)
         {
-            throw SqliteErrors.Map(e, dataDirectory);
+            throw new SqliteDatabase(dataDirectory).Map(e);
         }
         finally
         {

@@ -56,9 +56,15 @@ public sealed record GossipOptions
     public string? MemberSecretFile { get; init; }
 
     /// <summary>
-    /// PostgreSQL connection string of the database for the topic actors' snapshots and events;
-    /// several nodes may share one. Passwords belong in a file, <c>Passfile=…</c>. Null: the data
-    /// directory is used.
+    /// PostgreSQL connection string of this node's own database, for its entries and its topic
+    /// actors' state. The password belongs in <c>Passfile=…</c> or <c>PGPASSWORD</c>. Null: SQLite
+    /// in the data directory.
+    /// </summary>
+    public string? Database { get; init; }
+
+    /// <summary>
+    /// As <see cref="Database"/>, for the topic actors' snapshots and events alone; several nodes
+    /// may share this one. Null: where the entries are.
     /// </summary>
     public string? ActorDatabase { get; init; }
 
@@ -140,11 +146,8 @@ public sealed record GossipOptions
                 <= ProtocolLimits.AddressBytesMax,
             $"advertise: at most {ProtocolLimits.AddressBytesMax} bytes "
             + "(a name of 253, a colon and a port)");
-        if (ActorDatabase is { } database && RefusalOf(database) is { } refused)
-        {
-            refusals.Add(refused);
-        }
-
+        refusals.AddRange(Database is null ? [] : RefusalsOf("database", Database));
+        refusals.AddRange(ActorDatabase is null ? [] : RefusalsOf("actor-database", ActorDatabase));
         refusals.AddRange(Times.Refusals());
         refusals.AddRange(Sizes.Refusals());
         refusals.AddRange(Trust.Refusals());
@@ -185,18 +188,23 @@ public sealed record GossipOptions
         _ => Enum.IsDefined(scope) ? null : $"unknown, {scope}",
     };
 
-    /// <summary>Why a connection string cannot be used; null when it can.</summary>
-    private static string? RefusalOf(string database)
+    /// <summary>Why a connection string cannot be used; empty when it can.</summary>
+    private static string[] RefusalsOf(string key, string database)
     {
         try
         {
-            return new NpgsqlConnectionStringBuilder(database).Password is null
-                ? null
-                : "actor-database: no password here; put it into a file and name it, Passfile=…";
+            return new NpgsqlConnectionStringBuilder(database) switch
+            {
+                { Password: not null } =>
+                    [$"{key}: no password here; put it into a file and name it, Passfile=…"],
+                { Host: null or "" } => [$"{key}: name its server, Host=…"],
+                _ => [],
+            };
         }
-        catch (ArgumentException e)
+        catch (ArgumentException)
         {
-            return $"actor-database: no connection string of PostgreSQL ({e.Message})";
+            // The driver's message quotes the text, which may hold a password.
+            return [$"{key}: no connection string of PostgreSQL, Host=…;Database=…;Username=…"];
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
 
     private Config Configure()
     {
-        if (options.ActorDatabase is { } postgres)
+        if ((options.ActorDatabase ?? options.Database) is { } postgres)
         {
             return Sql("PostgreSQL.15", postgres, writers: 3);
         }

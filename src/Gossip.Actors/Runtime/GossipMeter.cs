@@ -81,7 +81,7 @@ internal sealed class GossipMeter : IDisposable
     {
         var commits = Histogram(
             "fsync.duration", "How long commits of entries took to reach the disk.", FsyncSeconds);
-        if (store is SqliteStore { Writer: var writer })
+        if (store is SqlStore { Writer: var writer })
         {
             writer.Committing = commit =>
             {

@@ -79,7 +79,8 @@ internal sealed class NodeResources : IAsyncDisposable
                     ? P256Signer.Generate()
                     : KeyFile.LoadOrCreate(directory.Path, PassphraseOf(options, parts)));
             store = parts.Store
-                ?? await OpenStoreAsync(directory?.Path, stop).ConfigureAwait(false);
+                ?? await OpenStoreAsync(directory?.Path, options.Database, stop)
+                    .ConfigureAwait(false);
             var transport = parts.Transport
                 ?? new TcpTransport(own, TimesOf(options), options.Sizes, time);
             return new(
@@ -119,7 +120,7 @@ internal sealed class NodeResources : IAsyncDisposable
     /// <summary>Logs what is odd about the data directory.</summary>
     public void Warn(ILogger logger)
     {
-        if (Store is SqliteStore { MovedReason: { } moved })
+        if (Store is SqlStore { MovedReason: { } moved })
         {
             logger.StoreMoved(moved);
         }
@@ -146,8 +147,19 @@ internal sealed class NodeResources : IAsyncDisposable
     }
 
     private static async Task<IEntryStore> OpenStoreAsync(
-        string? directory, CancellationToken stop)
+        string? directory, string? database, CancellationToken stop)
     {
+        if (database is not null)
+        {
+            return directory is null || !File.Exists(Path.Combine(directory, SqliteStore.FileName))
+                ? await PostgresStore.OpenAsync(database, directory, stop).ConfigureAwait(false)
+                : throw new GossipException(
+                    "directory-unusable",
+                    $"{directory} holds entries in {SqliteStore.FileName}, which would not be read "
+                    + "beside a database. See that a peer has them all (gossip sync), then move "
+                    + "the file away: peers send them again.");
+        }
+
         if (directory is null)
         {
             return new MemoryStore();

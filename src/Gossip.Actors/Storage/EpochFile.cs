@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+
 namespace Gossip.Actors.Storage;
 
 /// <summary>
@@ -7,6 +9,8 @@ namespace Gossip.Actors.Storage;
 internal sealed class EpochFile(string dataDirectory)
 {
     private readonly string _path = Path.Combine(dataDirectory, "gossip.epoch");
+
+    public static string Draw() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
     public string? Read() => Lines().FirstOrDefault();
 

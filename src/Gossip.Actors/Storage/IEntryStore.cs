@@ -51,6 +51,12 @@ public interface IEntryStore : IConsumerStore, IDenylistStore, IAsyncDisposable
         TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
         CancellationToken stop);
 
+    /// <summary>
+    /// Writes a verified copy over an entry that a read found damaged; does nothing when another
+    /// entry, or none, is in its slot. A store that names no damaged entries is never asked.
+    /// </summary>
+    Task RestoreAsync(Entry entry, CancellationToken stop) => Task.CompletedTask;
+
     /// <summary>Reads headers only, otherwise like <see cref="ReadAsync"/>.</summary>
     Task<ImmutableArray<SignedHeader>> ReadHeadersAsync(
         TopicId topic, LogId log, SeqRange slots, int max, CancellationToken stop);

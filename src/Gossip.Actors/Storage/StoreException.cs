@@ -1,3 +1,5 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors.Storage;
 
 /// <summary>Reasons why a store fails.</summary>
@@ -18,6 +20,9 @@ public enum StoreFault
     Named,
 }
 
+/// <summary>Place of a stored entry whose bytes have changed.</summary>
+public sealed record DamagedEntry(TopicId Topic, Dot Dot);
+
 /// <summary>
 /// Failure of a store to read or write; the message says what, where and what to do. Nothing of the
 /// batch is durable, unless <paramref name="outcomeUnknown"/>: then only a fresh load can tell.
@@ -29,4 +34,15 @@ public sealed class StoreException(
     public StoreFault Fault => fault;
 
     public bool OutcomeUnknown => outcomeUnknown;
+
+    /// <summary>The entry that is damaged, where all else can be read; otherwise null.</summary>
+    public DamagedEntry? Entry { get; init; }
+
+    internal static StoreException Newer(string store, long version, int known) => new(
+        StoreFault.Newer,
+        $"'{store}' has schema version {version} and was made by a newer gossip; this one knows up "
+        + $"to {known}. Upgrade gossip, or use another store.");
+
+    internal static StoreException Closed(string store) =>
+        new(StoreFault.Closed, $"The store '{store}' is closed; start the node again.");
 }

@@ -125,7 +125,7 @@ internal sealed class EntityIndex : IDisposable
             "INSERT INTO change VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
             entity, position, change.Payload, entry, NumberOf(change), change.Seq,
             change.Time, MemoryMarshal.AsBytes(change.Seen.AsSpan()).ToArray(), change.CommandId,
-            SqliteSession.Blob(change.Events!.Value));
+            change.Events!.Value);
         foreach (var seen in change.Seen)
         {
             _session.Run(
@@ -135,7 +135,7 @@ internal sealed class EntityIndex : IDisposable
                 Bytes(seen), entity);
         }
 
-        var named = _session.Run(
+        var named = _session.Change(
             "DELETE FROM missing WHERE entry = ?1 AND entity = ?2", entry, entity);
         if (named == 0)
         {

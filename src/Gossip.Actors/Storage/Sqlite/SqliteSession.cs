@@ -1,15 +1,11 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
 namespace Gossip.Actors.Storage;
 
-/// <summary>
-/// One connection with its prepared statements, each prepared once. Parameters are ?1, ?2 … For one
-/// thread at a time.
-/// </summary>
-internal sealed class SqliteSession : IDisposable
+/// <summary>A connection to a SQLite file, whose statements are each prepared once.</summary>
+internal sealed class SqliteSession : SqlSession
 {
     /// <summary>
     /// Wait for a lock. Only a foreign program can hold one so long, and a node must not stall.
@@ -48,19 +44,16 @@ internal sealed class SqliteSession : IDisposable
     public static SqliteSession OpenReader(string file) =>
         Open(file, SqliteOpenMode.ReadWrite, "PRAGMA query_only=1; PRAGMA cache_size=-4000;");
 
-    /// <summary>Runs statements once, without preparing them.</summary>
-    public void Execute(string sql)
+    public override void Execute(string sql)
     {
         using var command = _connection.CreateCommand();
         command.CommandText = sql;
         command.ExecuteNonQuery();
     }
 
-    /// <summary>
-    /// Runs a statement and returns how many rows changed. It calls the library directly: a command
-    /// of the driver costs more than the insert itself.
+    /// <summary>Calls the library directly: a command of the driver costs more than an insert.
     /// </summary>
-    public int Run(string sql, params object?[] values)
+    public override int Change(string sql, params object?[] values)
     {
         var change = Prepare(sql);
         try
@@ -80,13 +73,13 @@ internal sealed class SqliteSession : IDisposable
         }
     }
 
-    public long RowId(string sql, params object?[] values)
+    public override long RowId(string sql, params object?[] values)
     {
         Run(sql, values);
         return raw.sqlite3_last_insert_rowid(_connection.Handle);
     }
 
-    public IEnumerable<SqliteDataReader> Rows(string sql, params object?[] values)
+    public override IEnumerable<SqliteDataReader> Rows(string sql, params object?[] values)
     {
         using var reader = Bind(sql, values).ExecuteReader();
         while (reader.Read())
@@ -95,27 +88,11 @@ internal sealed class SqliteSession : IDisposable
         }
     }
 
-    public object? Scalar(string sql, params object?[] values) =>
-        Bind(sql, values).ExecuteScalar() is var value and not DBNull ? value : null;
+    public override void Begin(bool writes) => Run(writes ? "BEGIN IMMEDIATE" : "BEGIN");
 
-    /// <summary>Does all of the work or none, even when the process dies.</summary>
-    public void Transact(Action work)
-    {
-        Run("BEGIN IMMEDIATE");
-        try
-        {
-            work();
-            Run("COMMIT");
-        }
-        catch
-        {
-            Rollback();
-            throw;
-        }
-    }
+    public override void Commit() => Run("COMMIT");
 
-    /// <summary>Rolls back the transaction, unless SQLite has already ended it by itself.</summary>
-    public void Rollback()
+    public override void Rollback()
     {
         if (raw.sqlite3_get_autocommit(_connection.Handle) == 0)
         {
@@ -123,13 +100,7 @@ internal sealed class SqliteSession : IDisposable
         }
     }
 
-    /// <summary>Returns the bytes as an array; copies them only if they are part of one.</summary>
-    public static byte[] Blob(ReadOnlyMemory<byte> bytes) =>
-        MemoryMarshal.TryGetArray(bytes, out var part) && part.Array!.Length == bytes.Length
-            ? part.Array
-            : bytes.ToArray();
-
-    public void Dispose()
+    public override void Dispose()
     {
         foreach (var change in _changes.Values)
         {
@@ -170,7 +141,7 @@ internal sealed class SqliteSession : IDisposable
     {
         if (!_changes.TryGetValue(sql, out var change))
         {
-            Check(raw.sqlite3_prepare_v2(_connection.Handle, sql, out change));
+            Check(raw.sqlite3_prepare_v2(_connection.Handle, InDialect(sql), out change));
             _changes.Add(sql, change);
         }
 
@@ -184,8 +155,13 @@ internal sealed class SqliteSession : IDisposable
         int number => raw.sqlite3_bind_int64(change, index, number),
         string text => raw.sqlite3_bind_text(change, index, text),
         byte[] blob => raw.sqlite3_bind_blob(change, index, blob),
+        ReadOnlyMemory<byte> blob => raw.sqlite3_bind_blob(change, index, blob.Span),
         _ => throw new UnreachableException($"BUG! {value.GetType()} is no column's type."),
     };
+
+    private static string InDialect(string sql) => sql
+        .Replace("greatest(", "max(", StringComparison.Ordinal)
+        .Replace("least(", "min(", StringComparison.Ordinal);
 
     private void Check(int code) => SqliteException.ThrowExceptionForRC(code, _connection.Handle);
 
@@ -194,7 +170,7 @@ internal sealed class SqliteSession : IDisposable
         if (!_queries.TryGetValue(sql, out var command))
         {
             command = _connection.CreateCommand();
-            command.CommandText = sql;
+            command.CommandText = InDialect(sql);
             for (var i = 1; i <= values.Length; i++)
             {
                 command.Parameters.Add(new SqliteParameter { ParameterName = $"?{i}" });

@@ -1,7 +1,7 @@
+using System.Data.Common;
 using System.Threading.Channels;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
-using Microsoft.Data.Sqlite;
 
 namespace Gossip.Actors.Storage;
 
@@ -9,7 +9,7 @@ namespace Gossip.Actors.Storage;
 /// Commits batches. One thread owns the writing connection and takes everything that waits into one
 /// transaction: a commit costs one flush of the disk, however many share it.
 /// </summary>
-internal sealed class SqliteWriter
+internal sealed class SqlWriter
 {
     /// <summary>
     /// Length of the queue, beyond which callers wait; also the most batches in a transaction.
@@ -24,17 +24,17 @@ internal sealed class SqliteWriter
     private readonly Channel<Job> _jobs = Channel.CreateBounded<Job>(
         new BoundedChannelOptions(WaitingMax) { SingleReader = true });
 
-    private readonly string _file;
-    private readonly SqliteSession _session;
-    private readonly SqliteTopicCache _topics;
-    private readonly SqliteCommit _commit;
+    private readonly ISqlDatabase _database;
+    private readonly SqlSession _session;
+    private readonly SqlTopicCache _topics;
+    private readonly SqlCommit _commit;
     private readonly Task _loop;
     private StoreException? _lost;
     private volatile string? _fault;
 
-    public SqliteWriter(string file, SqliteSession session)
+    public SqlWriter(ISqlDatabase database, SqlSession session)
     {
-        (_file, _session) = (file, session);
+        (_database, _session) = (database, session);
         _topics = new(session);
         _commit = new(session, _topics);
         _loop = Task.Factory.StartNew(
@@ -60,12 +60,12 @@ internal sealed class SqliteWriter
         DoAsync(new Job { Commit = commit, Generation = generation }, stop);
 
     /// <summary>Does work after all waiting jobs, on the writer's thread and connection.</summary>
-    public Task DoAsync(Action<SqliteSession, SqliteTopicCache> work, CancellationToken stop) =>
+    public Task DoAsync(Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
         DoAsync(new Job { Work = work }, stop);
 
     /// <summary>As above, with a result.</summary>
     public async Task<T> WithAsync<T>(
-        Func<SqliteSession, SqliteTopicCache, T> work, CancellationToken stop)
+        Func<SqlSession, SqlTopicCache, T> work, CancellationToken stop)
     {
         T result = default!;
         await DoAsync((session, topics) => result = work(session, topics), stop)
@@ -84,13 +84,12 @@ internal sealed class SqliteWriter
 
             try
             {
-                session.Transact(() => session.Run(
-                    "INSERT OR REPLACE INTO meta(key, value) VALUES('tried', random())"));
+                session.Transact(() => session.SetMeta("tried", EpochFile.Draw()));
                 _fault = null;
             }
             catch (Exception e)
             {
-                _fault = SqliteErrors.Map(e, _file).Message;
+                _fault = _database.Map(e).Message;
                 throw;
             }
         },
@@ -124,7 +123,7 @@ internal sealed class SqliteWriter
     /// fail, and is left out after a commit whose outcome is unknown: the next opening then finds a
     /// store that was not closed.
     /// </summary>
-    public async Task CloseAsync(Action<SqliteSession> last)
+    public async Task CloseAsync(Action<SqlSession> last)
     {
         _jobs.Writer.Complete();
         await _loop.ConfigureAwait(false);
@@ -136,9 +135,9 @@ internal sealed class SqliteWriter
             }
         }
         catch (Exception e)
-            when (e is SqliteException or IOException or UnauthorizedAccessException)
+            when (e is DbException or IOException or UnauthorizedAccessException)
         {
-            _fault = SqliteErrors.Map(e, _file).Message;
+            _fault = _database.Map(e).Message;
         }
 
         _session.Dispose();
@@ -159,7 +158,7 @@ internal sealed class SqliteWriter
         }
         catch (ChannelClosedException)
         {
-            throw SqliteErrors.Closed(_file);
+            throw StoreException.Closed(_database.Name);
         }
 
         await job.Done.ConfigureAwait(false);
@@ -199,7 +198,7 @@ internal sealed class SqliteWriter
         }
         catch (Exception e)
         {
-            job.Failure = SqliteErrors.Map(e, _file);
+            job.Failure = _database.Map(e);
         }
 
         job.End();
@@ -228,18 +227,18 @@ internal sealed class SqliteWriter
         var isEnding = false;
         try
         {
-            _session.Run("BEGIN IMMEDIATE");
+            _session.Begin(writes: true);
             group.ForEach(Apply);
             isEnding = true;
-            Committing(() => _session.Run("COMMIT"));
+            Committing(_session.Commit);
             return null;
         }
         catch (Exception e)
         {
             var isRolledBack = TryRollback();
-            return isEnding && !(isRolledBack && SqliteErrors.IsKnownRollback(e))
-                ? _lost = SqliteErrors.OutcomeUnknown(e, _file)
-                : SqliteErrors.Map(e, _file);
+            return isEnding && !(isRolledBack && _database.IsKnownRollback(e))
+                ? OutcomeUnknown(e)
+                : _database.Map(e);
         }
     }
 
@@ -254,15 +253,30 @@ internal sealed class SqliteWriter
         {
             _topics.Advance(topic, topic, job.Generation);
             _commit.Apply(job.Commit);
+            _session.Flush();
         }
-        catch (Exception e) when (SqliteErrors.IsOfOneBatch(e))
+        catch (Exception e) when (_database.IsOfOneBatch(e))
         {
             _session.Run("ROLLBACK TO batch");
             _topics.Forget(topic);
-            job.Failure = SqliteErrors.Map(e, _file);
+            job.Failure = _database.Map(e);
         }
 
         _session.Run("RELEASE batch");
+    }
+
+    private StoreException OutcomeUnknown(Exception e)
+    {
+        var failure = new StoreException(
+            StoreFault.Io,
+            $"Whether the last commit to '{_database.Name}' is durable is unknown ({e.Message}). "
+            + (_database.SurvivesUnknownOutcome
+                ? "The node goes on when the database answers again."
+                : "No further write is taken: check the disk and the system's log, then restart "
+                    + "the node."),
+            outcomeUnknown: true,
+            e);
+        return _database.SurvivesUnknownOutcome ? failure : _lost = failure;
     }
 
     private bool TryRollback()
@@ -272,7 +286,7 @@ internal sealed class SqliteWriter
             _session.Rollback();
             return true;
         }
-        catch (SqliteException)
+        catch (DbException)
         {
             return false;
         }
@@ -288,7 +302,7 @@ internal sealed class SqliteWriter
 
         public long Generation { get; init; }
 
-        public Action<SqliteSession, SqliteTopicCache>? Work { get; init; }
+        public Action<SqlSession, SqlTopicCache>? Work { get; init; }
 
         public Exception? Failure { get; set; }
 

@@ -7,13 +7,13 @@ namespace Gossip.Actors.Storage;
 /// A few read-only connections beside the writer, which see committed data. Each read is one
 /// statement or transaction, so it sees one state.
 /// </summary>
-internal sealed class SqliteReaders(string file) : IAsyncDisposable
+internal sealed class SqlReaders(ISqlDatabase database) : IAsyncDisposable
 {
     /// <summary>Most connections: more would only compete for the same disk and cores.</summary>
     private const int ConnectionsMax = 4;
 
     private readonly SemaphoreSlim _room = new(ConnectionsMax);
-    private readonly ConcurrentBag<SqliteSession> _idle = [];
+    private readonly ConcurrentBag<SqlSession> _idle = [];
     private volatile bool _isClosed;
 
     /// <summary>Waits for the reads that run, then closes the connections.</summary>
@@ -35,7 +35,7 @@ internal sealed class SqliteReaders(string file) : IAsyncDisposable
     }
 
     /// <summary>Reads on another thread than the caller's, since the disk may block it.</summary>
-    public async Task<T> ReadAsync<T>(Func<SqliteSession, T> read, CancellationToken stop)
+    public async Task<T> ReadAsync<T>(Func<SqlSession, T> read, CancellationToken stop)
     {
         await _room.WaitAsync(stop).ConfigureAwait(false);
         try
@@ -48,19 +48,19 @@ internal sealed class SqliteReaders(string file) : IAsyncDisposable
         }
     }
 
-    private T Read<T>(Func<SqliteSession, T> read)
+    private T Read<T>(Func<SqlSession, T> read)
     {
         if (_isClosed)
         {
-            throw SqliteErrors.Closed(file);
+            throw StoreException.Closed(database.Name);
         }
 
         using var _ = CpuProfile.Measure(Stage.Read);
-        SqliteSession? session = null;
+        SqlSession? session = null;
         try
         {
-            session = _idle.TryTake(out var idle) ? idle : SqliteSession.OpenReader(file);
-            var result = read(session);
+            session = _idle.TryTake(out var idle) ? idle : database.OpenReader();
+            var result = Read(read, session);
             _idle.Add(session);
             return result;
         }
@@ -68,12 +68,24 @@ internal sealed class SqliteReaders(string file) : IAsyncDisposable
         {
             // A connection that failed may be in any state; the next read opens a fresh one.
             session?.Dispose();
-            if (SqliteErrors.Map(e, file) is var mapped && mapped != e)
+            if (database.Map(e) is var mapped && mapped != e)
             {
                 throw mapped;
             }
 
             throw;
+        }
+    }
+
+    private static T Read<T>(Func<SqlSession, T> read, SqlSession session)
+    {
+        try
+        {
+            return read(session);
+        }
+        catch (DamagedRowException damage)
+        {
+            throw SqlDamage.Explain(session, damage);
         }
     }
 }

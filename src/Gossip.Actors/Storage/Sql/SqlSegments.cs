@@ -6,12 +6,12 @@ namespace Gossip.Actors.Storage;
 /// <summary>
 /// Reads, writes and removes segments, the parts of a log that retention removes as a whole.
 /// </summary>
-internal static class SqliteSegments
+internal static class SqlSegments
 {
     private const string Below = "FROM entries WHERE log = ?1 AND seq < ?2";
 
     /// <summary>Adds a commit's entries to their segments, each segment in one write.</summary>
-    public static void Add(SqliteSession session, TopicCommit commit, Func<LogId, long> numberOf)
+    public static void Add(SqlSession session, TopicCommit commit, Func<LogId, long> numberOf)
     {
         foreach (var part in commit.Entries
             .GroupBy(e => (e.Header.Log, Number: Segment.NumberOf(e.Header.Seq))))
@@ -19,8 +19,9 @@ internal static class SqliteSegments
             session.Run(
                 "INSERT INTO segments(log, number, entries, bytes, newest) "
                 + "VALUES(?1, ?2, ?3, ?4, ?5) ON CONFLICT(log, number) DO UPDATE SET "
-                + "entries = entries + excluded.entries, bytes = bytes + excluded.bytes, "
-                + "newest = max(newest, excluded.newest)",
+                + "entries = segments.entries + excluded.entries, "
+                + "bytes = segments.bytes + excluded.bytes, "
+                + "newest = greatest(segments.newest, excluded.newest)",
                 numberOf(part.Key.Log), part.Key.Number, part.Count(),
                 part.Sum(e => (long)e.Size),
                 commit.Arrived);
@@ -28,17 +29,17 @@ internal static class SqliteSegments
     }
 
     /// <summary>Subtracts the bytes of erased payloads.</summary>
-    public static void Shrink(SqliteSession session, SqliteLog log, long seq, long bytes) =>
+    public static void Shrink(SqlSession session, SqlLog log, long seq, long bytes) =>
         session.Run(
             "UPDATE segments SET bytes = bytes - ?3 WHERE log = ?1 AND number = ?2",
             log.Number, Segment.NumberOf(seq), bytes);
 
     /// <summary>Removes the entries below the floor.</summary>
-    public static void Trim(SqliteSession session, long topic, SqliteLog log, long floor)
+    public static void Trim(SqlSession session, long topic, SqlLog log, long floor)
     {
         var gone = session
             .Rows(
-                "SELECT count(*), ifnull(sum(payload_count), 0), ifnull(sum(size), 0) " + Below,
+                "SELECT count(*), coalesce(sum(payload_count), 0), coalesce(sum(size), 0) " + Below,
                 log.Number, floor)
             .Select(
                 row => new LogStatistics(row.GetInt64(0), row.GetInt64(1), row.GetInt64(2), 0, 0))
@@ -48,7 +49,7 @@ internal static class SqliteSegments
             log.Number, floor, topic);
         session.Run(
             "UPDATE topics SET forgotten = forgotten + (SELECT count(position) " + Below
-            + "), forgotten_to = max(forgotten_to, ifnull((SELECT max(position) " + Below
+            + "), forgotten_to = greatest(forgotten_to, coalesce((SELECT max(position) " + Below
             + "), 0)) WHERE number = ?3",
             log.Number, floor, topic);
         session.Run("DELETE " + Below, log.Number, floor);
@@ -61,34 +62,37 @@ internal static class SqliteSegments
         log.FloorMax = floor;
     }
 
-    public static TimeSpan FollowClock(SqliteSession session, long now, TimeSpan passedMax)
+    public static TimeSpan FollowClock(SqlSession session, long now, TimeSpan passedMax)
     {
         var kept = session.Scalar(
-            "SELECT max(CAST(value AS INTEGER), (SELECT ifnull(max(newest), 0) FROM segments)) "
-            + "FROM meta WHERE key = 'clock'");
+            "SELECT greatest(CAST(value AS BIGINT), "
+            + "(SELECT coalesce(max(newest), 0) FROM segments)) FROM meta WHERE key = 'clock'");
         var leap = ClockLeap.Between(kept as long? ?? now, now, (long)passedMax.TotalMilliseconds);
-        if (leap.By != 0)
+        session.Transact(() =>
         {
-            session.Run(
-                "UPDATE segments SET newest = newest + ?1 WHERE newest BETWEEN ?2 AND ?3",
-                leap.By, leap.First, leap.Last);
-        }
+            if (leap.By != 0)
+            {
+                session.Run(
+                    "UPDATE segments SET newest = newest + ?1 WHERE newest BETWEEN ?2 AND ?3",
+                    leap.By, leap.First, leap.Last);
+            }
 
-        session.Run("INSERT OR REPLACE INTO meta(key, value) VALUES('clock', ?1)", now);
+            session.SetMeta("clock", $"{now}");
+        });
         return TimeSpan.FromMilliseconds(leap.By);
     }
 
-    public static ImmutableArray<Segment> Read(SqliteSession session, TopicId topic) =>
+    public static ImmutableArray<Segment> Read(SqlSession session, TopicId topic) =>
     [
         .. session
             .Rows(
-                $"SELECT {SqliteRowMapper.LogColumns}, s.number, s.entries, s.bytes, s.newest, "
-                + "(s.number + 1) * 1024 <= min(delivered, head) "
+                $"SELECT {SqlRowMapper.LogColumns}, s.number, s.entries, s.bytes, s.newest, "
+                + "(s.number + 1) * 1024 <= least(delivered, head) "
                 + "FROM segments s JOIN logs ON logs.number = s.log "
-                + $"WHERE topic = {SqliteQueries.TopicNumber}",
+                + $"WHERE topic = {SqlQueries.TopicNumber}",
                 topic.Hash.ToArray())
             .Select(row => new Segment(
-                SqliteRowMapper.Log(row, 0), row.GetInt64(4), row.GetInt64(5), row.GetInt64(6),
+                SqlRowMapper.Log(row, 0), row.GetInt64(4), row.GetInt64(5), row.GetInt64(6),
                 row.GetInt64(7))
             {
                 CanGo = row.GetBoolean(8),

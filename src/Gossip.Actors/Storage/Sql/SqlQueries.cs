@@ -4,13 +4,13 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>Reads topics and entries from the tables.</summary>
-internal static class SqliteQueries
+internal static class SqlQueries
 {
     /// <summary>The number of the topic whose id is the first parameter.</summary>
     public const string TopicNumber = "(SELECT number FROM topics WHERE id = ?1)";
 
     public const string DeliveredQuery =
-        $"SELECT position, size, {SqliteRowMapper.EntryColumns}, "
+        $"SELECT size, position, {SqlRowMapper.EntryColumns}, "
         + "EXISTS(SELECT 1 FROM late WHERE late.topic = entries.topic "
         + "AND late.position = entries.position) FROM entries "
         + $"WHERE topic = {TopicNumber} AND position > ?2 ORDER BY position";
@@ -21,86 +21,83 @@ internal static class SqliteQueries
         + "AND author = ?2 AND incarnation = ?3 AND admission_seq = ?4 AND admission_id = ?5) "
         + "AND seq >= ?6 AND seq <= ?7";
 
-    public static ImmutableArray<TopicRef> Topics(SqliteSession session) =>
+    public static ImmutableArray<TopicRef> Topics(SqlSession session) =>
     [
         .. session.Rows("SELECT id, name FROM topics ORDER BY name").Select(row => new TopicRef(
-            new(SqliteRowMapper.Id(row, 0).Hash), new(row.GetString(1)))),
+            new(SqlRowMapper.Id(row, 0).Hash), new(row.GetString(1)))),
     ];
 
     public static ImmutableArray<Entry> Read(
-        SqliteSession session, TopicId topic, LogId log, SeqRange slots, int entriesMax,
+        SqlSession session, TopicId topic, LogId log, SeqRange slots, int entriesMax,
         int bytesMax) =>
     [
         .. session
-            .Rows(
-                $"SELECT size, {SqliteRowMapper.EntryColumns} {FromSlots} ORDER BY seq",
-                Key(topic, log, slots))
-            .Page(row => row.GetInt64(0), entriesMax, bytesMax)
-            .Select(row => SqliteRowMapper.Entry(row, 1)),
+            .Page(
+                $"SELECT size, {SqlRowMapper.EntryColumns} {FromSlots} ORDER BY seq",
+                entriesMax, bytesMax, Key(topic, log, slots))
+            .Select(row => SqlRowMapper.Entry(row, 1)),
     ];
 
     public static ImmutableArray<SignedHeader> ReadHeaders(
-        SqliteSession session, TopicId topic, LogId log, SeqRange slots, int max) =>
+        SqlSession session, TopicId topic, LogId log, SeqRange slots, int max) =>
     [
         .. session
             .Rows(
-                $"SELECT {SqliteRowMapper.HeaderColumns} {FromSlots} ORDER BY seq",
-                Key(topic, log, slots))
-            .Take(max)
-            .Select(row => SqliteRowMapper.HeldHeader(row, 0)),
+                $"SELECT {SqlRowMapper.HeaderColumns} {FromSlots} ORDER BY seq LIMIT ?8",
+                [.. Key(topic, log, slots), Math.Max(max, 0)])
+            .Select(row => SqlRowMapper.HeldHeader(row, 0)),
     ];
 
     public static ImmutableArray<DeliveredEntry> ReadDelivered(
-        SqliteSession session, TopicId topic, long after, int entriesMax, int bytesMax)
+        SqlSession session, TopicId topic, long after, int entriesMax, int bytesMax)
     {
         // One transaction, so that the page and the count of missing entries agree.
-        session.Run("BEGIN");
-        var page = session.Rows(DeliveredQuery, topic.Hash.ToArray(), after)
-            .Page(row => row.GetInt64(1), entriesMax, bytesMax)
-            .Select(row => new DeliveredEntry(row.GetInt64(0), SqliteRowMapper.Entry(row, 2))
+        session.Begin(writes: false);
+        var page = session.Page(DeliveredQuery, entriesMax, bytesMax, topic.Hash.ToArray(), after)
+            .Select(row => new DeliveredEntry(row.GetInt64(1), SqlRowMapper.Entry(row, 2))
             {
-                IsLate = row.GetBoolean(6),
+                IsLate = row.GetBoolean(8),
             })
             .ToImmutableArray();
         page = MissedEntries.Mark(
-            page, after, last => SqliteConsumers.CountTakenBack(session, topic, after, last));
-        session.Run("COMMIT");
+            page, after, last => SqlConsumers.CountTakenBack(session, topic, after, last));
+        session.Commit();
         return page;
     }
 
-    public static Entry? Find(SqliteSession session, EntryId id) => session
+    public static Entry? Find(SqlSession session, EntryId id) => session
         .Rows(
-            $"SELECT {SqliteRowMapper.EntryColumns} FROM entries WHERE id = ?1 LIMIT 1",
+            $"SELECT {SqlRowMapper.EntryColumns} FROM entries WHERE id = ?1 LIMIT 1",
             id.Hash.ToArray())
-        .Select(row => SqliteRowMapper.Entry(row, 0))
+        .Select(row => SqlRowMapper.Entry(row, 0))
         .FirstOrDefault();
 
     public static ImmutableArray<StoredEntry> Locate(
-        SqliteSession session, EntryId first, EntryId last, int max) =>
+        SqlSession session, EntryId first, EntryId last, int max) =>
     [
         .. session
             .Rows(
                 // A closure turns the position of what it takes back into a negative one.
-                $"SELECT {SqliteRowMapper.HeaderColumns}, MAX(position, 0), arrival FROM entries "
+                $"SELECT {SqlRowMapper.HeaderColumns}, greatest(position, 0), arrival FROM entries "
                 + "WHERE id BETWEEN ?1 AND ?2 ORDER BY id LIMIT ?3",
                 first.Hash.ToArray(), last.Hash.ToArray(), (long)max)
-            .Select(row => (Header: SqliteRowMapper.HeldHeader(row, 0), Row: row))
+            .Select(row => (Header: SqlRowMapper.HeldHeader(row, 0), Row: row))
             .Select(found => new StoredEntry(
                 found.Header.Topic, found.Header.Id, found.Header.Header.Dot,
                 found.Row.IsDBNull(3) ? 0 : found.Row.GetInt64(3), found.Row.GetInt64(4))),
     ];
 
-    public static long Count(SqliteSession session, TopicId topic, LogId log, SeqRange slots) =>
+    public static long Count(SqlSession session, TopicId topic, LogId log, SeqRange slots) =>
         (long)session.Scalar($"SELECT count(*) {FromSlots}", Key(topic, log, slots))!;
 
-    public static StoreStatistics Statistics(SqliteSession session, TopicId topic) =>
+    public static StoreStatistics Statistics(SqlSession session, TopicId topic) =>
         LogStatistics.Sum(session
             .Rows(
                 "SELECT entries, payloads, bytes, oldest, newest FROM logs "
                 + $"WHERE topic = {TopicNumber}",
                 topic.Hash.ToArray())
-            .Select(row => SqliteRowMapper.Tally(row, 0)));
+            .Select(row => SqlRowMapper.Tally(row, 0)));
 
     private static object?[] Key(TopicId topic, LogId log, SeqRange slots) =>
-        [topic.Hash.ToArray(), .. SqliteRowMapper.Key(log), slots.First, slots.Last];
+        [topic.Hash.ToArray(), .. SqlRowMapper.Key(log), slots.First, slots.Last];
 }

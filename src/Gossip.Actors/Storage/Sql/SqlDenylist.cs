@@ -4,9 +4,9 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>Reads and writes bans and blocks in their table.</summary>
-internal static class SqliteDenylist
+internal static class SqlDenylist
 {
-    public static ImmutableArray<DenylistEntry> Read(SqliteSession session) =>
+    public static ImmutableArray<DenylistEntry> Read(SqlSession session) =>
     [
         .. session
             .Rows("SELECT did, kind, reason, since, until FROM exclusions ORDER BY did, kind")
@@ -16,7 +16,7 @@ internal static class SqliteDenylist
                 row.GetString(2), row.GetInt64(3), row.IsDBNull(4) ? null : row.GetInt64(4))),
     ];
 
-    public static void Write(SqliteSession session, DenylistEntry entry) => session.Run(
+    public static void Write(SqlSession session, DenylistEntry entry) => session.Run(
         "INSERT INTO exclusions(did, kind, reason, since, until) VALUES(?1, ?2, ?3, ?4, ?5) "
         + "ON CONFLICT(did, kind) DO UPDATE SET reason = excluded.reason, "
         + "since = excluded.since, until = excluded.until",
@@ -26,6 +26,6 @@ internal static class SqliteDenylist
         entry.Since,
         entry.Until);
 
-    public static void Remove(SqliteSession session, Did did, DenylistKind kind) => session.Run(
+    public static void Remove(SqlSession session, Did did, DenylistKind kind) => session.Run(
         "DELETE FROM exclusions WHERE did = ?1 AND kind = ?2", did.Key.ToArray(), (long)kind);
 }

@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>Writes a batch to the tables, inside the writer's transaction.</summary>
-internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topics)
+internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 {
     public void Apply(TopicCommit commit)
     {
@@ -15,7 +15,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
             Close(topic, log, record);
             if (record.FloorMax > log.FloorMax)
             {
-                SqliteSegments.Trim(session, topic.Number, log, record.FloorMax);
+                SqlSegments.Trim(session, topic.Number, log, record.FloorMax);
             }
         }
 
@@ -27,7 +27,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
             Insert(topic, log, entry, position, commit.Arrived);
         }
 
-        SqliteSegments.Add(session, commit, log => LogOf(topic, log).Number);
+        SqlSegments.Add(session, commit, log => LogOf(topic, log).Number);
 
         foreach (var (dot, position) in placed)
         {
@@ -43,7 +43,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
         foreach (var record in commit.Keys)
         {
             var log = LogOf(topic, record.StoredPublish.Dot.Log);
-            SqliteConsumers.WriteKey(session, topic.Number, log.Number, record);
+            SqlConsumers.WriteKey(session, topic.Number, log.Number, record);
         }
 
         foreach (var policy in commit.Policies)
@@ -52,9 +52,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
                 "INSERT INTO policies(topic, id, header, signature, payloads) "
                 + "VALUES(?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING",
                 topic.Number, policy.Id.Hash.ToArray(),
-                SqliteSession.Blob(policy.SignedHeader.HeaderBytes),
-                SqliteSession.Blob(policy.SignedHeader.Signature),
-                SqliteSession.Blob(policy.PayloadList));
+                policy.SignedHeader.HeaderBytes, policy.SignedHeader.Signature, policy.PayloadList);
         }
 
         Erase(topic, commit);
@@ -66,7 +64,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
     /// Closes a log at a lower slot. Entries from there on are disputed: kept, but no longer
     /// delivered. Their positions are negated, to tell them from entries that retention removed.
     /// </summary>
-    private void Close(SqliteTopic topic, SqliteLog log, LogRecord record)
+    private void Close(SqlTopic topic, SqlLog log, LogRecord record)
     {
         CommitValidator.CheckClosure(record, log.ClosedAt);
         if (record.ClosedAt is not { } end || end == log.ClosedAt)
@@ -75,7 +73,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
         }
 
         log.ClosedAt = end;
-        var takenBack = session.Run(
+        var takenBack = session.Change(
             "UPDATE entries SET position = -position WHERE log = ?1 AND seq >= ?2 "
             + "AND position > 0",
             log.Number, end);
@@ -87,74 +85,73 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
 
         log.Tally = session
             .Rows(
-                "SELECT count(*), ifnull(sum(payload_count), 0), ifnull(sum(size), 0), "
-                + "ifnull(min(time), 0), ifnull(max(time), 0) FROM entries "
+                "SELECT count(*), coalesce(sum(payload_count), 0), coalesce(sum(size), 0), "
+                + "coalesce(min(time), 0), coalesce(max(time), 0) FROM entries "
                 + "WHERE log = ?1 AND seq < ?2",
                 log.Number, end)
-            .Select(row => SqliteRowMapper.Tally(row, 0))
+            .Select(row => SqlRowMapper.Tally(row, 0))
             .Single();
     }
 
     private void Insert(
-        SqliteTopic topic, SqliteLog log, Entry entry, long? position, long arrival)
+        SqlTopic topic, SqlLog log, Entry entry, long? position, long arrival)
     {
         var header = entry.Header;
         var isDisputed = log.IsDisputed(header.Seq);
         session.Run(
             "INSERT INTO entries(topic, log, seq, position, id, prev, size, payload_count, time, "
-            + "arrival, header, signature, payloads) "
-            + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13)",
+            + "arrival, header, signature, payloads, checksum) "
+            + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)",
             topic.Number, log.Number, header.Seq, isDisputed ? -position : position,
             entry.Id.Hash.ToArray(), header.Prev.Hash.ToArray(), entry.Size, entry.PayloadCount,
-            header.Time, arrival, SqliteSession.Blob(entry.SignedHeader.HeaderBytes),
-            SqliteSession.Blob(entry.SignedHeader.Signature),
-            SqliteSession.Blob(entry.PayloadList));
+            header.Time, arrival, entry.SignedHeader.HeaderBytes, entry.SignedHeader.Signature,
+            entry.PayloadList, SqlRowMapper.Checksum(entry.SignedHeader));
         if (!isDisputed)
         {
             log.Tally = log.Tally.Add(entry);
         }
     }
 
-    private void Erase(SqliteTopic topic, TopicCommit commit)
+    private void Erase(SqlTopic topic, TopicCommit commit)
     {
         foreach (var erasure in commit.Erasures)
         {
-            SqliteErasures.Keep(session, topic.Number, erasure);
+            SqlErasures.Keep(session, topic.Number, erasure);
         }
 
         foreach (var erasure in commit.Erased)
         {
             if (topic.Logs.TryGetValue(erasure.Dot.Log, out var log)
-                && SqliteErasures.Apply(session, log, erasure))
+                && SqlErasures.Apply(session, log, erasure))
             {
                 WriteTally(log);
             }
         }
     }
 
-    private void Place(SqliteTopic topic, Dot dot, long position)
+    private void Place(SqlTopic topic, Dot dot, long position)
     {
         var log = topic.Logs.GetValueOrDefault(dot.Log);
-        var changed = log is null ? 0 : session.Run(
+        var changed = log is null ? 0 : session.Change(
             "UPDATE entries SET position = ?1 WHERE log = ?2 AND seq = ?3 AND position IS NULL",
             log.IsDisputed(dot.Seq) ? -position : position, log.Number, dot.Seq);
         Invariant.Holds(changed == 1, $"{dot} is placed but not stored, or placed twice.");
     }
 
-    private SqliteLog LogOf(SqliteTopic topic, LogId id)
+    private SqlLog LogOf(SqlTopic topic, LogId id)
     {
         if (!topic.Logs.TryGetValue(id, out var log))
         {
             var number = session.RowId(
-                $"INSERT INTO logs(topic, {SqliteRowMapper.LogColumns}) VALUES(?1, ?2, ?3, ?4, ?5)",
-                [topic.Number, .. SqliteRowMapper.Key(id)]);
+                $"INSERT INTO logs(topic, {SqlRowMapper.LogColumns}) VALUES(?1, ?2, ?3, ?4, ?5)",
+                [topic.Number, .. SqlRowMapper.Key(id)]);
             topic.Logs.Add(id, log = new(number));
         }
 
         return log;
     }
 
-    private void WriteLogs(SqliteTopic topic, TopicCommit commit)
+    private void WriteLogs(SqlTopic topic, TopicCommit commit)
     {
         var unrecorded = commit.Entries.Select(e => e.Header.Log).ToHashSet();
         foreach (var record in commit.Logs)
@@ -168,7 +165,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
                 log.Number, record.Floor, record.Head, record.HeadId.Hash.ToArray(),
                 record.Delivered, record.DeliveredId.Hash.ToArray(), log.Tally.Entries,
                 log.Tally.Payloads, log.Tally.Bytes, log.Tally.Oldest, log.Tally.Newest,
-                SqliteRowMapper.Text(record.Lost), record.FloorMax);
+                SqlRowMapper.Text(record.Lost), record.FloorMax);
             if (record.ClosedAt is not null)
             {
                 WriteClosure(log, record);
@@ -181,7 +178,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
         }
     }
 
-    private void WriteTally(SqliteLog log) => session.Run(
+    private void WriteTally(SqlLog log) => session.Run(
         "UPDATE logs SET entries = ?2, payloads = ?3, bytes = ?4, oldest = ?5, newest = ?6 "
         + "WHERE number = ?1",
         log.Number,
@@ -191,7 +188,7 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
         log.Tally.Oldest,
         log.Tally.Newest);
 
-    private void WriteClosure(SqliteLog log, LogRecord record)
+    private void WriteClosure(SqlLog log, LogRecord record)
     {
         var proof = record.Closure?.Proof;
         session.Run(
@@ -200,14 +197,11 @@ internal sealed class SqliteCommit(SqliteSession session, SqliteTopicCache topic
             + "WHERE number = ?1",
             log.Number, record.ClosedAt,
             record.PolicyEnd == long.MaxValue ? null : record.PolicyEnd,
-            Blob(proof?.First.HeaderBytes), Blob(proof?.First.Signature),
-            Blob(proof?.Second.HeaderBytes), Blob(proof?.Second.Signature));
-
-        static object? Blob(ReadOnlyMemory<byte>? bytes) =>
-            bytes is { } some ? SqliteSession.Blob(some) : null;
+            proof?.First.HeaderBytes, proof?.First.Signature,
+            proof?.Second.HeaderBytes, proof?.Second.Signature);
     }
 
-    private void WriteTopic(SqliteTopic topic, TopicCommit commit)
+    private void WriteTopic(SqlTopic topic, TopicCommit commit)
     {
         if (!commit.Placements.IsEmpty)
         {

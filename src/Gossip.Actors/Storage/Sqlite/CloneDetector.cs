@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-
 namespace Gossip.Actors.Storage;
 
 /// <summary>
@@ -18,12 +16,8 @@ namespace Gossip.Actors.Storage;
 /// it after that. Not detected are a virtual machine's snapshot, which restores the system's times
 /// too, and the copy of a store that was not closed, put back in place.
 /// </remarks>
-internal sealed class CloneDetector(
-    SqliteSession session, string file, string forget = CloneDetector.ForgetInTopics)
+internal sealed class CloneDetector(SqlSession session, string file)
 {
-    private const int EpochBytes = 16;
-    private const string ForgetInTopics = "UPDATE topics SET own_incarnation = NULL";
-
     private readonly EpochFile _epochs = new(Path.GetDirectoryName(file)!);
 
     /// <summary>State of the store's files before the first connection opens them.</summary>
@@ -39,20 +33,20 @@ internal sealed class CloneDetector(
     {
         var identity = FileIdentity.Of(file);
         var reason = WhyMoved(identity, found);
-        var epoch = Draw();
+        var epoch = EpochFile.Draw();
         session.Transact(() =>
         {
             if (reason is not null)
             {
-                session.Run(forget);
+                session.Run(SqlTopicCache.EndIncarnations);
             }
 
-            Set("epoch_before", Get("epoch"));
-            Set("epoch", epoch);
-            Set("closed", "no");
-            Set("device", identity.Device);
-            Set("inode", identity.Inode);
-            Set("machine", identity.Machine);
+            session.SetMeta("epoch_before", Get("epoch"));
+            session.SetMeta("epoch", epoch);
+            session.SetMeta("closed", "no");
+            session.SetMeta("device", identity.Device);
+            session.SetMeta("inode", identity.Inode);
+            session.SetMeta("machine", identity.Machine);
         });
         _epochs.Write(epoch);
         return reason;
@@ -60,13 +54,13 @@ internal sealed class CloneDetector(
 
     public void Leave()
     {
-        var epoch = Draw();
+        var epoch = EpochFile.Draw();
         _epochs.Write(epoch);
         session.Transact(() =>
         {
-            Set("epoch_before", epoch);
-            Set("epoch", epoch);
-            Set("closed", "yes");
+            session.SetMeta("epoch_before", epoch);
+            session.SetMeta("epoch", epoch);
+            session.SetMeta("closed", "yes");
         });
     }
 
@@ -107,15 +101,5 @@ internal sealed class CloneDetector(
         return why is null ? null : $"'{file}' moved: {why}. Own logs begin anew.";
     }
 
-    private string? Get(string key) =>
-        (string?)session.Scalar("SELECT value FROM meta WHERE key = ?1", key);
-
-    private void Set(string key, string? value) => session.Run(
-        "INSERT INTO meta(key, value) VALUES(?1, ?2) "
-        + "ON CONFLICT(key) DO UPDATE SET value = excluded.value",
-        key,
-        value);
-
-    private static string Draw() =>
-        Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(EpochBytes));
+    private string? Get(string key) => session.GetMeta(key);
 }

@@ -1,14 +1,15 @@
+using System.Data.Common;
 using System.Globalization;
+using System.Numerics;
 using Gossip.Actors.Protocol;
-using Microsoft.Data.Sqlite;
 
 namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// Converts rows into the objects that they store. Throws a <see cref="FormatException"/> for
-/// malformed ones, which <see cref="SqliteErrors"/> reports as corruption.
+/// malformed ones, which <see cref="ISqlDatabase.Map"/> reports as corruption.
 /// </summary>
-internal static class SqliteRowMapper
+internal static class SqlRowMapper
 {
     /// <summary>Columns that <see cref="Log"/> reads.</summary>
     public const string LogColumns = "author, incarnation, admission_seq, admission_id";
@@ -21,22 +22,22 @@ internal static class SqliteRowMapper
 
     public const string HeaderColumns = "id, header, signature";
 
-    public const string EntryColumns = HeaderColumns + ", payloads";
+    public const string EntryColumns = HeaderColumns + ", payloads, checksum, number";
 
-    public static byte[] Bytes(SqliteDataReader row, int column) =>
+    public static byte[] Bytes(DbDataReader row, int column) =>
         row.GetFieldValue<byte[]>(column);
 
-    public static EntryId Id(SqliteDataReader row, int column) =>
+    public static EntryId Id(DbDataReader row, int column) =>
         new(Hash.Read(Bytes(row, column)));
 
-    public static LogStatistics Tally(SqliteDataReader row, int column) => new(
+    public static LogStatistics Tally(DbDataReader row, int column) => new(
         row.GetInt64(column),
         row.GetInt64(column + 1),
         row.GetInt64(column + 2),
         row.GetInt64(column + 3),
         row.GetInt64(column + 4));
 
-    public static LogId Log(SqliteDataReader row, int column) => new(
+    public static LogId Log(DbDataReader row, int column) => new(
         Did.FromKey(Bytes(row, column)),
         unchecked((ulong)row.GetInt64(column + 1)),
         new(row.GetInt64(column + 2), Id(row, column + 3)));
@@ -49,7 +50,7 @@ internal static class SqliteRowMapper
         log.Invitation.Id.Hash.ToArray(),
     ];
 
-    public static LogRecord Record(SqliteDataReader row, int column) => new()
+    public static LogRecord Record(DbDataReader row, int column) => new()
     {
         Log = Log(row, column),
         Floor = row.GetInt64(column + 4),
@@ -77,7 +78,7 @@ internal static class SqliteRowMapper
         static long Number(string digits) => long.Parse(digits, CultureInfo.InvariantCulture);
     }
 
-    private static LogClosure ClosureOf(SqliteDataReader row, int column)
+    private static LogClosure ClosureOf(DbDataReader row, int column)
     {
         var proof = new ClosureProof(Header(row, column), Header(row, column + 2));
         return proof.Slot is { } slot
@@ -85,12 +86,46 @@ internal static class SqliteRowMapper
             : throw new FormatException("a stored proof proves nothing");
     }
 
-    /// <summary>Reads an entry from <see cref="EntryColumns"/>.</summary>
-    public static Entry Entry(SqliteDataReader row, int column) =>
-        new(HeldHeader(row, column), Bytes(row, column + 3));
+    /// <summary>Reads an entry from <see cref="EntryColumns"/>, and checks all its bytes.</summary>
+    public static Entry Entry(DbDataReader row, int column)
+    {
+        try
+        {
+            var entry = new Entry(HeldHeader(row, column), Bytes(row, column + 3));
+            var checksum = column + 4;
+            if (!row.IsDBNull(checksum) && row.GetInt64(checksum) != Checksum(entry.SignedHeader))
+            {
+                throw new FormatException("its signature is wrong");
+            }
+
+            return entry.IsErased
+                || Hash.OfBytes(entry.PayloadList.Span) == entry.Header.PayloadHash
+                ? entry
+                : throw new FormatException("its payloads are not those that were signed");
+        }
+        catch (FormatException e)
+        {
+            throw new DamagedRowException(row.GetInt64(column + 5), e.Message);
+        }
+    }
+
+    /// <summary>
+    /// CRC-32C of the signature, the one part that no hash covers. To verify it at each read would
+    /// take a thousand times as long.
+    /// </summary>
+    public static long Checksum(SignedHeader header)
+    {
+        var sum = uint.MaxValue;
+        foreach (var part in header.Signature.Span)
+        {
+            sum = BitOperations.Crc32C(sum, part);
+        }
+
+        return ~sum;
+    }
 
     /// <summary>Reads a header and checks its id, so that damaged data is never served.</summary>
-    public static SignedHeader HeldHeader(SqliteDataReader row, int column)
+    public static SignedHeader HeldHeader(DbDataReader row, int column)
     {
         var header = Header(row, column + 1);
         return header.Id == Id(row, column)
@@ -98,7 +133,7 @@ internal static class SqliteRowMapper
             : throw new FormatException($"{header.Header.Dot} changed since it was stored");
     }
 
-    private static SignedHeader Header(SqliteDataReader row, int column)
+    private static SignedHeader Header(DbDataReader row, int column)
     {
         var bytes = Bytes(row, column);
         return EntryFormat.TryDecodeHeader(bytes, out var header)

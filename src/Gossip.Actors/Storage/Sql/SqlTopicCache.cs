@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using System.Data.Common;
+using System.Security.Cryptography;
 using Gossip.Actors.Protocol;
-using Microsoft.Data.Sqlite;
 
 namespace Gossip.Actors.Storage;
 
@@ -8,15 +9,18 @@ namespace Gossip.Actors.Storage;
 /// Cache of topics and logs, so that the writer need not query them each time. Only the writer's
 /// thread uses it. After a rollback the affected topics are dropped and read again.
 /// </summary>
-internal sealed class SqliteTopicCache(SqliteSession session)
+internal sealed class SqlTopicCache(SqlSession session)
 {
+    /// <summary>Makes this node write in new logs.</summary>
+    public const string EndIncarnations = "UPDATE topics SET own_incarnation = NULL";
+
     public const string IslandsQuery =
         "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq > ?2 AND seq < ?3 ORDER BY seq";
 
     private const string EdgeQuery =
         "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq = ?2";
 
-    private readonly Dictionary<TopicId, SqliteTopic> _known = [];
+    private readonly Dictionary<TopicId, SqlTopic> _known = [];
     private readonly Dictionary<TopicId, long> _generations = [];
 
     public void Forget(TopicId topic) => _known.Remove(topic);
@@ -37,16 +41,15 @@ internal sealed class SqliteTopicCache(SqliteSession session)
     {
         var id = topic.Id.Hash.ToArray();
         session.Run(
-            "INSERT INTO topics(id, name, history) VALUES(?1, ?2, randomblob(8)) "
-            + "ON CONFLICT DO NOTHING",
-            id, topic.Name.Value);
+            "INSERT INTO topics(id, name, history) VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING",
+            id, topic.Name.Value, RandomNumberGenerator.GetBytes(8));
         if (session.Scalar("SELECT name FROM topics WHERE id = ?1", id) is null)
         {
             throw CommitValidator.Named(topic);
         }
     }
 
-    public SqliteTopic Get(TopicId topic, object name)
+    public SqlTopic Get(TopicId topic, object name)
     {
         if (_known.TryGetValue(topic, out var known))
         {
@@ -55,18 +58,18 @@ internal sealed class SqliteTopicCache(SqliteSession session)
 
         known = session
             .Rows("SELECT number, position FROM topics WHERE id = ?1", topic.Hash.ToArray())
-            .Select(row => new SqliteTopic(row.GetInt64(0)) { Position = row.GetInt64(1) })
+            .Select(row => new SqlTopic(row.GetInt64(0)) { Position = row.GetInt64(1) })
             .SingleOrDefault() ?? throw CommitValidator.TopicUnknown(name);
         var logs = session.Rows(
-            $"SELECT {SqliteRowMapper.LogColumns}, number, closed_at, entries, payloads, bytes, "
+            $"SELECT {SqlRowMapper.LogColumns}, number, closed_at, entries, payloads, bytes, "
             + "oldest, newest, floor_max FROM logs WHERE topic = ?1",
             known.Number);
         foreach (var row in logs)
         {
-            known.Logs.Add(SqliteRowMapper.Log(row, 0), new(row.GetInt64(4))
+            known.Logs.Add(SqlRowMapper.Log(row, 0), new(row.GetInt64(4))
             {
                 ClosedAt = row.IsDBNull(5) ? null : row.GetInt64(5),
-                Tally = SqliteRowMapper.Tally(row, 6),
+                Tally = SqlRowMapper.Tally(row, 6),
                 FloorMax = row.GetInt64(11),
             });
         }
@@ -83,8 +86,8 @@ internal sealed class SqliteTopicCache(SqliteSession session)
             "SELECT own_incarnation FROM topics WHERE number = ?1", topic.Number);
         var records = session
             .Rows(
-                $"SELECT {SqliteRowMapper.RecordColumns} FROM logs WHERE topic = ?1", topic.Number)
-            .Select(row => SqliteRowMapper.Record(row, 0))
+                $"SELECT {SqlRowMapper.RecordColumns} FROM logs WHERE topic = ?1", topic.Number)
+            .Select(row => SqlRowMapper.Record(row, 0))
             .OrderBy(record => record.Log)
             .ToImmutableArray();
         return new()
@@ -99,12 +102,12 @@ internal sealed class SqliteTopicCache(SqliteSession session)
             [
                 .. session
                     .Rows(
-                        $"SELECT {SqliteRowMapper.EntryColumns} FROM policies WHERE topic = ?1 "
-                        + "ORDER BY number",
+                        $"SELECT {SqlRowMapper.HeaderColumns}, payloads, NULL, number "
+                        + "FROM policies WHERE topic = ?1 ORDER BY number",
                         topic.Number)
-                    .Select(row => SqliteRowMapper.Entry(row, 0)),
+                    .Select(row => SqlRowMapper.Entry(row, 0)),
             ],
-            Erasures = [.. SqliteErasures.Read(session, topic.Number)],
+            Erasures = [.. SqlErasures.Read(session, topic.Number)],
         };
     }
 
@@ -116,23 +119,23 @@ internal sealed class SqliteTopicCache(SqliteSession session)
             .Rows(EdgeQuery, log, seq)
             .Select(row => Island(record.Log, row))));
 
-    private static OutOfOrderEntry Island(LogId log, SqliteDataReader row) =>
-        new(new(log, row.GetInt64(0)), SqliteRowMapper.Id(row, 1), SqliteRowMapper.Id(row, 2));
+    private static OutOfOrderEntry Island(LogId log, DbDataReader row) =>
+        new(new(log, row.GetInt64(0)), SqlRowMapper.Id(row, 1), SqlRowMapper.Id(row, 2));
 }
 
 /// <summary>One topic as the writer knows it.</summary>
-internal sealed class SqliteTopic(long number)
+internal sealed class SqlTopic(long number)
 {
     public long Number => number;
 
     /// <summary>The last position that was assigned.</summary>
     public long Position { get; set; }
 
-    public Dictionary<LogId, SqliteLog> Logs { get; } = [];
+    public Dictionary<LogId, SqlLog> Logs { get; } = [];
 }
 
 /// <summary>One log as the writer knows it.</summary>
-internal sealed class SqliteLog(long number)
+internal sealed class SqlLog(long number)
 {
     public long Number => number;
 

@@ -127,8 +127,11 @@ internal static class SqliteSchema
             SELECT 1 FROM logs WHERE logs.topic = topics.number AND floor_max > 1);
         """;
 
+    /// <summary>See <see cref="SqlRowMapper.Checksum"/>. Older entries have none.</summary>
+    private const string Checksums = "ALTER TABLE entries ADD COLUMN checksum INTEGER";
+
     public static readonly IReadOnlyList<string> Migrations =
-        [First, Second, Third, Exclusions, Erasures, Retention, History];
+        [First, Second, Third, Exclusions, Erasures, Retention, History, Checksums];
 
     public static void Migrate(
         SqliteSession session, string file, IReadOnlyList<string> migrations)
@@ -136,13 +139,13 @@ internal static class SqliteSchema
         var version = Number(session, "PRAGMA user_version");
         if (version > migrations.Count)
         {
-            throw SqliteErrors.Newer(file, version, migrations.Count);
+            throw StoreException.Newer(file, version, migrations.Count);
         }
 
         var isOurs = Number(session, "PRAGMA application_id") == ApplicationId;
         if (!isOurs && (version > 0 || Number(session, "SELECT count(*) FROM sqlite_master") > 0))
         {
-            throw SqliteErrors.Corrupt(file, "it is another program's database");
+            throw new SqliteDatabase(file).Corrupt("it is another program's database");
         }
 
         for (var next = version; next < migrations.Count; next++)

@@ -1,42 +1,42 @@
 using System.Collections.Immutable;
+using System.Data.Common;
 using Gossip.Actors.Protocol;
-using Microsoft.Data.Sqlite;
 
 namespace Gossip.Actors.Storage;
 
 /// <summary>Reads and writes consumers' positions and publish keys in the tables.</summary>
-internal static class SqliteConsumers
+internal static class SqlConsumers
 {
     private const string Query =
-        $"SELECT name, position FROM subscriptions WHERE topic = {SqliteQueries.TopicNumber}";
+        $"SELECT name, position FROM subscriptions WHERE topic = {SqlQueries.TopicNumber}";
 
-    public static ImmutableArray<ConsumerOffset> Read(SqliteSession session, TopicId topic) =>
+    public static ImmutableArray<ConsumerOffset> Read(SqlSession session, TopicId topic) =>
         [.. session.Rows($"{Query} ORDER BY name", topic.Hash.ToArray()).Select(Of)];
 
-    public static ConsumerOffset? Find(SqliteSession session, TopicId topic, string name) => session
+    public static ConsumerOffset? Find(SqlSession session, TopicId topic, string name) => session
         .Rows($"{Query} AND name = ?2", topic.Hash.ToArray(), name)
         .Select(Of)
         .SingleOrDefault();
 
-    public static void Write(SqliteSession session, SqliteTopic topic, ConsumerOffset reader) =>
+    public static void Write(SqlSession session, SqlTopic topic, ConsumerOffset reader) =>
         session.Run(
             "INSERT INTO subscriptions(topic, name, position) VALUES(?1, ?2, ?3) "
             + "ON CONFLICT(topic, name) DO UPDATE SET position = excluded.position",
             topic.Number, reader.Name, reader.Position);
 
-    public static void Remove(SqliteSession session, TopicId topic, string name) => session.Run(
-        $"DELETE FROM subscriptions WHERE topic = {SqliteQueries.TopicNumber} AND name = ?2",
+    public static void Remove(SqlSession session, TopicId topic, string name) => session.Run(
+        $"DELETE FROM subscriptions WHERE topic = {SqlQueries.TopicNumber} AND name = ?2",
         topic.Hash.ToArray(),
         name);
 
     /// <summary>Counts later entries; one by one only up to the last that was removed.</summary>
-    public static long CountAfter(SqliteSession session, TopicId topic, long position) =>
+    public static long CountAfter(SqlSession session, TopicId topic, long position) =>
         (long)(session.Scalar(
-            "SELECT position - max(?2, forgotten_to) "
+            "SELECT position - greatest(?2, forgotten_to) "
             + "+ (SELECT count(*) FROM entries WHERE topic = topics.number "
             + "AND entries.position > ?2 AND entries.position <= forgotten_to) "
             + "- (SELECT count(*) FROM entries WHERE topic = topics.number "
-            + "AND entries.position < -max(?2, forgotten_to)) FROM topics WHERE id = ?1",
+            + "AND entries.position < -greatest(?2, forgotten_to)) FROM topics WHERE id = ?1",
             topic.Hash.ToArray(), position) ?? throw CommitValidator.TopicUnknown(topic));
 
     /// <summary>
@@ -44,39 +44,40 @@ internal static class SqliteConsumers
     /// returns the length of the range.
     /// </summary>
     public static long CountTakenBack(
-        SqliteSession session, TopicId topic, long after, long last) => (long)session.Scalar(
+        SqlSession session, TopicId topic, long after, long last) => (long)session.Scalar(
             "SELECT CASE WHEN forgotten_to <= ?2 THEN ?3 - ?2 ELSE (SELECT count(*) FROM entries "
             + "WHERE topic = topics.number AND entries.position BETWEEN -?3 AND -?2 - 1) END "
             + "FROM topics WHERE id = ?1",
             topic.Hash.ToArray(), after, last)!;
 
-    public static DeliveryHistory History(SqliteSession session, TopicId topic) => session
+    public static DeliveryHistory History(SqlSession session, TopicId topic) => session
         .Rows(
-            "SELECT hex(history), taken_back, forgotten, forgotten_to, "
-            + "(SELECT ifnull(group_concat(name), '') FROM former_actors "
+            "SELECT history, taken_back, forgotten, forgotten_to, "
+            + "(SELECT coalesce(string_agg(name, ','), '') FROM former_actors "
             + "WHERE topic = topics.number) FROM topics WHERE id = ?1",
             topic.Hash.ToArray())
         .Select(row => new DeliveryHistory(
-            row.GetString(0), row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetString(4)))
+            Convert.ToHexString(SqlRowMapper.Bytes(row, 0)),
+            row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetString(4)))
         .SingleOrDefault() ?? throw CommitValidator.TopicUnknown(topic);
 
-    public static StoredPublish? FindKey(SqliteSession session, TopicId topic, PublishKey key) =>
+    public static StoredPublish? FindKey(SqlSession session, TopicId topic, PublishKey key) =>
         session.Rows(
-            $"SELECT {SqliteRowMapper.LogColumns}, keys.seq, first, count, keys.id, keys.position "
+            $"SELECT {SqlRowMapper.LogColumns}, keys.seq, first, count, keys.id, keys.position "
             + "FROM keys JOIN logs ON logs.number = keys.log "
-            + $"WHERE keys.topic = {SqliteQueries.TopicNumber} AND key = ?2 "
+            + $"WHERE keys.topic = {SqlQueries.TopicNumber} AND key = ?2 "
             + "AND (closed_at IS NULL OR keys.seq < closed_at)",
             topic.Hash.ToArray(), key.Value)
             .Select(row => new StoredPublish(
-                SqliteRowMapper.Id(row, 7), new(SqliteRowMapper.Log(row, 0), row.GetInt64(4)),
+                SqlRowMapper.Id(row, 7), new(SqlRowMapper.Log(row, 0), row.GetInt64(4)),
                 row.GetInt32(5), row.GetInt32(6), row.GetInt64(8)))
             .SingleOrDefault();
 
     /// <summary>Writes a key; replaces only a disputed publish, which does not count.</summary>
     public static void WriteKey(
-        SqliteSession session, long topic, long log, PublishKeyRecord record)
+        SqlSession session, long topic, long log, PublishKeyRecord record)
     {
-        var written = session.Run(
+        var written = session.Change(
             "INSERT INTO keys(topic, key, log, seq, first, count, id, position) "
             + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT(topic, key) DO UPDATE SET "
             + "log = excluded.log, seq = excluded.seq, first = excluded.first, "
@@ -89,5 +90,5 @@ internal static class SqliteConsumers
     }
 
     private static ConsumerOffset Of(
-        SqliteDataReader row) => new(row.GetString(0), row.GetInt64(1));
+        DbDataReader row) => new(row.GetString(0), row.GetInt64(1));
 }

@@ -1,0 +1,79 @@
+using System.Net.Sockets;
+using Gossip.Actors.Protocol;
+using Npgsql;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>A database of PostgreSQL, and what its errors mean for the person who runs the node.
+/// </summary>
+internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
+{
+    /// <summary>Sessions keep their connections: a pool would keep the writer's lock.</summary>
+    private readonly NpgsqlConnectionStringBuilder _settings = new(connectionString)
+    {
+        Pooling = false,
+        Enlist = false,
+        MaxAutoPrepare = 100,
+        SearchPath = PostgresSchema.Name,
+    };
+
+    public string Name =>
+        $"{_settings.Host}:{_settings.Port}/{_settings.Database ?? _settings.Username}";
+
+    /// <summary>The lock is free only when the transaction before has ended, either way.</summary>
+    public bool SurvivesUnknownOutcome => true;
+
+    public SqlSession OpenReader() => new PostgresSession(this);
+
+    public NpgsqlConnection Connect(Action<NpgsqlConnection> prepare)
+    {
+        var connection = new NpgsqlConnection(_settings.ConnectionString);
+        try
+        {
+            connection.Open();
+            prepare(connection);
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    public bool IsOfOneBatch(Exception e) => e is InvariantException
+        or StoreException { Fault: StoreFault.Superseded }
+        or PostgresException { SqlState: PostgresErrorCodes.UniqueViolation };
+
+    /// <summary>FATAL and PANIC may come after the commit was written.</summary>
+    public bool IsKnownRollback(Exception e) =>
+        e is PostgresException { InvariantSeverity: "ERROR" };
+
+    public Exception Map(Exception e) => e switch
+    {
+        PostgresException { SqlState: PostgresErrorCodes.UniqueViolation } =>
+            new InvariantException($"An entry or a position is stored twice ({e.Message})."),
+        PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } => Explain(
+            StoreFault.Locked, "is locked by another node or program. Each node needs its own", e),
+        PostgresException { SqlState: PostgresErrorCodes.DiskFull } =>
+            Explain(StoreFault.Full, "has no room left. Free space on its server", e),
+        PostgresException
+        {
+            SqlState: PostgresErrorCodes.ReadOnlySqlTransaction
+                or PostgresErrorCodes.InsufficientPrivilege,
+        } => Explain(
+            StoreFault.ReadOnly, "takes no writes. Name the primary, and the database's owner", e),
+        PostgresException
+        {
+            SqlState: PostgresErrorCodes.DataCorrupted or PostgresErrorCodes.IndexCorrupted,
+        }
+        or FormatException => Explain(
+            StoreFault.Corrupt, "is damaged. Start on an empty one: peers bring the entries", e),
+        NpgsqlException or SocketException or TimeoutException => Explain(
+            StoreFault.Io, "cannot be used. Check its server, and the connection string", e),
+        _ => e,
+    };
+
+    private StoreException Explain(StoreFault fault, string advice, Exception e) =>
+        new(fault, $"The database '{Name}' {advice} ({e.Message.Split('\n')[0]}).", inner: e);
+}

@@ -1,0 +1,100 @@
+using System.Globalization;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// The tables of <see cref="SqliteSchema"/> in PostgreSQL. The n-th migration leads to version n. A
+/// released migration is never edited.
+/// </summary>
+internal static class PostgresSchema
+{
+    /// <summary>The schema that holds all tables, apart from the application's.</summary>
+    public const string Name = "gossip";
+
+    /// <summary>
+    /// Names sort by their bytes, as in every store. Payloads are not compressed: that takes longer
+    /// than all else.
+    /// </summary>
+    private const string First = """
+        CREATE TABLE topics(
+            number bigserial PRIMARY KEY, id bytea NOT NULL UNIQUE,
+            name text COLLATE "C" NOT NULL UNIQUE, own_incarnation bigint, history bytea NOT NULL,
+            position bigint NOT NULL DEFAULT 0, taken_back bigint NOT NULL DEFAULT 0,
+            forgotten bigint NOT NULL DEFAULT 0, forgotten_to bigint NOT NULL DEFAULT 0);
+        CREATE TABLE logs(
+            number bigserial PRIMARY KEY, topic bigint NOT NULL,
+            author bytea NOT NULL, incarnation bigint NOT NULL,
+            admission_seq bigint NOT NULL, admission_id bytea NOT NULL,
+            floor bigint NOT NULL DEFAULT 1, floor_max bigint NOT NULL DEFAULT 1,
+            head bigint NOT NULL DEFAULT 0, delivered bigint NOT NULL DEFAULT 0,
+            head_id bytea NOT NULL DEFAULT decode(repeat('00', 32), 'hex'),
+            delivered_id bytea NOT NULL DEFAULT decode(repeat('00', 32), 'hex'),
+            closed_at bigint, policy_end bigint, proof_first bytea, proof_first_signature bytea,
+            proof_second bytea, proof_second_signature bytea, lost text NOT NULL DEFAULT '',
+            entries bigint NOT NULL DEFAULT 0, payloads bigint NOT NULL DEFAULT 0,
+            bytes bigint NOT NULL DEFAULT 0, oldest bigint NOT NULL DEFAULT 0,
+            newest bigint NOT NULL DEFAULT 0,
+            UNIQUE(topic, author, incarnation, admission_seq, admission_id));
+        CREATE TABLE entries(
+            number bigserial PRIMARY KEY, topic bigint NOT NULL, log bigint NOT NULL,
+            seq bigint NOT NULL, position bigint, size bigint NOT NULL,
+            payload_count bigint NOT NULL, time bigint NOT NULL, arrival bigint NOT NULL,
+            checksum bigint NOT NULL, id bytea NOT NULL, prev bytea NOT NULL,
+            header bytea NOT NULL, signature bytea NOT NULL, payloads bytea NOT NULL);
+        ALTER TABLE entries ALTER payloads SET STORAGE EXTERNAL;
+        CREATE UNIQUE INDEX entries_by_slot ON entries(log, seq);
+        CREATE INDEX entries_by_id ON entries(id);
+        CREATE UNIQUE INDEX entries_by_position ON entries(topic, position)
+            WHERE position IS NOT NULL;
+        CREATE TABLE keys(
+            topic bigint NOT NULL, key text COLLATE "C" NOT NULL, log bigint NOT NULL,
+            seq bigint NOT NULL, first bigint NOT NULL, count bigint NOT NULL, id bytea NOT NULL,
+            position bigint NOT NULL, PRIMARY KEY(topic, key));
+        CREATE TABLE policies(
+            number bigserial PRIMARY KEY, topic bigint NOT NULL, id bytea NOT NULL,
+            header bytea NOT NULL, signature bytea NOT NULL, payloads bytea NOT NULL,
+            UNIQUE(topic, id));
+        CREATE TABLE erasures(
+            number bigserial PRIMARY KEY, topic bigint NOT NULL,
+            author bytea NOT NULL, incarnation bigint NOT NULL,
+            admission_seq bigint NOT NULL, admission_id bytea NOT NULL, seq bigint NOT NULL,
+            id bytea NOT NULL, erased_by bytea NOT NULL, signature bytea NOT NULL,
+            UNIQUE(topic, author, incarnation, admission_seq, admission_id, seq, id, erased_by,
+                signature));
+        CREATE TABLE exclusions(
+            did bytea NOT NULL, kind bigint NOT NULL, reason text NOT NULL,
+            since bigint NOT NULL, until bigint, PRIMARY KEY(did, kind));
+        CREATE TABLE segments(
+            log bigint NOT NULL, number bigint NOT NULL, entries bigint NOT NULL,
+            bytes bigint NOT NULL, newest bigint NOT NULL, PRIMARY KEY(log, number));
+        CREATE TABLE late(
+            topic bigint NOT NULL, position bigint NOT NULL, PRIMARY KEY(topic, position));
+        CREATE TABLE subscriptions(
+            topic bigint NOT NULL, name text COLLATE "C" NOT NULL, position bigint NOT NULL,
+            PRIMARY KEY(topic, name));
+        CREATE TABLE former_actors(topic bigint NOT NULL, name text NOT NULL);
+        """;
+
+    private static readonly string[] Migrations = [First];
+
+    /// <summary>Migrates in one transaction, under the writer's lock.</summary>
+    public static void Migrate(PostgresWriterSession session, string database) =>
+        session.Transact(() =>
+        {
+            // IF NOT EXISTS would need the right to create it, also where it exists.
+            if (session.Scalar("SELECT current_schema()") is null)
+            {
+                session.Execute($"CREATE SCHEMA {Name}");
+            }
+
+            session.Execute("CREATE TABLE IF NOT EXISTS meta(key text PRIMARY KEY, value text)");
+            var version = int.Parse(session.GetMeta("schema") ?? "0", CultureInfo.InvariantCulture);
+            if (version > Migrations.Length)
+            {
+                throw StoreException.Newer(database, version, Migrations.Length);
+            }
+
+            Array.ForEach(Migrations[version..], session.Execute);
+            session.SetMeta("schema", $"{Migrations.Length}");
+        });
+}

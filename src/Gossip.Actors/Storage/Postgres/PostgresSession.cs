@@ -1,0 +1,198 @@
+using System.Data;
+using System.Data.Common;
+using Npgsql;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// A connection to PostgreSQL. The statements of a transaction travel together, so that a commit of
+/// any size takes two round trips. A connection that broke between transactions is made anew.
+/// </summary>
+internal class PostgresSession(PostgresDatabase database) : SqlSession
+{
+    private readonly List<(string Sql, object?[] Values)> _waiting = [];
+    private NpgsqlConnection? _connection;
+    private Transaction _transaction;
+
+    private enum Transaction
+    {
+        None,
+
+        /// <summary>The server knows nothing of it yet.</summary>
+        Waiting,
+
+        Open,
+    }
+
+    public override void Execute(string sql)
+    {
+        Flush();
+        using var command = new NpgsqlCommand(sql, Connection);
+        command.ExecuteNonQuery();
+    }
+
+    public override void Run(string sql, params object?[] values)
+    {
+        _waiting.Add((sql, values));
+        if (_transaction == Transaction.None)
+        {
+            Flush();
+        }
+    }
+
+    public override void Flush()
+    {
+        if (_waiting.Count > 0)
+        {
+            Send(batch => batch.ExecuteNonQuery());
+        }
+    }
+
+    public override int Change(string sql, params object?[] values)
+    {
+        _waiting.Add((sql, values));
+        return Send(batch =>
+        {
+            batch.ExecuteNonQuery();
+            return batch.BatchCommands[^1].RecordsAffected;
+        });
+    }
+
+    public override long RowId(string sql, params object?[] values) =>
+        (long)Scalar($"{sql} RETURNING number", values)!;
+
+    /// <summary>The driver passes over the statements before it, which return no rows.</summary>
+    public override IEnumerable<DbDataReader> Rows(string sql, params object?[] values)
+    {
+        _waiting.Add((sql, values));
+        using var reader = Send(batch => batch.ExecuteReader());
+        while (reader.Read())
+        {
+            yield return reader;
+        }
+    }
+
+    /// <summary>The server ends the page: it would send all rows, read or not.</summary>
+    public override IEnumerable<DbDataReader> Page(
+        string sql, int rowsMax, int bytesMax, params object?[] values) => base.Page(
+            "SELECT * FROM (SELECT *, sum(size) OVER (ROWS UNBOUNDED PRECEDING) AS total "
+            + $"FROM ({sql} LIMIT ?{values.Length + 1}) AS counted) AS summed "
+            + $"WHERE total = size OR total <= ?{values.Length + 2}",
+            rowsMax, bytesMax, [.. values, Math.Max(rowsMax, 0), bytesMax]);
+
+    public override void Begin(bool writes)
+    {
+        _transaction = Transaction.Waiting;
+        Run($"BEGIN ISOLATION LEVEL {(writes ? "READ COMMITTED" : "REPEATABLE READ")}");
+    }
+
+    public override void Commit()
+    {
+        EnsureBegun();
+        Change("COMMIT");
+        _transaction = Transaction.None;
+    }
+
+    /// <summary>Ends the connection if it cannot be told: the server then rolls back.</summary>
+    public override void Rollback()
+    {
+        _waiting.Clear();
+        try
+        {
+            if (_transaction == Transaction.Open && IsConnected)
+            {
+                Change("ROLLBACK");
+            }
+        }
+        catch (NpgsqlException)
+        {
+            Dispose();
+        }
+
+        _transaction = Transaction.None;
+    }
+
+    public override void Dispose()
+    {
+        _connection?.Dispose();
+        _connection = null;
+    }
+
+    /// <summary>Sends the beginning of the transaction: it may be repeated, and a COMMIT not.
+    /// </summary>
+    protected void EnsureBegun()
+    {
+        if (_transaction == Transaction.Waiting)
+        {
+            Flush();
+        }
+    }
+
+    /// <summary>Prepares each new connection; what it throws ends that connection.</summary>
+    protected virtual void OnConnected(NpgsqlConnection connection)
+    {
+    }
+
+    private bool IsConnected => _connection?.State == ConnectionState.Open;
+
+    private NpgsqlConnection Connection
+    {
+        get
+        {
+            if (!IsConnected)
+            {
+                Dispose();
+                _connection = _transaction == Transaction.Open
+                    ? throw new NpgsqlException("The connection ended in a transaction")
+                    : database.Connect(OnConnected);
+            }
+
+            return _connection!;
+        }
+    }
+
+    /// <summary>
+    /// Sends what waits. A statement outside a transaction reads, or sets a value, so it may be
+    /// repeated like the beginning of one: an idle connection does not notice that it was ended.
+    /// </summary>
+    private T Send<T>(Func<NpgsqlBatch, T> execute)
+    {
+        var mayRepeat = IsConnected && _transaction != Transaction.Open;
+        try
+        {
+            return execute(Batch());
+        }
+        catch (NpgsqlException) when (mayRepeat && !IsConnected)
+        {
+            return execute(Batch());
+        }
+        finally
+        {
+            _waiting.Clear();
+            _transaction = _transaction == Transaction.None ? Transaction.None : Transaction.Open;
+        }
+    }
+
+    private NpgsqlBatch Batch()
+    {
+        var batch = new NpgsqlBatch(Connection);
+        foreach (var (sql, values) in _waiting)
+        {
+            var command = new NpgsqlBatchCommand(sql.Replace('?', '$'));
+            Array.ForEach(values, value => command.Parameters.Add(ParameterOf(value)));
+            batch.BatchCommands.Add(command);
+        }
+
+        return batch;
+    }
+
+    /// <summary>PostgreSQL's text has no U+0000: it is escaped, so that keys stay distinct.
+    /// </summary>
+    private static NpgsqlParameter ParameterOf(object? value) => new()
+    {
+        Value = value is string text
+            ? text.Replace("\uffff", "\uffff1", StringComparison.Ordinal)
+                .Replace("\0", "\uffff0", StringComparison.Ordinal)
+            : value ?? DBNull.Value,
+    };
+}

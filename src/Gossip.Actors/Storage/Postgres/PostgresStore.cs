@@ -1,0 +1,81 @@
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// Store in the schema <c>gossip</c> of a PostgreSQL database, which belongs to one node. While the
+/// server is away reads and writes fail; they go on by themselves when it is back.
+/// </summary>
+/// <remarks>
+/// A database can be put back in time without a trace. So the node goes on in its own logs only if
+/// it finds the epoch that it wrote when it stopped, both there and in its data directory.
+/// </remarks>
+public sealed class PostgresStore : SqlStore
+{
+    private readonly EpochFile? _epochs;
+
+    private PostgresStore(
+        PostgresDatabase database, SqlSession writing, EpochFile? epochs, object? version)
+        : base(database, writing, Enter(writing, epochs, database.Name)) =>
+        (_epochs, Description) = (epochs, $"{database.Name}, PostgreSQL {version}");
+
+    public override string Description { get; }
+
+    /// <summary>Opens the store, and creates or migrates its tables.</summary>
+    /// <param name="connectionString">Npgsql's; its timeouts are the store's.</param>
+    /// <param name="dataDirectory">The node's; null: it writes in new logs after each start.
+    /// </param>
+    /// <param name="stop">Ends the wait before the opening begins.</param>
+    /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
+    public static Task<PostgresStore> OpenAsync(
+        string connectionString, string? dataDirectory, CancellationToken stop) => Task.Run(
+            () => Open(new(connectionString), dataDirectory is null ? null : new(dataDirectory)),
+            stop);
+
+    private protected override Task CloseAsync() => Writer.CloseAsync(session =>
+    {
+        var epoch = EpochFile.Draw();
+        session.Transact(() => session.SetMeta("epoch", epoch));
+        _epochs?.Write(epoch, SealOf(session));
+    });
+
+    private static PostgresStore Open(PostgresDatabase database, EpochFile? epochs)
+    {
+        var session = new PostgresWriterSession(database);
+        try
+        {
+            if (session.Scalar("SHOW server_encoding") is not ("UTF8" or "SQL_ASCII"))
+            {
+                throw new StoreException(
+                    StoreFault.Io, $"Create the database '{database.Name}' with ENCODING UTF8.");
+            }
+
+            PostgresSchema.Migrate(session, database.Name);
+            return new(database, session, epochs, session.Scalar("SHOW server_version"));
+        }
+        catch (Exception e)
+        {
+            session.Dispose();
+            throw database.Map(e);
+        }
+    }
+
+    /// <summary>Returns why own logs begin anew; null when they go on.</summary>
+    private static string? Enter(SqlSession session, EpochFile? epochs, string name)
+    {
+        var isAsLeft = session.GetMeta("epoch") is { } epoch
+            && epoch == epochs?.Read() && epochs.ReadSeal() == SealOf(session);
+        var ended = 0;
+        epochs?.Write(EpochFile.Draw());
+        session.Transact(() =>
+        {
+            session.SetMeta("epoch", null);
+            ended = isAsLeft ? 0 : session.Change(SqlTopicCache.EndIncarnations);
+        });
+        return ended == 0
+            ? null
+            : $"'{name}' was not closed by this node, or was restored. Own logs begin anew.";
+    }
+
+    /// <summary>A table that comes from a dump has another number.</summary>
+    private static string SealOf(SqlSession session) =>
+        (string)session.Scalar("SELECT 'meta'::regclass::oid::text")!;
+}

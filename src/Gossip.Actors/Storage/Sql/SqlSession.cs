@@ -1,0 +1,75 @@
+using System.Data.Common;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// One connection to a database, for one thread at a time. Statements are those that SQLite and
+/// PostgreSQL both read, with parameters ?1, ?2 … and with <c>greatest</c> and <c>least</c>.
+/// </summary>
+internal abstract class SqlSession : IDisposable
+{
+    /// <summary>Runs statements once, without preparing them.</summary>
+    public abstract void Execute(string sql);
+
+    /// <summary>
+    /// Runs a statement. In a transaction it may wait for others to travel with; it runs, and
+    /// fails, with the next answer or <see cref="Flush"/> at the latest.
+    /// </summary>
+    public virtual void Run(string sql, params object?[] values) => Change(sql, values);
+
+    /// <summary>Runs the statements that wait.</summary>
+    public virtual void Flush()
+    {
+    }
+
+    /// <summary>Runs a statement, and returns how many rows changed.</summary>
+    public abstract int Change(string sql, params object?[] values);
+
+    /// <summary>Inserts a row, and returns the <c>number</c> that it got.</summary>
+    public abstract long RowId(string sql, params object?[] values);
+
+    public abstract IEnumerable<DbDataReader> Rows(string sql, params object?[] values);
+
+    /// <summary>The rows that fit a page, of a query whose first column is <c>size</c>.</summary>
+    public virtual IEnumerable<DbDataReader> Page(
+        string sql, int rowsMax, int bytesMax, params object?[] values) =>
+        Rows(sql, values).Page(row => row.GetInt64(0), rowsMax, bytesMax);
+
+    public object? Scalar(string sql, params object?[] values) =>
+        Rows(sql, values).Select(row => row.IsDBNull(0) ? null : row.GetValue(0)).FirstOrDefault();
+
+    /// <summary>Begins a transaction; one that only reads sees one state throughout.</summary>
+    public abstract void Begin(bool writes);
+
+    public abstract void Commit();
+
+    /// <summary>Rolls back the transaction, unless the database has ended it by itself.</summary>
+    public abstract void Rollback();
+
+    /// <summary>Does all of the work or none, even when the process dies.</summary>
+    public void Transact(Action work)
+    {
+        Begin(writes: true);
+        try
+        {
+            work();
+            Commit();
+        }
+        catch
+        {
+            Rollback();
+            throw;
+        }
+    }
+
+    /// <summary>Reads a value that the store keeps about itself; null when there is none.</summary>
+    public string? GetMeta(string key) =>
+        (string?)Scalar("SELECT value FROM meta WHERE key = ?1", key);
+
+    public void SetMeta(string key, string? value) => Run(
+        "INSERT INTO meta(key, value) VALUES(?1, ?2) "
+        + "ON CONFLICT(key) DO UPDATE SET value = excluded.value",
+        key, value);
+
+    public abstract void Dispose();
+}

@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// Store in the tables of a database: one connection writes, a few read. The same statements serve
+/// <see cref="SqliteStore"/> and <see cref="PostgresStore"/>.
+/// </summary>
+public abstract class SqlStore : IEntryStore
+{
+    private readonly SqlReaders _reads;
+    private readonly DeliveredCache _tail = new();
+    private int _isClosed;
+
+    private protected SqlStore(ISqlDatabase database, SqlSession writing, string? movedReason)
+    {
+        (Writer, MovedReason) = (new(database, writing), movedReason);
+        _reads = new(database);
+    }
+
+    public abstract string Description { get; }
+
+    public string? Fault => Writer.Fault;
+
+    /// <summary>
+    /// The reason why this node's own incarnations were cleared at opening: the store may have been
+    /// copied or restored. Null when it was not.
+    /// </summary>
+    public string? MovedReason { get; }
+
+    internal SqlWriter Writer { get; }
+
+    public Task TryWriteAsync(CancellationToken stop) => Writer.TryWriteAsync(stop);
+
+    public Task<ImmutableArray<TopicRef>> TopicsAsync(CancellationToken stop) =>
+        _reads.ReadAsync(SqlQueries.Topics, stop);
+
+    public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) =>
+        Writer.JoinAsync(topic, first, stop);
+
+    public Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop) =>
+        Writer.WithAsync((_, topics) => topics.Load(topic, generation), stop);
+
+    public async Task CommitAsync(TopicCommit commit, long generation, CancellationToken stop)
+    {
+        _tail.Invalidate(commit);
+        await Writer.CommitAsync(commit, generation, stop).ConfigureAwait(false);
+        _tail.Add(commit);
+    }
+
+    public Task<ImmutableArray<Entry>> ReadAsync(
+        TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
+        CancellationToken stop) => _reads.ReadAsync(
+        session => SqlQueries.Read(session, topic, log, slots, entriesMax, bytesMax), stop);
+
+    public Task<ImmutableArray<SignedHeader>> ReadHeadersAsync(
+        TopicId topic, LogId log, SeqRange slots, int max, CancellationToken stop) =>
+        _reads.ReadAsync(
+            session => SqlQueries.ReadHeaders(session, topic, log, slots, max), stop);
+
+    public Task<ImmutableArray<DeliveredEntry>> ReadDeliveredAsync(
+        TopicId topic, long after, int entriesMax, int bytesMax, CancellationToken stop) =>
+        _tail.Read(topic, after, entriesMax, bytesMax) is { } page
+            ? Task.FromResult(page)
+            : _reads.ReadAsync(
+                session => SqlQueries.ReadDelivered(session, topic, after, entriesMax, bytesMax),
+                stop);
+
+    public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlQueries.Find(session, id), stop);
+
+    public Task<ImmutableArray<StoredEntry>> LocateAsync(
+        EntryId first, EntryId last, int max, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlQueries.Locate(session, first, last, max), stop);
+
+    public Task<StoredPublish?> FindKeyAsync(
+        TopicId topic, PublishKey key, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlConsumers.FindKey(session, topic, key), stop);
+
+    public Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
+        TopicId topic, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlConsumers.Read(session, topic), stop);
+
+    public Task<ConsumerOffset?> FindReaderAsync(
+        TopicId topic, string name, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlConsumers.Find(session, topic, name), stop);
+
+    public Task<long> CountAfterAsync(TopicId topic, long position, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlConsumers.CountAfter(session, topic, position), stop);
+
+    public Task<DeliveryHistory> HistoryAsync(TopicId topic, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlConsumers.History(session, topic), stop);
+
+    public Task WriteReaderAsync(TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
+        Writer.DoAsync(
+            (session, topics) => SqlConsumers.Write(session, topics.Get(topic, topic), reader),
+            stop);
+
+    public Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
+        Writer.DoAsync((session, _) => SqlConsumers.Remove(session, topic, name), stop);
+
+    public Task<ImmutableArray<DenylistEntry>> ExclusionsAsync(CancellationToken stop) =>
+        _reads.ReadAsync(SqlDenylist.Read, stop);
+
+    public Task WriteExclusionAsync(DenylistEntry entry, CancellationToken stop) =>
+        Writer.DoAsync((session, _) => SqlDenylist.Write(session, entry), stop);
+
+    public Task RemoveExclusionAsync(Did did, DenylistKind kind, CancellationToken stop) =>
+        Writer.DoAsync((session, _) => SqlDenylist.Remove(session, did, kind), stop);
+
+    public Task<long> CountAsync(
+        TopicId topic, LogId log, SeqRange slots, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlQueries.Count(session, topic, log, slots), stop);
+
+    public Task<ImmutableArray<Segment>> SurveyAsync(TopicId topic, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlSegments.Read(session, topic), stop);
+
+    public Task<TimeSpan> FollowClockAsync(long now, TimeSpan passedMax, CancellationToken stop) =>
+        Writer.WithAsync(
+            (session, _) => SqlSegments.FollowClock(session, now, passedMax), stop);
+
+    public Task<StoreStatistics> StatisticsAsync(TopicId topic, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlQueries.Statistics(session, topic), stop);
+
+    public Task RestoreAsync(Entry entry, CancellationToken stop) =>
+        Writer.DoAsync((session, topics) => SqlDamage.Restore(session, topics, entry), stop);
+
+    /// <summary>Finishes waiting writes and closes the store.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        if (Interlocked.Exchange(ref _isClosed, 1) == 0)
+        {
+            await _reads.DisposeAsync().ConfigureAwait(false);
+            await CloseAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Closes the writer, and records that the store was closed in order.</summary>
+    private protected abstract Task CloseAsync();
+}
