@@ -33,6 +33,9 @@ public sealed record GossipOptions
     /// </summary>
     public string? Advertise { get; init; }
 
+    /// <summary>How nodes connect; the same for all of a network.</summary>
+    public TransportKind Transport { get; init; }
+
     /// <summary>host:port of peers to connect to, and to stay connected to.</summary>
     public IReadOnlyList<string> Bootstrap { get; init; } = [];
 
@@ -139,6 +142,9 @@ public sealed record GossipOptions
             Check(refusal is null, $"topic-scopes: {topic}: {refusal}");
         }
 
+        Check(Transport is TransportKind.Tcp or TransportKind.WebSocket,
+            "transport: QUIC is not supported on this platform: this build has no carrier for it, "
+            + "which would need libmsquic. Use tcp or websocket");
         Check(Times.IdleTimeout > Times.PingInterval,
             $"idle-timeout: longer than ping-interval ({Times.PingInterval}), "
             + $"not {Times.IdleTimeout}");
@@ -207,6 +213,18 @@ public sealed record GossipOptions
             return [$"{key}: no connection string of PostgreSQL, Host=…;Database=…;Username=…"];
         }
     }
+}
+
+/// <summary>What carries the mutual TLS 1.3 between nodes.</summary>
+public enum TransportKind
+{
+    Tcp,
+
+    /// <summary>For where only HTTP gets through: proxies, ingresses.</summary>
+    WebSocket,
+
+    /// <summary>Not supported yet: a node refuses to start, and says what is missing.</summary>
+    Quic,
 }
 
 /// <summary>A public topic, by name, and the scope in which a node shares it.</summary>

@@ -82,7 +82,10 @@ internal sealed class NodeResources : IAsyncDisposable
                 ?? await OpenStoreAsync(directory?.Path, options.Database, stop)
                     .ConfigureAwait(false);
             var transport = parts.Transport
-                ?? new TcpTransport(own, TimesOf(options), options.Sizes, time);
+                ?? new TcpTransport(own, TimesOf(options), options.Sizes, time)
+                {
+                    UsesWebSocket = options.Transport == TransportKind.WebSocket,
+                };
             return new(
                 directory,
                 parts.Signer ?? own,

@@ -22,6 +22,7 @@ internal sealed class TcpAcceptor : IListener
         TaskScheduler.Default, maxConcurrencyLevel: 1, maxItemsPerTask: 8).ExclusiveScheduler;
 
     private readonly IReadOnlyList<Socket> _sockets;
+    private readonly ICarrier _carrier;
     private readonly SslStreamCertificateContext _own;
     private readonly GossipTimeoutOptions _times;
     private readonly GossipLimitOptions _sizes;
@@ -33,6 +34,7 @@ internal sealed class TcpAcceptor : IListener
 
     /// <param name="sockets">Sockets that listen already, at one port.</param>
     /// <param name="wanted">The address that was asked for; its port may be 0.</param>
+    /// <param name="carrier">What stands between a socket and TLS.</param>
     /// <param name="own">This node's certificate.</param>
     /// <param name="times">Deadlines.</param>
     /// <param name="sizes">Limits.</param>
@@ -40,13 +42,14 @@ internal sealed class TcpAcceptor : IListener
     public TcpAcceptor(
         IReadOnlyList<Socket> sockets,
         Address wanted,
+        ICarrier carrier,
         SslStreamCertificateContext own,
         GossipTimeoutOptions times,
         GossipLimitOptions sizes,
         TimeProvider time)
     {
         (_sockets, _own, _times, _sizes, _time) = (sockets, own, times, sizes, time);
-        _door = new(sizes);
+        (_carrier, _door) = (carrier, new(sizes));
         Address = (wanted with { Port = ((IPEndPoint)sockets[0].LocalEndPoint!).Port }).ToString();
         _ready = new(sizes.HandshakesMax);
         _accepting = Task.WhenAll(sockets.Select(socket => Task.Factory.StartNew(
@@ -110,10 +113,11 @@ internal sealed class TcpAcceptor : IListener
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _stop.Token);
         try
         {
-            await ClientHelloWaiter.ArriveAsync(socket, _time, either.Token).ConfigureAwait(true);
+            socket.NoDelay = true;
+            var carried = await _carrier.AcceptAsync(socket, either.Token).ConfigureAwait(true);
             _door.Begin(accepted);
             var duplexStream = await TlsHandshake.HandshakeAsync(
-                socket,
+                carried,
                 remote.ToString(),
                 (tls, s) => tls.AuthenticateAsServerAsync(Certificates.Server(_own), s),
                 _time,
@@ -121,7 +125,7 @@ internal sealed class TcpAcceptor : IListener
             await ReceiveAsync(accepted, duplexStream).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TransportException or OperationCanceledException
-            or SocketException or ObjectDisposedException)
+            or SocketException or IOException or ObjectDisposedException)
         {
             // No Gossip node, too slow, closed by the limiter, or this node stops.
             socket.Dispose();

@@ -16,6 +16,11 @@ public sealed class TcpTransport(
 {
     private readonly SslStreamCertificateContext _own = Certificates.SelfSigned(keys);
 
+    /// <summary>Whether TLS travels in a WebSocket, for where only HTTP gets through.</summary>
+    public bool UsesWebSocket { get; init; }
+
+    private ICarrier Carrier => UsesWebSocket ? new WebSocketCarrier() : new TcpCarrier(time);
+
     /// <summary>Listens at each address of the name that this machine has.</summary>
     public async Task<IListener> ListenAsync(string address, CancellationToken stop)
     {
@@ -23,7 +28,8 @@ public sealed class TcpTransport(
         try
         {
             var hosts = await ResolveAsync(wanted.Host, stop).ConfigureAwait(false);
-            return new TcpAcceptor(Bind(hosts, wanted.Port), wanted, _own, times, sizes, time);
+            return new TcpAcceptor(
+                Bind(hosts, wanted.Port), wanted, Carrier, _own, times, sizes, time);
         }
         catch (SocketException e)
         {
@@ -48,12 +54,8 @@ public sealed class TcpTransport(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
         try
         {
-            var hosts = await ResolveAsync(wanted.Host, either.Token).ConfigureAwait(false);
-            var socket = await new StaggeredConnect<Socket>(
-                (host, s) => ConnectAsync(new(host, wanted.Port), s), time)
-                .ConnectAsync(hosts, either.Token).ConfigureAwait(false);
             var duplexStream = await TlsHandshake.HandshakeAsync(
-                socket,
+                await Carrier.DialAsync(wanted, ConnectAsync, either.Token).ConfigureAwait(false),
                 address,
                 (tls, s) => tls.AuthenticateAsClientAsync(Certificates.Client(_own), s),
                 time,
@@ -81,11 +83,20 @@ public sealed class TcpTransport(
             ? [address]
             : await Dns.GetHostAddressesAsync(host, stop).ConfigureAwait(false);
 
+    private async Task<Socket> ConnectAsync(Address address, CancellationToken stop)
+    {
+        var hosts = await ResolveAsync(address.Host, stop).ConfigureAwait(false);
+        return await new StaggeredConnect<Socket>(
+            (host, s) => ConnectAsync(new IPEndPoint(host, address.Port), s), time)
+            .ConnectAsync(hosts, stop).ConfigureAwait(false);
+    }
+
     private static async Task<Socket> ConnectAsync(IPEndPoint endPoint, CancellationToken stop)
     {
         var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            socket.NoDelay = true;
             await socket.ConnectAsync(endPoint, stop).ConfigureAwait(false);
             return socket;
         }

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.IO.Pipelines;
 using System.Net.Security;
-using System.Net.Sockets;
+using System.Net.WebSockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 
@@ -22,17 +22,16 @@ internal static class TlsHandshake
         leaveOpen: true,
         useZeroByteReads: true);
 
-    /// <summary>Takes the socket over; disposes it when the handshake fails.</summary>
+    /// <summary>Takes the stream over; disposes it when the handshake fails.</summary>
     /// <exception cref="TransportException">The peer is no Gossip node of this version.</exception>
     public static async Task<DuplexStream> HandshakeAsync(
-        Socket socket,
+        CarriedStream carried,
         string remote,
         Func<SslStream, CancellationToken, Task> authenticateAsync,
         TimeProvider time,
         CancellationToken stop)
     {
-        socket.NoDelay = true;
-        var tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
+        var tls = new SslStream(carried.Stream);
         try
         {
             await authenticateAsync(tls, stop).ConfigureAwait(false);
@@ -43,16 +42,16 @@ internal static class TlsHandshake
                 remote,
                 PipeReader.Create(tls, Reading),
                 tls,
-                () => CloseAsync(socket, tls, time));
+                () => CloseAsync(carried, tls, time));
         }
         catch (Exception e)
         {
             await tls.DisposeAsync().ConfigureAwait(false);
-            if (e is IOException)
+            if (e is IOException or WebSocketException)
             {
                 throw new TransportException(
                     $"{remote} ended the handshake: it takes no more connections for now, or is no "
-                    + $"Gossip node of this version. {e.Message}",
+                    + $"Gossip node of this version and transport. {e.Message}",
                     e);
             }
 
@@ -68,15 +67,16 @@ internal static class TlsHandshake
         }
     }
 
-    private static async ValueTask CloseAsync(Socket socket, SslStream tls, TimeProvider time)
+    private static async ValueTask CloseAsync(
+        CarriedStream carried, SslStream tls, TimeProvider time)
     {
         using var late = new CancellationTokenSource(LingerTimeout, time);
         try
         {
             await tls.ShutdownAsync().WaitAsync(late.Token).ConfigureAwait(false);
-            socket.Shutdown(SocketShutdown.Send);
+            await carried.EndWritingAsync(late.Token).ConfigureAwait(false);
             var scratch = new byte[4096];
-            while (await socket.ReceiveAsync(scratch, late.Token).ConfigureAwait(false) > 0)
+            while (await carried.Stream.ReadAsync(scratch, late.Token).ConfigureAwait(false) > 0)
             {
             }
         }

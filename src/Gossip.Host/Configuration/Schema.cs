@@ -26,6 +26,7 @@ internal static class Schema
         new("key-passphrase-file", FileName.OrNull("the key is not encrypted")),
         new("listen", Address.OrNull("only dial")),
         new("advertise", Address.OrNull("where it listens")),
+        new("transport", Carrier),
         new("bootstrap", ListOf<string>(Address)),
         new("topics", ListOf<TopicRef>(Topic)),
         new("region", Name(ProtocolLimits.RegionBytesMax).OrNull("none")),

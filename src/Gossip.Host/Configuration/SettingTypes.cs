@@ -32,6 +32,11 @@ internal static class SettingTypes
         "off or answers or all",
         ("off", Compression.Off), ("answers", Compression.Answers), ("all", Compression.All));
 
+    public static readonly SettingType Carrier = OneOf(
+        "tcp or websocket",
+        ("tcp", TransportKind.Tcp), ("websocket", TransportKind.WebSocket),
+        ("quic", TransportKind.Quic));
+
     public static readonly SettingType Fraction = Of<double>(
         "a score, 0 to 1",
         text => double.TryParse(

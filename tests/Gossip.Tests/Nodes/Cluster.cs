@@ -31,6 +31,9 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
     /// <summary>HOCON over what the nodes' actor systems are shipped with.</summary>
     public string Akka { get; init; } = "";
 
+    /// <summary>Changes the options of every node, by its name.</summary>
+    public Func<string, GossipOptions, GossipOptions> Tune { get; init; } = (_, same) => same;
+
     public MessageTypes Messages { get; } = new();
 
     public string DirectoryOf(string name) => Path.Combine(_directory.FullName, name);
@@ -55,7 +58,7 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
             Discovery = new() { Exchange = false }, // A test says who is connected with whom.
             Times = new() { RoundInterval = TimeSpan.FromMilliseconds(200) },
         };
-        options = with is null ? options : with(options);
+        options = Tune(name, with is null ? options : with(options));
         var parts = new GossipDependencies { Akka = Akka, Messages = Messages, Store = store };
         if (memory is not null)
         {

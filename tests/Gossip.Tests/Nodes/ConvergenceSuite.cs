@@ -9,6 +9,15 @@ public sealed class TcpConvergenceTests : ConvergenceSuite
     private protected override Cluster NewCluster() => new();
 }
 
+[Row("C1")]
+public sealed class WebSocketConvergenceTests : ConvergenceSuite
+{
+    private protected override Cluster NewCluster() => new()
+    {
+        Tune = (_, options) => options with { Transport = Gossip.Actors.TransportKind.WebSocket },
+    };
+}
+
 /// <summary>Over memory: every message is still encoded and decoded.</summary>
 public sealed class MemoryConvergenceTests : ConvergenceSuite
 {

@@ -32,6 +32,15 @@ internal static class NodeRows
             (await HelloAsync(node)).Region)),
         new("advertise", "\"localhost:9\"", "localhost:9", s => NodeAsync(s, node =>
             Task.FromResult(node.Address ?? "nowhere"))),
+        new("transport", "websocket", "answers HTTP", s => NodeAsync(s, async node =>
+        {
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+            var fault = await Record.ExceptionAsync(() => http.GetAsync($"http://{node.Address}"));
+            return fault is null ? "answers HTTP" : "hangs up";
+        })),
+        new("database", "\"Host=127.0.0.1;Port=1;Database=gossip\"", "store-io", async s =>
+            await Record.ExceptionAsync(() => NodeAsync(s, _ => Task.FromResult("")))
+                is GossipException refusal ? refusal.Code : "starts"),
         new("listen", "null", "nowhere", s => NodeAsync(s, node =>
             Task.FromResult(node.Address is null ? "nowhere" : "somewhere"))),
         new("topics", "[sports, a/b]", "a/b sports", s => NodeAsync(s, async node =>
