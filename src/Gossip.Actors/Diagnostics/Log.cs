@@ -153,6 +153,12 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Warning, "nothing is forgotten for its age: {reason}")]
     private static partial void ForgettingSuspended(this ILogger logger, string reason);
 
+    [LoggerMessage(LogLevel.Error, "{damage}")]
+    public static partial void EntryDamaged(this ILogger logger, string damage);
+
+    [LoggerMessage(LogLevel.Information, "{entry} is intact again")]
+    public static partial void EntryRepaired(this ILogger logger, Dot entry);
+
     [LoggerMessage(LogLevel.Information, "{log} was ended by its author before {slot}")]
     private static partial void LogEnded(this ILogger logger, string log, long slot);
 

@@ -178,6 +178,9 @@ public abstract record Effect
     /// <summary>Publishes the newest state of a state machine.</summary>
     public sealed record Show(StatusView View) : Effect;
 
+    /// <summary>Writes a verified copy over a damaged entry.</summary>
+    public sealed record RestoreEntry(Entry Entry) : Effect;
+
     /// <summary>Stores a ban or block. If that fails, it holds until the next restart.</summary>
     public sealed record SaveDenylistEntry(DenylistEntry Entry) : Effect;
 

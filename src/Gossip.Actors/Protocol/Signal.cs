@@ -238,6 +238,9 @@ public abstract record Signal
     public sealed record RetentionTermsChanged(
         TopicId Topic, TimeSpan Keep, long KeepBytes) : Signal;
 
+    /// <summary>To a topic: these entries are damaged on disk; ask a peer for them.</summary>
+    public sealed record Refetch(TopicId Topic, ImmutableArray<Dot> Damaged) : Signal;
+
     /// <summary>To a topic: delete the entries below these slots.</summary>
     public sealed record Trim(TopicId Topic, ImmutableArray<Dot> Floors) : Signal;
 

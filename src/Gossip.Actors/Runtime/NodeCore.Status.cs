@@ -15,6 +15,8 @@ internal sealed partial class NodeCore
     private TopicFigures Figures => field ??= new((topic, stop) =>
         AskAsync(store => store.StatisticsAsync(topic, stop)));
 
+    private ReadRepair Repair => field ??= new(this, _effectRunner);
+
     public EntryTracer Tracer { get; }
 
     public EntryInquiry Inquiry => new(this);
@@ -104,6 +106,7 @@ internal sealed partial class NodeCore
         .Concat(new[]
         {
             storeFault,
+            Repair.Fault,
             Replacement.NotReady,
             IsStopping || Publisher.IsStopping ? "the node is stopping" : null,
         }.OfType<string>())

@@ -267,7 +267,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
     private async Task BeginAsync(CancellationToken stop)
     {
         _ground.Warn(_logger);
-
+        (Store as SqlStore)?.Damaged = Repair.Note;
         if (_ground.Listener is LateListener late)
         {
             _ = FollowAsync(late);

@@ -33,8 +33,8 @@ public static class PullPageReader
         {
             foreach (var slots in want.Entries.TakeWhile(_ => entriesLeft > 0 && page.HasRoom))
             {
-                var entries = await store
-                    .ReadAsync(serve.Topic, want.Log, slots, entriesLeft, page.BytesLeft, stop)
+                var entries = await ReadIntactAsync(slots, part => store
+                    .ReadAsync(serve.Topic, want.Log, part, entriesLeft, page.BytesLeft, stop))
                     .ConfigureAwait(false);
                 entriesLeft -= entries.Length;
                 page.Add(entries);
@@ -49,6 +49,27 @@ public static class PullPageReader
         }
 
         return page.ToResponse(serve);
+    }
+
+    /// <summary>
+    /// Reads the first run of entries that are not damaged: the peer asks again for the others.
+    /// </summary>
+    private static async Task<ImmutableArray<Entry>> ReadIntactAsync(
+        SeqRange slots, Func<SeqRange, Task<ImmutableArray<Entry>>> read)
+    {
+        for (var (first, last) = (slots.First, slots.Last); first <= last;)
+        {
+            try
+            {
+                return await read(new(first, last)).ConfigureAwait(false);
+            }
+            catch (StoreException e) when (e.Entry?.Dot.Seq is { } seq)
+            {
+                (first, last) = seq > first && seq <= last ? (first, seq - 1) : (first + 1, last);
+            }
+        }
+
+        return [];
     }
 
     /// <summary>Page that is being filled, and the bytes left in it.</summary>

@@ -28,6 +28,9 @@ internal static class StoreEffects
             case Effect.FollowClock(var now, var passedMax):
                 return new Signal.ClockFollowed(
                     await store.FollowClockAsync(now, passedMax, stop).ConfigureAwait(false));
+            case Effect.RestoreEntry(var copy):
+                await store.RestoreAsync(copy, stop).ConfigureAwait(false);
+                return null;
             case Effect.SaveDenylistEntry(var entry):
                 await store.WriteExclusionAsync(entry, stop).ConfigureAwait(false);
                 return null;

@@ -35,6 +35,36 @@ public sealed class VerificationTests
         Assert.Equal((log, new SeqRange(Damaged, Damaged)), (defect.Log, defect.Slots));
     }
 
+    [Theory]
+    [InlineData("header = x'00'")]
+    [InlineData("signature = zeroblob(64)")]
+    [InlineData("payloads = CAST(replace(payloads, 'payload', 'qayload') AS BLOB)")]
+    public async Task A_damaged_entry_is_never_served_and_comes_again_from_a_peer(string damage)
+    {
+        await using var cluster = new Cluster(new MemoryNetwork());
+        var node = await cluster.StartAsync("a", null);
+        var holder = await cluster.StartAsync("b", null, node);
+        await FillAsync(node);
+        await Cluster.ConvergeAsync(Entries, node, holder);
+        var written = await Cluster.ReadAllAsync(node);
+        await cluster.StopAsync(holder);
+        await cluster.StopAsync(node);
+        Edit(FileOf(cluster, "a"), $"UPDATE entries SET {damage} WHERE seq = {Damaged}");
+
+        node = await cluster.StartAsync("a", null);
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => Cluster.ReadAllAsync(node));
+        Assert.Equal("store-corrupt", refusal.Code);
+        Assert.Equal(refusal.Message, Assert.Single(node.Status().NotReady));
+        var newcomer = await cluster.StartAsync("c", null, node);
+        await Cluster.ConvergeAsync(Entries - 1, newcomer);
+
+        await cluster.StartAsync("b", null, node);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(node.Status().NotReady.IsEmpty), () => "still damaged");
+        Assert.Equal(written, await Cluster.ReadAllAsync(node));
+        Assert.True((await VerifyAsync(node)).IsIntact);
+    }
+
     [Fact]
     public async Task Each_of_several_unreadable_entries_is_named()
     {

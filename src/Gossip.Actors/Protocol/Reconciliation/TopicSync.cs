@@ -12,14 +12,17 @@ internal sealed class TopicSync
     private readonly GossipOptions _options;
     private readonly EntryIngest _ingest;
     private readonly Lanes _lanes;
+    private readonly EntryRefetch _refetch;
     private readonly SortedDictionary<Link, Did> _subscribers = [];
     private readonly SortedDictionary<(Link Link, bool IsOurs), RoundCatchUp> _catchUps = [];
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
     private readonly UnavailableSlotSearch _unavailable;
 
     public TopicSync(
-        TopicState topic, GossipOptions options, EntryIngest ingest, Lanes lanes)
+        TopicState topic, GossipOptions options, EntryIngest ingest, Lanes lanes,
+        EntryRefetch refetch)
     {
+        _refetch = refetch;
         (_topic, _options, _ingest, _lanes) = (topic, options, ingest, lanes);
         _unavailable = new(2 * options.Times.RoundInterval, topic);
         Pulls = new(topic, options, lanes) { IsPassedOver = IsPassedOver };
@@ -43,6 +46,14 @@ internal sealed class TopicSync
                 break;
             case Signal.Received(var link, _, GossipMessage.PullRequest said, var bytes):
                 Serve(link, said, outbox);
+                outbox.Add(new Effect.Credit(link, bytes));
+                break;
+            case Signal.Refetch(_, var damaged):
+                _refetch.Ask(damaged, Subscribers, outbox);
+                break;
+            case Signal.Received(var link, _, GossipMessage.PullResponse said, var bytes)
+                when said.Request == EntryRefetch.Request:
+                _refetch.Take(said.Entries, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Received(var link, _, GossipMessage.PullResponse said, var bytes):

@@ -42,7 +42,7 @@ public sealed class TopicReplica : IStateMachine
         _policy = new(_topic, self);
         _mesh = new(_topic.Id, options.Mesh, draw);
         _lanes = new(_topic, _mesh, rules, self.Did, options);
-        _sync = new(_topic, options, _ingest, _lanes);
+        _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules));
         _tracer = new(_topic, _delivery, _sync);
     }
 
@@ -177,7 +177,7 @@ public sealed class TopicReplica : IStateMachine
                 _ingest.Take(link, entries, said.Proofs, bytes, outbox);
                 _lanes.Relay(link, [.. _topic.Next.Entries.Skip(before)], outbox);
                 break;
-            case Signal.Received or Signal.DigestsReceived or Signal.PullExpired
+            case Signal.Received or Signal.DigestsReceived or Signal.PullExpired or Signal.Refetch
                 or Signal.Subscribed or Signal.PeerDown or Signal.PeerRestrictions:
                 _lanes.Hear(signal, now, outbox);
                 _sync.Hear(signal, now, outbox);

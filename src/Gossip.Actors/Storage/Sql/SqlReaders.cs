@@ -7,7 +7,8 @@ namespace Gossip.Actors.Storage;
 /// A few read-only connections beside the writer, which see committed data. Each read is one
 /// statement or transaction, so it sees one state.
 /// </summary>
-internal sealed class SqlReaders(ISqlDatabase database) : IAsyncDisposable
+internal sealed class SqlReaders(ISqlDatabase database, Action<StoreException> onDamaged)
+    : IAsyncDisposable
 {
     /// <summary>Most connections: more would only compete for the same disk and cores.</summary>
     private const int ConnectionsMax = 4;
@@ -68,6 +69,11 @@ internal sealed class SqlReaders(ISqlDatabase database) : IAsyncDisposable
         {
             // A connection that failed may be in any state; the next read opens a fresh one.
             session?.Dispose();
+            if (e is StoreException { Entry: not null } damage)
+            {
+                onDamaged(damage);
+            }
+
             if (database.Map(e) is var mapped && mapped != e)
             {
                 throw mapped;

@@ -16,7 +16,7 @@ public abstract class SqlStore : IEntryStore
     private protected SqlStore(ISqlDatabase database, SqlSession writing, string? movedReason)
     {
         (Writer, MovedReason) = (new(database, writing), movedReason);
-        _reads = new(database);
+        _reads = new(database, damage => Damaged?.Invoke(damage));
     }
 
     public abstract string Description { get; }
@@ -30,6 +30,9 @@ public abstract class SqlStore : IEntryStore
     public string? MovedReason { get; }
 
     internal SqlWriter Writer { get; }
+
+    /// <summary>Called whenever a read meets a damaged entry, whoever reads.</summary>
+    internal Action<StoreException>? Damaged { get; set; }
 
     public Task TryWriteAsync(CancellationToken stop) => Writer.TryWriteAsync(stop);
 
