@@ -39,6 +39,7 @@ public sealed partial class SamplesTests
             """ },
         { "events", "Received an entry of the seed" },
         { "hosting", "2 words in the host" },
+        { "monitoring", "gossip.ready 1\ngossip.peers.connected 0" },
         { "named-subscription", """
             billed one
             billed two
@@ -46,6 +47,7 @@ public sealed partial class SamplesTests
             after a reset 3 behind
             """ },
         { "peer-source", "connected without a bootstrap address" },
+        { "projection", "needs PostgreSQL" }, // PostgresFaultTests gives it one.
         { "publish", """
             one payload at 1[0]
             2 payloads in one entry, 2
@@ -56,6 +58,7 @@ public sealed partial class SamplesTests
             2: answer
             """ },
         { "sync", "equal with the seed: True" },
+        { "three-nodes", "blue, green, red\nblue, green, red\nblue, green, red" },
         { "topic-actor", "5 words" },
         { "topic-feed", """
             1: one
@@ -66,6 +69,7 @@ public sealed partial class SamplesTests
             Order { What = beer, Count = 2 }
             Order { What = soup, Count = 1 }
             """ },
+        { "web", "2 tea" },
     };
 
     [Theory]

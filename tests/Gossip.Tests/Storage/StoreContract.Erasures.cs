@@ -5,7 +5,7 @@ namespace Gossip.Tests.Storage;
 /// <summary>This part: payloads that are taken back.</summary>
 public abstract partial class StoreContract
 {
-    [Fact]
+    [StoreFact]
     [Row("G14")]
     public async Task An_erased_entry_keeps_its_place_and_loses_its_payloads()
     {
@@ -36,7 +36,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [StoreFact]
     [Row("G14")]
     public async Task Of_two_erasures_the_lower_stands_and_what_is_not_held_is_only_kept()
     {

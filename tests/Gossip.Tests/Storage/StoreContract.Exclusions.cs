@@ -6,7 +6,7 @@ namespace Gossip.Tests.Storage;
 /// <summary>This part: whom the node keeps out.</summary>
 public abstract partial class StoreContract
 {
-    [Fact]
+    [StoreFact]
     [Row("D13")]
     public async Task Exclusions_are_kept_by_identity_and_kind_and_replaced_as_a_whole()
     {

@@ -6,7 +6,7 @@ namespace Gossip.Tests.Storage;
 /// <summary>This part: publish keys, subscriptions and topic actors.</summary>
 public abstract partial class StoreContract
 {
-    [Fact]
+    [StoreFact]
     [Row("G12")]
     public async Task A_key_is_found_once_its_batch_is_committed_and_after_a_restart()
     {
@@ -24,7 +24,7 @@ public abstract partial class StoreContract
         Assert.Equal(place, await Store.FindKeyAsync(Id, key, Go));
     }
 
-    [Fact]
+    [StoreFact]
     [Row("G12")]
     public async Task A_key_that_is_used_twice_is_a_bug_and_changes_nothing()
     {
@@ -37,7 +37,7 @@ public abstract partial class StoreContract
         Assert.Null(await Store.FindAsync(_log[2].Id, Go));
     }
 
-    [Fact]
+    [StoreFact]
     [Row("G13")]
     public async Task Readers_are_kept_by_name_and_replaced()
     {
@@ -56,7 +56,7 @@ public abstract partial class StoreContract
         Assert.Null(await Store.FindReaderAsync(Id, "zoo", Go));
     }
 
-    [Fact]
+    [StoreFact]
     [Row("G1")]
     public async Task What_a_closure_takes_back_is_counted_once_for_those_who_saw_it()
     {

@@ -7,7 +7,7 @@ namespace Gossip.Tests.Storage;
 /// <summary>This part: pages, search, statistics, and many callers at once.</summary>
 public abstract partial class StoreContract
 {
-    [Fact]
+    [StoreFact]
     public async Task What_is_read_is_what_was_written_byte_for_byte()
     {
         await CommitAsync(_log.Append(1, 1));
@@ -26,7 +26,7 @@ public abstract partial class StoreContract
         Assert.Equal(_log[1].PayloadList.ToArray(), found.PayloadList.ToArray());
     }
 
-    [Fact]
+    [StoreFact]
     public async Task Entries_are_located_by_the_beginning_of_their_id()
     {
         await CommitAsync(_log.Append(1, 3));
@@ -39,7 +39,7 @@ public abstract partial class StoreContract
         Assert.Equal(2, (await Store.LocateAsync(all[0].Id, all[2].Id, 2, Go)).Length);
     }
 
-    [Fact]
+    [StoreFact]
     [Row("C7")]
     public async Task A_page_ends_at_its_entries_and_at_its_bytes_but_the_first_travels_alone()
     {
@@ -65,7 +65,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [StoreFact]
     public async Task Slots_that_are_not_held_are_passed_over()
     {
         await CommitAsync(_log.Append(1, 2));
@@ -77,7 +77,7 @@ public abstract partial class StoreContract
             TopicId.OfPublic(new("elsewhere")), _log.Id, new(1, 9), 9, 9999, Go));
     }
 
-    [Fact]
+    [StoreFact]
     public async Task Entries_of_a_range_are_counted_disputed_or_not()
     {
         var other = new TestLog(Topic, 2);
@@ -91,7 +91,7 @@ public abstract partial class StoreContract
             TopicId.OfPublic(new("elsewhere")), _log.Id, new(1, 9), Go));
     }
 
-    [Fact]
+    [StoreFact]
     public async Task Delivery_is_read_in_the_order_of_positions_across_logs()
     {
         var other = new TestLog(Topic, 2);
@@ -111,7 +111,7 @@ public abstract partial class StoreContract
             () => CommitAsync(_log.Batch() with { Placements = [new(_log[1].Dot, 5)] }));
     }
 
-    [Fact]
+    [StoreFact]
     [Row("E6")]
     [Row("D12")]
     public async Task Statistics_equal_a_full_recount_after_ten_thousand_random_changes()
@@ -162,7 +162,7 @@ public abstract partial class StoreContract
         Assert.Contains(model, m => m.Record.Closure is not null);
     }
 
-    [Fact]
+    [StoreFact]
     public async Task Sixteen_callers_commit_at_once_while_others_read()
     {
         var logs = Enumerable.Range(1, 16).Select(n => new TestLog(Topic, (byte)n)).ToArray();

@@ -9,7 +9,7 @@ public abstract partial class StoreContract
 {
     private const int AnyBytes = int.MaxValue;
 
-    [Fact]
+    [StoreFact]
     [Row("D12")]
     public async Task Below_a_floor_nothing_is_left()
     {
@@ -74,7 +74,7 @@ public abstract partial class StoreContract
         }
     }
 
-    [Fact]
+    [StoreFact]
     [Row("D12")]
     public async Task A_reader_is_told_what_retention_took_and_nothing_else()
     {
@@ -106,7 +106,7 @@ public abstract partial class StoreContract
             Store.ReadDeliveredAsync(Id, after, 3, AnyBytes, Go);
     }
 
-    [Fact]
+    [StoreFact]
     [Row("D12")]
     public async Task A_survey_says_when_the_newest_arrived()
     {
@@ -127,7 +127,7 @@ public abstract partial class StoreContract
     }
 
     /// <summary>A day may have passed since the clock was last followed, and no more.</summary>
-    [Fact]
+    [StoreFact]
     [Row("E3")]
     public async Task Arrivals_move_with_a_clock_that_was_set()
     {
@@ -153,7 +153,7 @@ public abstract partial class StoreContract
             (await Store.SurveyAsync(Id, Go)).OrderBy(s => s.Number).Select(s => s.Newest);
     }
 
-    [Fact]
+    [StoreFact]
     [Row("E3")]
     public async Task What_is_lost_is_remembered_with_the_entries_beside_it()
     {
@@ -176,7 +176,7 @@ public abstract partial class StoreContract
             record.Islands.OrderBy(i => i.Dot.Seq));
     }
 
-    [Fact]
+    [StoreFact]
     [Row("E3")]
     public async Task What_turns_up_late_is_read_as_late()
     {
@@ -201,7 +201,7 @@ public abstract partial class StoreContract
                 .Select(d => (d.Entry.Header.Seq, d.IsLate)));
     }
 
-    [Fact]
+    [StoreFact]
     [Row("D12")]
     public async Task What_is_accounted_for_is_what_is_stored_after_10_000_changes()
     {

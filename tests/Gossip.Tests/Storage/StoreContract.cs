@@ -34,7 +34,7 @@ public abstract partial class StoreContract : IAsyncLifetime
 
     public async Task DisposeAsync() => await Store.DisposeAsync();
 
-    [Fact]
+    [StoreFact]
     public async Task Topics_are_remembered_in_name_order_and_joining_twice_changes_nothing()
     {
         await Store.JoinAsync(new TopicName("zebra"), null, Go);
@@ -47,7 +47,7 @@ public abstract partial class StoreContract : IAsyncLifetime
         Assert.Equal(2, Assert.Single((await LoadAsync()).Logs).Head);
     }
 
-    [Fact]
+    [StoreFact]
     public async Task A_new_topic_is_empty()
     {
         var record = await LoadAsync();
@@ -60,7 +60,7 @@ public abstract partial class StoreContract : IAsyncLifetime
         Assert.Null(await Store.FindAsync(_log[1].Id, Go));
     }
 
-    [Fact]
+    [StoreFact]
     public async Task A_topic_that_was_not_joined_is_a_bug_of_the_caller()
     {
         var other = new TestLog(new("other"), 1);
@@ -69,7 +69,7 @@ public abstract partial class StoreContract : IAsyncLifetime
             () => Store.LoadAsync(new TopicName("other"), 1, Go));
     }
 
-    [Fact]
+    [StoreFact]
     public async Task Reopening_finds_logs_islands_closures_position_and_incarnation()
     {
         var other = new TestLog(Topic, 2, ulong.MaxValue);
@@ -93,7 +93,7 @@ public abstract partial class StoreContract : IAsyncLifetime
             record.Islands.AsEnumerable());
     }
 
-    [Fact]
+    [StoreFact]
     public async Task A_batch_that_breaks_a_rule_leaves_nothing_behind()
     {
         await CommitAsync(_log.Append(1, 2, position: 1));
@@ -123,7 +123,7 @@ public abstract partial class StoreContract : IAsyncLifetime
         Assert.Equal(4, (await Store.ReadDeliveredAsync(Id, 0, 9, 9999, Go)).Length);
     }
 
-    [Fact]
+    [StoreFact]
     public async Task A_closure_takes_entries_out_of_delivery_and_never_lifts()
     {
         await CommitAsync(_log.Append(1, 6, position: 1));
@@ -154,7 +154,7 @@ public abstract partial class StoreContract : IAsyncLifetime
             _log.Record(1, 1, _log.ClosedAt(2)), Assert.Single((await LoadAsync()).Logs));
     }
 
-    [Fact]
+    [StoreFact]
     public async Task An_older_generation_is_refused_once_a_newer_one_loaded()
     {
         await CommitAsync(_log.Append(1, 1));
@@ -171,7 +171,7 @@ public abstract partial class StoreContract : IAsyncLifetime
         Assert.Null(Store.Fault);
     }
 
-    [Fact]
+    [StoreFact]
     public async Task A_load_sees_every_commit_that_was_asked_before_it()
     {
         var commits = Enumerable.Range(1, 40).Select(n => CommitAsync(_log.Append(n, n))).ToList();
@@ -182,7 +182,7 @@ public abstract partial class StoreContract : IAsyncLifetime
         await Assert.ThrowsAsync<StoreException>(() => late);
     }
 
-    [Fact]
+    [StoreFact]
     public async Task A_cancelled_call_does_nothing()
     {
         var gone = new CancellationToken(canceled: true);

@@ -26,15 +26,19 @@ public static class Samples
         ["errors"] = ErrorsSample.RunAsync,
         ["events"] = EventsSample.RunAsync,
         ["hosting"] = HostingSample.RunAsync,
+        ["monitoring"] = MonitoringSample.RunAsync,
         ["named-subscription"] = NamedSubscriptionSample.RunAsync,
         ["peer-source"] = PeerSourceSample.RunAsync,
+        ["projection"] = ProjectionSample.RunAsync,
         ["publish"] = PublishSample.RunAsync,
         ["subscribe"] = SubscribeSample.RunAsync,
         ["sync"] = SyncSample.RunAsync,
+        ["three-nodes"] = ThreeNodesSample.RunAsync,
         ["topic-actor"] = TopicActorSample.RunAsync,
         ["topic-feed"] = TopicFeedSample.RunAsync,
         ["trust"] = TrustSample.RunAsync,
         ["typed-actor"] = TypedActorSample.RunAsync,
+        ["web"] = WebSample.RunAsync,
     };
 
     /// <summary>

@@ -1,0 +1,143 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Tests.Storage;
+
+/// <summary>What only a store behind a connection can suffer.</summary>
+[Row("E1")]
+public sealed class PostgresFaultTests(PostgresServer server)
+    : IClassFixture<PostgresServer>, IAsyncLifetime
+{
+    private const string EndOthers = "SELECT count(pg_terminate_backend(pid, 60000)) "
+        + "FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()";
+
+    private readonly TestDirectory _directory = new();
+    private readonly TestLog _log = new(Cluster.Topic, 1);
+    private string _database = "";
+
+    public async Task InitializeAsync() => _database = await server.CreateDatabaseAsync();
+
+    public Task DisposeAsync() => Task.Run(_directory.Dispose);
+
+    [StoreFact]
+    public async Task A_second_node_on_one_database_is_refused()
+    {
+        await using var first = await OpenAsync();
+        Assert.Equal(StoreFault.Locked, (await FailsAsync(OpenAsync())).Fault);
+        await CommitAsync(first, 1);
+    }
+
+    [StoreFact]
+    public async Task The_tables_of_a_newer_version_are_refused()
+    {
+        await (await OpenAsync()).DisposeAsync();
+        await QueryAsync("UPDATE gossip.meta SET value = '99' WHERE key = 'schema'");
+        Assert.Equal(StoreFault.Newer, (await FailsAsync(OpenAsync())).Fault);
+    }
+
+    [StoreFact]
+    public async Task Connections_that_were_ended_while_idle_fail_no_call()
+    {
+        await using var store = await OpenAsync();
+        await store.TopicsAsync(default);
+        await QueryAsync(EndOthers);
+
+        await CommitAsync(store, 1);
+        Assert.Equal(1, (await store.StatisticsAsync(_log.Topic, default)).Entries);
+    }
+
+    [StoreFact]
+    public async Task After_a_commit_of_unknown_outcome_a_load_tells_and_writing_goes_on()
+    {
+        await using var store = await OpenAsync();
+        store.Writer.Committing = commit =>
+        {
+            QueryAsync(EndOthers).GetAwaiter().GetResult();
+            commit();
+        };
+        Assert.True((await FailsAsync(CommitAsync(store, 1))).OutcomeUnknown);
+
+        store.Writer.Committing = commit => commit();
+        Assert.Empty((await store.LoadAsync(Cluster.Topic, 1, default)).Logs);
+        await CommitAsync(store, 1);
+    }
+
+    /// <summary>As after a failover to a standby that lagged.</summary>
+    [StoreFact]
+    [Row("G6")]
+    public async Task A_database_that_lost_a_commit_takes_no_more_and_then_a_new_incarnation()
+    {
+        await using (var store = await OpenAsync())
+        {
+            var mark = await QueryAsync("SELECT value FROM gossip.meta WHERE key = 'commit'");
+            await CommitAsync(store, 1);
+            await QueryAsync($"UPDATE gossip.meta SET value = '{mark}' WHERE key = 'commit'");
+            await QueryAsync(EndOthers);
+            Assert.Matches("lost commits", (await FailsAsync(CommitAsync(store, 2))).Message);
+        }
+
+        await using var next = await OpenAsync();
+        Assert.NotNull(next.MovedReason);
+        Assert.Null((await next.LoadAsync(Cluster.Topic, 1, default)).OwnIncarnation);
+    }
+
+    [StoreFact]
+    public async Task Commits_wait_for_the_disk_whatever_the_database_is_set_to()
+    {
+        _database += ";Options=-c synchronous_commit=off";
+        await using var store = await OpenAsync();
+        Assert.Equal("on", await store.Writer.WithAsync(
+            (session, _) => session.Scalar("SHOW synchronous_commit"), default));
+    }
+
+    [StoreFact]
+    public async Task A_node_says_that_its_server_was_killed_and_goes_on_when_it_is_back()
+    {
+        await using var cluster = new Cluster(new MemoryNetwork());
+        var node = await cluster.StartAsync("a", o => o with { Database = _database });
+        var peer = await cluster.StartAsync("b", null, node);
+        await node.PublishAsync(
+            Cluster.Topic, [new Payload("before"u8.ToArray())], new() { Key = new("\0") }, default);
+
+        await server.KillAsync();
+        var refusal = await Record.ExceptionAsync(() => Cluster.PublishAsync(node, "refused"));
+        var notReady = await node.CheckAsync(default);
+        await Cluster.PublishAsync(peer, "meanwhile");
+        await server.StartAsync();
+
+        Assert.IsType<GossipException>(refusal);
+        Assert.Matches("Check its server", string.Concat(notReady));
+        await Cluster.ConvergeAsync(2, node, peer);
+        await Cluster.PublishAsync(node, "after");
+        await Cluster.ConvergeAsync(3, node, peer);
+        Assert.Equal(["before", "meanwhile", "after"], await Cluster.ReadAllAsync(node));
+    }
+
+    [StoreFact]
+    [Row("F11")]
+    public async Task The_sample_of_a_projection_counts_each_order_once()
+    {
+        await using var output = new StringWriter();
+        await Gossip.Samples.ProjectionSample.RunAsync(_database, output, default);
+        await Gossip.Samples.ProjectionSample.RunAsync(_database, output, default);
+        Assert.Equal("2 tea\n4 tea\n", output.ToString());
+    }
+
+    private static Task<StoreException> FailsAsync(Task call) =>
+        Assert.ThrowsAsync<StoreException>(() => call);
+
+    private Task<object?> QueryAsync(string sql) => PostgresServer.QueryAsync(_database, sql);
+
+    private Task CommitAsync(PostgresStore store, long seq) =>
+        store.CommitAsync(_log.Append(seq, seq) with { OwnIncarnation = 1 }, 1, default);
+
+    private async Task<PostgresStore> OpenAsync()
+    {
+        var store = await PostgresStore.OpenAsync(_database, _directory.Path, default);
+        await store.JoinAsync(Cluster.Topic, null, default);
+        return store;
+    }
+}

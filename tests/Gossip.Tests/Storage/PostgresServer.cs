@@ -1,0 +1,80 @@
+using System.Diagnostics;
+using Npgsql;
+
+namespace Gossip.Tests.Storage;
+
+/// <summary>A real server for the tests of one class, on a socket in a folder of its own.</summary>
+public sealed class PostgresServer : IAsyncLifetime
+{
+    private const string Debian = "/usr/lib/postgresql";
+
+    private readonly string _folder =
+        Path.Combine(Path.GetTempPath(), $"gossip-pg-{Path.GetRandomFileName()}");
+
+    private int _databases;
+
+    /// <summary>The folder of the server's programs; null when there is none.</summary>
+    public static string? Programs { get; } =
+        (Directory.Exists(Debian) ? Directory.GetDirectories(Debian) : [])
+        .Select(version => Path.Combine(version, "bin"))
+        .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator))
+        .FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
+
+    public async Task InitializeAsync()
+    {
+        if (Programs is not null)
+        {
+            await RunAsync("initdb", "-U", "gossip", "-E", "UTF8", "--no-locale", "--no-sync");
+            await StartAsync();
+        }
+    }
+
+    public async Task DisposeAsync()
+    {
+        if (Programs is not null)
+        {
+            await KillAsync();
+            Directory.Delete(_folder, recursive: true);
+        }
+    }
+
+    /// <summary>Without fsync: these tests end the server, and never its machine.</summary>
+    public Task StartAsync() => RunAsync(
+        "pg_ctl", "start", "-l", $"{_folder}/log", "-o", $"-F -h '' -k '{_folder}'");
+
+    /// <summary>Ends all its processes at once: the next start is a recovery.</summary>
+    public Task KillAsync() => RunAsync("pg_ctl", "stop", "-m", "immediate");
+
+    /// <summary>Returns the connection string of a new, empty database.</summary>
+    public async Task<string> CreateDatabaseAsync()
+    {
+        var name = $"test{Interlocked.Increment(ref _databases)}";
+        await QueryAsync(ConnectionTo("postgres"), $"CREATE DATABASE {name}");
+        return ConnectionTo(name);
+    }
+
+    public static async Task<object?> QueryAsync(string database, string sql)
+    {
+        await using var source = NpgsqlDataSource.Create(database);
+        await using var command = source.CreateCommand(sql);
+        return await command.ExecuteScalarAsync();
+    }
+
+    private string ConnectionTo(string database) =>
+        $"Host={_folder};Database={database};Username=gossip;Timeout=120;Command Timeout=120";
+
+    private async Task RunAsync(string program, params string[] arguments)
+    {
+        using var run = Process.Start(new ProcessStartInfo(
+            Path.Combine(Programs!, program), ["-D", _folder, .. arguments])
+        {
+            UserName = Environment.IsPrivilegedProcess ? "nobody" : "", // It refuses to be root.
+            WorkingDirectory = "/",
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        var errors = await run.StandardError.ReadToEndAsync();
+        await run.WaitForExitAsync();
+        Assert.True(run.ExitCode == 0, $"{program}: {errors}");
+    }
+}
