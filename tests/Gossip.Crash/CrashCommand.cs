@@ -35,6 +35,10 @@ internal static class CrashCommand
         "Instead kill one process with so many topic actors, ten on each topic, "
         + $"{ActorKills} times unless --kills is given, and recount what they counted");
 
+    private static readonly Option<int> PowerCuts = Number("--power-cuts", 0, 0, 2_000,
+        "Instead cut the power of one node's disk so often (a loop mount: as root); --control "
+        + "runs its store with synchronous=NORMAL");
+
     private static readonly Option<int> Nodes = Number("--nodes", 3, 2, CrashSettings.NodesMax,
         "How many node processes");
 
@@ -80,7 +84,7 @@ internal static class CrashCommand
             "Kills node processes under load and checks what they promised.\n\nExit codes: "
             + "0 passed, 1 failed, 2 usage, 3 void: too little load to show anything.")
         {
-            Kills, Destroys, Nodes, Rate, Seed, Keep, Control, NoPush, TopicActors,
+            Kills, Destroys, Nodes, Rate, Seed, Keep, Control, NoPush, TopicActors, PowerCuts,
             CommandRun.Json,
         };
         ((Command)root).Does(RunAsync);
@@ -99,6 +103,12 @@ internal static class CrashCommand
         ParseResult result, Terminal terminal, CancellationToken stop)
     {
         var isControl = result.GetValue(Control);
+        if (result.GetValue(PowerCuts) is > 0 and var cuts)
+        {
+            return await RunPowerCutsAsync(
+                new(cuts, isControl, result.GetValue(Seed)), terminal, stop);
+        }
+
         var keep = result.GetValue(Keep)?.FullName;
         if (Directory.Exists(keep) && Directory.EnumerateFileSystemEntries(keep).Any())
         {
@@ -191,6 +201,17 @@ internal static class CrashCommand
                 + "payloads"
             : $"FAILED: {report.Wrong} topic actors counted otherwise; see {run.Directory}");
         return report.Wrong > 0 ? ExitCode.Failed : report.Payloads > 0 ? ExitCode.Done : Void;
+    }
+
+    private static async Task<int> RunPowerCutsAsync(
+        PowerCutRun run, Terminal terminal, CancellationToken stop)
+    {
+        var report = await run.RunAsync(stop);
+        terminal.Print(JsonSerializer.Serialize(report, CrashJson.Shared.PowerCutReport));
+        var isAsDue = run.IsControl ? report.Lost > 0 : report is { Lost: 0, Damaged: 0 };
+        terminal.Note($"{(isAsDue ? "passed" : "FAILED")}: {report.Lost} of {report.Acknowledged} "
+            + $"lost{(run.IsControl ? ", where the control must lose" : "")}");
+        return isAsDue ? ExitCode.Done : ExitCode.Failed;
     }
 
     private static int Judge(CrashReport report, Terminal terminal)

@@ -1,5 +1,9 @@
 using Gossip.Crash;
 
-return args is [ActorRun.Victim, ..]
-    ? await ActorRun.SufferAsync(args)
-    : await CrashCommand.RunAsync(args);
+return args switch
+{
+    [ActorRun.Victim, ..] => await ActorRun.SufferAsync(args),
+    [PowerCutRun.Victim, var data, var isControl] =>
+        await PowerCutRun.SufferAsync(data, bool.Parse(isControl)),
+    _ => await CrashCommand.RunAsync(args),
+};
