@@ -61,7 +61,7 @@ internal static class MessageTracing
         {
             Headers = span.TraceStateString is { } state ? headers.Add(new(State, state)) : headers,
         });
-        return default(PayloadListSize).With(stamped).FitsEntry ? stamped : payloads;
+        return default(PayloadListSize).With(stamped.AsSpan()).FitsEntry ? stamped : payloads;
     }
 
     /// <summary>

@@ -43,7 +43,9 @@ internal static class FrameReader
             return false;
         }
 
-        frame = bytes.Slice(PrefixBytes, length).ToArray();
+        var whole = GC.AllocateUninitializedArray<byte>((int)length);
+        bytes.Slice(PrefixBytes, length).CopyTo(whole);
+        frame = whole;
         bytes = bytes.Slice(PrefixBytes + length);
         return true;
     }

@@ -8,7 +8,15 @@ namespace Gossip.Actors.Wire;
 /// <summary>Encodes messages; entries are written as the bytes that their authors made.</summary>
 internal static class MessageEncoder
 {
-    public static byte[] Encode(GossipMessage message, TopicTokens? names) => (message switch
+    public static byte[] Encode(GossipMessage message, TopicTokens? names)
+    {
+        var frame = FrameOf(message, names);
+        var bytes = GC.AllocateUninitializedArray<byte>(frame.CalculateSize());
+        frame.WriteTo(bytes.AsSpan());
+        return bytes;
+    }
+
+    private static Proto.Frame FrameOf(GossipMessage message, TopicTokens? names) => message switch
     {
         GossipMessage.Hello hello => new Proto.Frame { Hello = Of(hello) },
         GossipMessage.Goodbye goodbye => new Proto.Frame { Goodbye = Of(goodbye) },
@@ -42,7 +50,7 @@ internal static class MessageEncoder
             EntryReport = EntryTraceFormat.Encode(report, Token(report.Topic, names)),
         },
         _ => throw new UnreachableException(),
-    }).ToByteArray();
+    };
 
     private static Proto.Hello Of(GossipMessage.Hello hello) => new()
     {

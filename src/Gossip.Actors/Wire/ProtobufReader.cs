@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 
 namespace Gossip.Actors.Wire;
@@ -9,8 +10,9 @@ namespace Gossip.Actors.Wire;
 /// </summary>
 internal struct ProtobufReader(ReadOnlyMemory<byte> bytes)
 {
-    private ReadOnlyMemory<byte> _rest = bytes;
-    private ReadOnlyMemory<byte> _bytes;
+    /// <summary>Where the bytes of the current field begin, and where the rest does.</summary>
+    private int _start;
+    private int _at;
     private ulong _number;
 
     /// <summary>The current field's number.</summary>
@@ -31,20 +33,21 @@ internal struct ProtobufReader(ReadOnlyMemory<byte> bytes)
     public readonly ulong Number => _number;
 
     public readonly ReadOnlyMemory<byte> Bytes =>
-        As(WireFormat.WireType.LengthDelimited) ? _bytes : default;
+        As(WireFormat.WireType.LengthDelimited) ? bytes[_start.._at] : default;
 
-    public readonly bool IsAtEnd => _rest.IsEmpty;
+    public readonly bool IsAtEnd => _at == bytes.Length;
 
     /// <summary>Reads the next field; false at the end.</summary>
     /// <exception cref="FormatException">Cut short, or no protobuf.</exception>
     public bool Next()
     {
-        if (_rest.IsEmpty)
+        if (IsAtEnd)
         {
             return false;
         }
 
-        var tag = NextVarint();
+        var all = bytes.Span;
+        var tag = NextVarint(all);
         Field = tag is > 7 and <= uint.MaxValue
             ? WireFormat.GetTagFieldNumber((uint)tag)
             : throw new FormatException("A field has no number.");
@@ -52,41 +55,26 @@ internal struct ProtobufReader(ReadOnlyMemory<byte> bytes)
         switch (Type)
         {
             case WireFormat.WireType.Varint:
-                _number = NextVarint();
+                _number = NextVarint(all);
                 break;
             case WireFormat.WireType.Fixed64:
-                _number = BinaryPrimitives.ReadUInt64LittleEndian(Take(8).Span);
+                _number = BinaryPrimitives.ReadUInt64LittleEndian(Take(all, 8));
                 break;
             case WireFormat.WireType.Fixed32:
-                _number = BinaryPrimitives.ReadUInt32LittleEndian(Take(4).Span);
+                _number = BinaryPrimitives.ReadUInt32LittleEndian(Take(all, 4));
                 break;
             case WireFormat.WireType.LengthDelimited:
-                _bytes = Take(NextVarint());
+                Take(all, NextVarint(all));
                 break;
             default:
-                throw new FormatException($"A field has the type {(int)Type}, which is not used.");
+                throw new FormatException("A field has a type that is not used.");
         }
 
         return true;
     }
 
     /// <summary>Reads the next number of a packed list.</summary>
-    public ulong NextVarint()
-    {
-        var span = _rest.Span;
-        var value = 0UL;
-        for (var i = 0; i < 10 && i < span.Length; i++)
-        {
-            value |= (ulong)(span[i] & 0x7f) << (7 * i);
-            if (span[i] < 0x80)
-            {
-                _rest = _rest[(i + 1)..];
-                return value;
-            }
-        }
-
-        throw new FormatException("A number is cut short or too long.");
-    }
+    public ulong NextVarint() => NextVarint(bytes.Span);
 
     /// <summary>
     /// Counts how often a field occurs in the rest, before anything is allocated.
@@ -103,19 +91,37 @@ internal struct ProtobufReader(ReadOnlyMemory<byte> bytes)
         return count;
     }
 
-    private ReadOnlyMemory<byte> Take(ulong length)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ulong NextVarint(ReadOnlySpan<byte> all)
     {
-        if (length > (ulong)_rest.Length)
+        var value = 0UL;
+        for (var shift = 0; shift < 70 && _at < all.Length; shift += 7)
+        {
+            var part = all[_at++];
+            value |= (ulong)(part & 0x7f) << shift;
+            if (part < 0x80)
+            {
+                return value;
+            }
+        }
+
+        throw new FormatException("A number is cut short or too long.");
+    }
+
+    private ReadOnlySpan<byte> Take(ReadOnlySpan<byte> all, ulong length)
+    {
+        if (length > (ulong)(all.Length - _at))
         {
             throw new FormatException("A field is longer than what is left.");
         }
 
-        var taken = _rest[..(int)length];
-        _rest = _rest[(int)length..];
-        return taken;
+        (_start, _at) = (_at, _at + (int)length);
+        return all[_start.._at];
     }
 
-    private readonly bool As(WireFormat.WireType type) => Type == type
-        ? true
-        : throw new FormatException($"Field {Field} has the type {Type}, not {type}.");
+    private readonly bool As(WireFormat.WireType type) => Type == type ? true : throw NotOf(type);
+
+    /// <summary>Apart, so that reading a field does not prepare for formatting.</summary>
+    private readonly FormatException NotOf(WireFormat.WireType type) =>
+        new($"Field {Field} has the type {Type}, not {type}.");
 }

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Upper bound of what payloads take in an entry's payload list.</summary>
@@ -9,8 +7,6 @@ internal readonly record struct PayloadListSize(int Payloads, int Fields, long B
     public bool FitsEntry => Payloads <= ProtocolLimits.PayloadsPerEntryMax
         && Fields <= ProtocolLimits.PayloadFieldsMax
         && Bytes <= ProtocolLimits.PayloadListBytesMax;
-
-    public PayloadListSize With(ImmutableArray<Payload> payloads) => With(payloads.AsSpan());
 
     public PayloadListSize With(ReadOnlySpan<Payload> payloads)
     {

@@ -101,7 +101,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         var size = default(PayloadListSize);
         while (_waiting.TryPeek(out var next))
         {
-            size = size.With(next.Payloads);
+            size = size.With(next.Payloads.AsSpan());
             if (taken.Count > 0
                 && (isPolicy || next.Erases || taken[0].Erases || !size.FitsEntry
                     || next.IsEnd != taken[0].IsEnd))
