@@ -48,7 +48,7 @@ public sealed record GossipOptions
     /// <summary>
     /// Keys of members: nodes whose messages may reach Akka.Cluster and actors other than the
     /// sessions. Other peers may only gossip. Without keys and secret, every peer is a member if
-    /// <see cref="Listen"/> is on loopback, and none is otherwise.
+    /// <see cref="Listen"/> is on loopback with TCP, and none is otherwise.
     /// </summary>
     public IReadOnlyList<Did> Members { get; init; } = [];
 
@@ -174,6 +174,14 @@ public sealed record GossipOptions
         }
     }
 
+    /// <summary>
+    /// Whether every peer on this machine is a member. Not by WebSocket: a reverse proxy brings the
+    /// whole world to loopback.
+    /// </summary>
+    internal bool TrustsLoopback => Members.Count == 0 && MemberSecretFile is null
+        && Transport == TransportKind.Tcp
+        && Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true };
+
     internal TopicScope ScopeOf(TopicName topic) =>
         TopicScopes.LastOrDefault(t => t.Topic == topic.Value)?.Scope ?? TopicScope.Global;
 
@@ -188,8 +196,7 @@ public sealed record GossipOptions
             "this node is in no region; set gossip.region",
         TopicScope.Cluster when !isOwn =>
             "there are no members in an application's actor system",
-        TopicScope.Cluster when Members.Count == 0 && MemberSecretFile is null
-            && !(Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true }) =>
+        TopicScope.Cluster when Members.Count == 0 && MemberSecretFile is null && !TrustsLoopback =>
             "nobody is a member; set gossip.members or gossip.member-secret-file",
         _ => Enum.IsDefined(scope) ? null : $"unknown, {scope}",
     };

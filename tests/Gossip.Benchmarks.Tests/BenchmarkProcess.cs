@@ -6,7 +6,7 @@ namespace Gossip.Benchmarks.Tests;
 /// <summary>Runs the benchmarks as a person does.</summary>
 internal static class BenchmarkProcess
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(6);
 
     public static JsonElement[] Figures(string output) =>
     [

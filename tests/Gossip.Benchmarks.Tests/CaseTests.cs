@@ -1,3 +1,5 @@
+using Gossip.Tests;
+
 namespace Gossip.Benchmarks.Tests;
 
 /// <summary>Does each case run, and say what others read? Tiny, and no word about speed.</summary>
@@ -13,6 +15,7 @@ public sealed class CaseTests
     [InlineData("verify --count 3000", "entries damaged seconds cpu_seconds memory_bytes_max")]
     [InlineData("repair --count 2000", "entries differences seconds metadata_bytes_max")]
     [InlineData("idle", "memory_bytes_per_node cpu_percent_per_node idle_bytes_per_second")]
+    [InlineData("compare --count 50 --against pubsub", "system payloads_per_second p50_ms ratio")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]
     [InlineData(
@@ -37,5 +40,20 @@ public sealed class CaseTests
         });
         Assert.All(fields.Split(' '), field =>
             Assert.Contains(figures, f => f.TryGetProperty(field, out _)));
+    }
+
+    [ShellFact("unshare --net sh -ec 'ip link add lan type bridge; nft add table ip faults'")]
+    public async Task Nothing_is_lost_in_a_network_that_loses_splits_and_flaps()
+    {
+        var (code, output, error) = await BenchmarkProcess.RunAsync(
+            "faults", "--nodes", "3", "--seconds", "0.5", "--rate", "60", "--warm-up", "0",
+            "--json");
+
+        Assert.True(code == 0, error);
+        var faults = BenchmarkProcess.Figures(output)
+            .ToDictionary(figures => figures.GetProperty("fault").GetString()!);
+        Assert.All(faults.Values, f => Assert.Equal(
+            (0, 0), (f.GetProperty("lost").GetInt32(), f.GetProperty("duplicates").GetInt32())));
+        Assert.NotEqual(0, faults["halves"].GetProperty("missing_at_heal").GetInt32());
     }
 }

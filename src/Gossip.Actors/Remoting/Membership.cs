@@ -30,8 +30,7 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? secret, 
     public static Membership Of(GossipOptions options) => new(
         options.Members,
         MemberSecret.ReadOrCreate(options.MemberSecretFile),
-        isOpen: options.Members.Count == 0 && options.MemberSecretFile is null
-            && IsOnLoopback(options.Listen));
+        options.TrustsLoopback);
 
     /// <summary>Computes what a prover shows to a verifier; empty without a secret.</summary>
     public byte[] Prove(Party prover, Party verifier) => secret is null

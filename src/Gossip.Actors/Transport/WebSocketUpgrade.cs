@@ -30,7 +30,7 @@ internal static class WebSocketUpgrade
 
     /// <summary>
     /// Null for other requests, and for those with an origin: any page in a browser can open a
-    /// WebSocket to loopback, where every peer is a member.
+    /// WebSocket to loopback or into the LAN, and would read and write public topics there.
     /// </summary>
     private static string? KeyIn(string head)
     {

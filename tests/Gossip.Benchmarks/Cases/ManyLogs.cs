@@ -23,9 +23,10 @@ internal sealed class ManyLogs : ICase
         await NodeCluster.UntilAsync(
             async () =>
             {
-                // To count the entries of many logs takes the node a while: seldom.
+                // By a counter: the status of a topic reads every log.
                 await Task.Delay(PollInterval, TimeProvider.System);
-                return (await other.AskAsync("topic"))["entries"]!.GetValue<long>() >= logs;
+                var counters = (await other.AskAsync("status"))["counters"]!;
+                return (long?)counters["entries-received"] >= logs;
             },
             TimeSpan.FromMinutes(60),
             "the nodes did not become equal");

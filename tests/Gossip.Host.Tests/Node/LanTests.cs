@@ -38,7 +38,7 @@ public sealed class LanTests : IDisposable
 
     public void Dispose() => File.Delete(_config);
 
-    [LanFact]
+    [ShellFact($"unshare -rn sh -c '{Lan}'")]
     public async Task Two_nodes_on_a_LAN_find_each_other_without_an_address()
     {
         File.WriteAllText(_config, """
@@ -64,25 +64,5 @@ public sealed class LanTests : IDisposable
             shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
         await shell.WaitForExitAsync().WaitAsync(GossipProcess.Deadline);
         return (shell.ExitCode, await output, await errors);
-    }
-
-    /// <summary>Skipped where no such namespace can be made.</summary>
-    [AttributeUsage(AttributeTargets.Method)]
-    private sealed class LanFactAttribute : FactAttribute
-    {
-        public LanFactAttribute() => Skip = WhyNot();
-
-        private static string? WhyNot()
-        {
-            try
-            {
-                var (code, _, errors) = RunAsync(Lan).GetAwaiter().GetResult();
-                return code == 0 ? null : $"No network namespace with a LAN can be made: {errors}";
-            }
-            catch (System.ComponentModel.Win32Exception e)
-            {
-                return $"There is no unshare: {e.Message}";
-            }
-        }
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.WebSockets;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
@@ -24,6 +25,13 @@ public sealed class WebSocketTransportTests : TransportContract
         await Assert.ThrowsAsync<WebSocketException>(
             () => page.ConnectAsync(new($"ws://{listener.Address}/gossip"), Stop));
         Assert.Equal(HttpStatusCode.BadRequest, page.HttpStatusCode);
+    }
+
+    [Fact]
+    public void Loopback_makes_nobody_a_member_since_a_proxy_may_stand_there()
+    {
+        var members = Membership.Of(new() { Transport = TransportKind.WebSocket });
+        Assert.False(members.Includes(new(One.Self, []), new(Other.Self, []), "127.0.0.1:1", []));
     }
 
     [Theory]
