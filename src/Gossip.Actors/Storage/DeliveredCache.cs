@@ -13,10 +13,13 @@ internal sealed class DeliveredCache
     /// <summary>
     /// Limit over all topics: a few of the largest entries, or thousands of small ones.
     /// </summary>
-    private const long BytesMax = 8 * 1024 * 1024;
+    private const long BytesMax = 4 * 1024 * 1024;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<TopicId, Queue<DeliveredEntry>> _topics = [];
+
+    /// <summary>By topic and position.</summary>
+    private readonly Dictionary<TopicId, Dictionary<long, DeliveredEntry>> _topics = [];
+
     private readonly Queue<DeliveredEntry> _all = [];
     private readonly Dictionary<(TopicId Topic, LogId Log), long> _floors = [];
     private long _bytes;
@@ -29,7 +32,6 @@ internal sealed class DeliveredCache
         var topic = commit.Topic;
         lock (_gate)
         {
-            // Cached positions have no gaps.
             var risen = commit.Logs
                 .Where(l => l.FloorMax > _floors.GetValueOrDefault((topic, l.Log), 1))
                 .ToList();
@@ -74,59 +76,54 @@ internal sealed class DeliveredCache
                 }
                 else
                 {
-                    // The entry was stored earlier: cached positions have no gaps.
+                    // The entry was stored earlier, and a page must not end at a gap.
                     _topics.Remove(commit.Topic);
                 }
             }
         }
     }
 
-    /// <summary>Reads a page; null when the cache does not reach back to this position.</summary>
+    /// <summary>Reads a page; null when the cache lacks the next position.</summary>
     public ImmutableArray<DeliveredEntry>? Read(
         TopicId topic, long after, int entriesMax, int bytesMax)
     {
         lock (_gate)
         {
-            if (!_topics.TryGetValue(topic, out var queue)
-                || !queue.TryPeek(out var first)
-                || first.Position > after + 1
-                || first.Position + queue.Count <= after + 1)
-            {
-                return null;
-            }
+            return _topics.TryGetValue(topic, out var cached) && cached.ContainsKey(after + 1)
+                ? [.. Following(cached, after).Page(d => d.Entry.Size, entriesMax, bytesMax)]
+                : null;
+        }
+    }
 
-            return
-            [
-                .. queue.Skip((int)(after + 1 - first.Position))
-                    .Page(d => d.Entry.Size, entriesMax, bytesMax),
-            ];
+    private static IEnumerable<DeliveredEntry> Following(
+        Dictionary<long, DeliveredEntry> cached, long position)
+    {
+        while (cached.TryGetValue(++position, out var delivered))
+        {
+            yield return delivered;
         }
     }
 
     private void Add(TopicId topic, DeliveredEntry delivered)
     {
-        if (!_topics.TryGetValue(topic, out var queue))
+        // A gap comes of a commit whose outcome was unknown, or that an older generation adds late.
+        if (!_topics.TryGetValue(topic, out var cached)
+            || !cached.ContainsKey(delivered.Position - 1))
         {
-            _topics.Add(topic, queue = []);
+            _topics[topic] = cached = [];
         }
 
-        if (queue.TryPeek(out var head) && delivered.Position != head.Position + queue.Count)
-        {
-            // A commit whose outcome was unknown, or that an older generation adds late.
-            queue.Clear();
-        }
-
-        queue.Enqueue(delivered);
+        cached[delivered.Position] = delivered;
         _all.Enqueue(delivered);
         _bytes += delivered.Entry.Size;
         while (_bytes > BytesMax && _all.TryDequeue(out var oldest))
         {
             _bytes -= oldest.Entry.Size;
-            if (_topics.TryGetValue(oldest.Entry.Header.Topic, out var old)
-                && old.TryPeek(out var first)
-                && ReferenceEquals(first, oldest))
+            var its = oldest.Entry.SignedHeader.Topic;
+            if (_topics.TryGetValue(its, out var old) && old.Remove(oldest.Position)
+                && old.Count == 0)
             {
-                old.Dequeue();
+                _topics.Remove(its);
             }
         }
     }

@@ -22,7 +22,11 @@ internal sealed class SqlWriter
     private const long GroupBytesMax = 8 * 1024 * 1024;
 
     private readonly Channel<Job> _jobs = Channel.CreateBounded<Job>(
-        new BoundedChannelOptions(WaitingMax) { SingleReader = true });
+        new BoundedChannelOptions(WaitingMax)
+        {
+            SingleReader = true,
+            AllowSynchronousContinuations = true, // All that one does is wake the thread.
+        });
 
     private readonly ISqlDatabase _database;
     private readonly SqlSession _session;

@@ -38,7 +38,7 @@ internal sealed class SqliteSession : SqlSession
         file,
         SqliteOpenMode.ReadWriteCreate,
         "PRAGMA page_size=4096; PRAGMA journal_mode=wal; PRAGMA synchronous=FULL; "
-        + "PRAGMA cache_size=-16000; PRAGMA wal_autocheckpoint=4000; "
+        + "PRAGMA cache_size=-4000; PRAGMA wal_autocheckpoint=4000; "
         + "PRAGMA journal_size_limit=67108864; PRAGMA secure_delete=1;");
 
     public static SqliteSession OpenReader(string file) =>
