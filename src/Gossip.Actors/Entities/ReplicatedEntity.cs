@@ -57,6 +57,13 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
     /// </summary>
     protected internal abstract TState Apply(TState state, TEvent change, EventContext context);
 
+    /// <summary>
+    /// Whether the entity is deleted for good: no later event in the order is applied, concurrent
+    /// ones included, and commands get entity-deleted. A pure function; <see cref="Apply"/> decides
+    /// who may delete.
+    /// </summary>
+    protected internal virtual bool IsDeleted(TState state) => false;
+
     /// <summary>Stores events, all or none, and replies when they are durable.</summary>
     protected static Decision Store(params ImmutableArray<TEvent> events) =>
         new(events, state => state, null);

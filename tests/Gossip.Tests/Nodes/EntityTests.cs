@@ -105,6 +105,20 @@ public sealed class EntityTests
         Assert.Equal("entity-restarted", refused.Code);
     }
 
+    [Fact]
+    public async Task Nothing_counts_after_a_deletion()
+    {
+        await using var nodes = new Cluster();
+        var node = await nodes.StartAsync("ann", null);
+        var sums = await node.AttachEntitiesAsync(Cluster.Topic, new DeletedByClearing(), default);
+
+        CartEvent[] events = [new Added("tea", 1), new Cleared(), new Added("tea", 5)];
+        Assert.Equal(-1, (await sums.AskAsync<Counter>("17", events, default)).Sum);
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => sums.AskAsync<Counter>("17", events, default));
+        Assert.Equal("entity-deleted", refusal.Code);
+    }
+
     private static Task<IReplicatedEntities<Cart>> AttachAsync(GossipNode node) =>
         node.AttachEntitiesAsync(Cluster.Topic, new Cart(), default);
 
@@ -129,4 +143,18 @@ public sealed class EntityTests
         code,
         (await Assert.ThrowsAsync<GossipException>(
             () => carts.AskAsync<CartState>(command, default))).Code);
+
+    private sealed class DeletedByClearing : ReplicatedEntity<CartEvent[], CartEvent, Counter>
+    {
+        protected internal override Counter Empty => default;
+
+        protected internal override bool IsDeleted(Counter state) => state.Sum < 0;
+
+        protected internal override Decision Decide(Counter state, CartEvent[] command) =>
+            Store([.. command]);
+
+        protected internal override Counter Apply(
+            Counter state, CartEvent change, EventContext context) =>
+            change is Added added ? state.Add(added.Count) : new(-1);
+    }
 }

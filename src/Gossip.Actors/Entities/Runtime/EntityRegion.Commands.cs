@@ -79,6 +79,13 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             return;
         }
 
+        if (_entity.IsDeleted(now.State))
+        {
+            asked.Fail(new GossipException(
+                "entity-deleted", $"{_host.Type}/{live.Id} is deleted."));
+            return;
+        }
+
         var decision = _entity.Decide(now.State, (TCommand)asked.Command.Command);
         if (decision.Refusal is { } refusal)
         {
@@ -131,7 +138,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         var state = now.State;
         for (var i = 0; i < events.Value.Length; i++)
         {
-            state = _entity.Apply(state, events.Value[i], new(placed, i, isConcurrent: false));
+            state = _rules.Apply(state, events.Value[i], new(placed, i, isConcurrent: false));
         }
     }
 

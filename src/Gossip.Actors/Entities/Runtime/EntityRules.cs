@@ -41,7 +41,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
     public TState Empty => entity.Empty;
 
     public TState Apply(TState state, TEvent change, EventContext context) =>
-        entity.Apply(state, change, context);
+        entity.IsDeleted(state) ? state : entity.Apply(state, change, context);
 
     public ReadOnlyMemory<byte> EventsOf(EntityChange change) =>
         change.Events ?? index!.ReadEvents(change);
