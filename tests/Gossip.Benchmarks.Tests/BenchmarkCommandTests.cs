@@ -46,6 +46,18 @@ public sealed class BenchmarkCommandTests
         Assert.Empty(Methods.Append("minimum").Append("10 kB").Except(texts));
     }
 
+    [Fact]
+    public void The_picture_of_a_comparison_shows_the_median_of_each_system()
+    {
+        using var figures = new StringReader(string.Join('\n', "391".Select(thousands => $$"""
+            {"case": "compare", "system": "nats", "payloads_per_second": {{thousands}}000,
+            "cpu_seconds_per_1000_deliveries": 0.004, "p50_ms": 1}
+            """.ReplaceLineEndings(""))));
+        using var picture = new StringWriter();
+        Assert.Equal(0, Picture.Draw(figures, picture));
+        Assert.Matches("NATS core.*3,000.*4.0 µs", XDocument.Parse($"{picture}").Root!.Value);
+    }
+
     /// <summary>With as many nodes as are simulated in a moment.</summary>
     [Fact]
     public async Task The_picture_of_scale_has_a_chart_for_each_cost()

@@ -103,7 +103,6 @@ internal static class BenchmarkCommand
     private static readonly Option<string> Against = new("--against")
     {
         Description = "compare, or with --peers: the other systems, by name.",
-        DefaultValueFactory = _ => "nats,jetstream,redis,pubsub",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")
@@ -175,7 +174,9 @@ internal static class BenchmarkCommand
         Publishers = result.GetValue(Publishers),
         IsProfiled = result.GetValue(Profile),
         Peers = result.GetValue(PeersFolder)?.FullName,
-        Against = result.GetValue(Against)!.Split(',', StringSplitOptions.RemoveEmptyEntries),
+        Against = (result.GetValue(Against)
+            ?? $"nats,jetstream,redis{(result.GetValue(Case) == "compare" ? ",pubsub" : "")}")
+            .Split(',', StringSplitOptions.RemoveEmptyEntries),
         Directory = result.GetValue(Data)?.FullName ?? Path.GetTempPath(),
     };
 }

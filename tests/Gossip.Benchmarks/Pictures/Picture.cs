@@ -9,7 +9,7 @@ internal static class Picture
 
     private static readonly string[] Units = ["B", "kB", "MB", "GB"];
 
-    /// <summary>Reads the JSON lines of the cases reconcile or scale.</summary>
+    /// <summary>Reads the JSON lines of the cases compare, reconcile or scale.</summary>
     public static int Draw(TextReader lines, TextWriter output)
     {
         var figures = new List<JsonNode>();
@@ -18,10 +18,20 @@ internal static class Picture
             figures.Add(JsonNode.Parse(line)!);
         }
 
+        var systems = figures.Where(f => (string?)f["case"] == "compare")
+            .ToLookup(f => (string)f["system"]!);
+        if (systems.Count > 0)
+        {
+            output.WriteLine(Svg(
+                ComparisonBars.Width, ComparisonBars.HeightOf(systems.Count),
+                "Rate, CPU and latency beside other systems", ComparisonBars.Draw(systems)));
+            return 0;
+        }
+
         Chart[] charts = [.. ReconciliationChart.Of(figures), .. ScaleCharts.Of(figures)];
         if (charts.Length == 0)
         {
-            Console.Error.WriteLine("Expected the lines of: reconcile --json, or scale --json");
+            Console.Error.WriteLine("Expected the JSON lines of compare, reconcile or scale.");
             return 2;
         }
 
@@ -41,13 +51,9 @@ internal static class Picture
         var columns = Math.Min(2, charts.Length);
         var (width, height) = (charts[0].Width, charts[0].Height);
         var rows = (charts.Length + columns - 1) / columns;
-        return string.Join('\n',
-        [
-            $"""<svg xmlns="http://www.w3.org/2000/svg" """
-                + $"""viewBox="0 0 {columns * width} {rows * height}" """
-                + $"""font-family="system-ui, sans-serif" font-size="13" fill="{Chart.Grey}" """
-                + $"""role="img" aria-label="{string.Join("; ", charts.Select(c => c.Title))}">""",
-            .. charts.Index().SelectMany(chart => chart.Index == 0
+        return Svg(
+            columns * width, rows * height, string.Join("; ", charts.Select(c => c.Title)),
+            charts.Index().SelectMany(chart => chart.Index == 0
                 ? chart.Item.Draw()
                 :
                 [
@@ -55,8 +61,12 @@ internal static class Picture
                         + $"""{chart.Index / columns * height})">""",
                     .. chart.Item.Draw(),
                     "</g>",
-                ]),
-            "</svg>",
-        ]);
+                ]));
     }
+
+    private static string Svg(int width, int height, string label, IEnumerable<string> shapes) =>
+        $"""<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" """
+        + $"""font-family="system-ui, sans-serif" font-size="13" fill="{Chart.Grey}" """
+        + $"""role="img" aria-label="{label}">"""
+        + $"\n{string.Join('\n', shapes)}\n</svg>";
 }

@@ -18,7 +18,14 @@ internal sealed class GossipGlomers(TimeSpan headsInterval) : Scenario
             DelayOf = (_, _) => Hop,
             Tune = options => options with
             {
-                Mesh = new() { Degree = 6, DegreeMin = 5, DegreeMax = 7, FirstLinks = 7 },
+                Mesh = new()
+                {
+                    Degree = 6,
+                    DegreeMin = 5,
+                    DegreeMax = 7,
+                    FirstLinks = 7,
+                    HeadsBurst = 2, // The run is shorter than the usual burst lasts.
+                },
                 Times = options.Times with
                 {
                     HeadsInterval = headsInterval,
