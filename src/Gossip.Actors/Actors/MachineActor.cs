@@ -31,6 +31,8 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
     /// </summary>
     public virtual long Generation => 1;
 
+    public bool IsStopped => _stopped.IsCancellationRequested;
+
     protected IActorRef Ref { get; }
 
     /// <summary>The state machine; null until it is created.</summary>
@@ -116,7 +118,7 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
         var wait = Math.Clamp(Math.Ceiling(delay.TotalMilliseconds), 1, int.MaxValue);
         await Task.Delay(TimeSpan.FromMilliseconds(wait), _node.Clock.Time, _stopped.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_stopped.IsCancellationRequested)
+        if (!IsStopped)
         {
             Ref.Tell(due, ActorRefs.NoSender);
         }

@@ -1,4 +1,3 @@
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
@@ -141,29 +140,6 @@ internal sealed partial class EffectRunner
             .NoteAsync(commit.Topic, _store.CommitAsync(commit, actor.Generation, default))
             .ConfigureAwait(false);
         actor.Answer(new Signal.Stored(commit.Topic, commit.Number));
-    }
-
-    private async Task AskStoreAsync(MachineActor actor, Effect effect)
-    {
-        try
-        {
-            var answer = await StoreEffects.PerformAsync(_store, effect, Stopping)
-                .ConfigureAwait(false);
-            if (answer is not null)
-            {
-                actor.Answer(answer);
-            }
-        }
-        catch (StoreException) when (effect is Effect.FollowClock)
-        {
-            // Retention must continue on a full disk: it asks again with its next sweep.
-        }
-        catch (StoreException e)
-            when (effect is Effect.SaveDenylistEntry or Effect.DeleteDenylistEntry)
-        {
-            // The decision holds until the process ends.
-            _logger.ExclusionNotKept(e.Message);
-        }
     }
 
     private async Task TrimAsync(Signal.Trim trim)

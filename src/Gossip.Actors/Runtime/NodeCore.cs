@@ -369,13 +369,13 @@ internal sealed partial class NodeCore : IAsyncDisposable
     private async Task<IStateMachine> CreateTopicAsync(
         TopicRef topic, long generation, Exception? lastFault)
     {
-        var record = await Store.LoadAsync(topic, generation, _effectRunner.Stopping)
-            .ConfigureAwait(false);
         if (lastFault is StoreException { OutcomeUnknown: true })
         {
-            _uncertain[record.Topic] = true;
+            _uncertain[topic.Id] = true; // Before the load, which may fail with another fault.
         }
 
+        var record = await Store.LoadAsync(topic, generation, _effectRunner.Stopping)
+            .ConfigureAwait(false);
         // Once a commit may or may not have happened, no number after it is safe.
         if (_uncertain.ContainsKey(record.Topic))
         {

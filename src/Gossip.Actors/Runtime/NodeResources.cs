@@ -168,6 +168,14 @@ internal sealed class NodeResources : IAsyncDisposable
             return new MemoryStore();
         }
 
+        if (File.Exists(Path.Combine(directory, PostgresStore.EpochFileName)))
+        {
+            throw new GossipException(
+                "directory-unusable",
+                $"The node of {directory} keeps its entries in PostgreSQL, and gossip.database is "
+                + $"not set. To begin anew in SQLite, delete {PostgresStore.EpochFileName} there.");
+        }
+
         if (File.Exists(Path.Combine(directory, FormerJournal)))
         {
             throw new GossipException(

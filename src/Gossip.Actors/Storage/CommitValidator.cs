@@ -47,7 +47,8 @@ internal static class CommitValidator
 
     public static StoreException Named(TopicRef topic) =>
         new(StoreFault.Named,
-            $"Another topic is called '{topic.Name}' here: take another label for this one.");
+            $"Another topic is called '{topic.Name}' here: take another label for this one. "
+            + "(One whose creation failed late is carried after a restart.)");
 
     public static StoreException Superseded(object topic, long generation, long newest) =>
         new(StoreFault.Superseded,

@@ -6,9 +6,12 @@ namespace Gossip.Actors.Storage;
 /// Small file beside the store that holds the last epoch; it is replaced as a whole. A store that
 /// was restored from an older copy has an older epoch.
 /// </summary>
-internal sealed class EpochFile(string dataDirectory)
+internal sealed class EpochFile(string dataDirectory, string name = "gossip.epoch")
 {
-    private readonly string _path = Path.Combine(dataDirectory, "gossip.epoch");
+    private readonly string _path = Path.Combine(dataDirectory, name);
+
+    /// <summary>Differs for a copy of the file, also for one put back in its place.</summary>
+    public string Fingerprint => $"{Read()} {FileIdentity.ChangeOf(_path)}";
 
     public static string Draw() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 

@@ -33,7 +33,7 @@ public static class PullPageReader
         {
             foreach (var slots in want.Entries.TakeWhile(_ => entriesLeft > 0 && page.HasRoom))
             {
-                var entries = await ReadIntactAsync(slots, part => store
+                var entries = await page.ReadIntactAsync(slots, part => store
                     .ReadAsync(serve.Topic, want.Log, part, entriesLeft, page.BytesLeft, stop))
                     .ConfigureAwait(false);
                 entriesLeft -= entries.Length;
@@ -42,8 +42,8 @@ public static class PullPageReader
 
             foreach (var seq in want.Headers.TakeWhile(_ => page.HasRoom))
             {
-                page.Add(await store
-                    .ReadHeadersAsync(serve.Topic, want.Log, new SeqRange(seq, seq), 1, stop)
+                page.Add(await page.ReadIntactAsync(new(seq, seq), slot => store
+                    .ReadHeadersAsync(serve.Topic, want.Log, slot, 1, stop))
                     .ConfigureAwait(false));
             }
         }
@@ -51,30 +51,12 @@ public static class PullPageReader
         return page.ToResponse(serve);
     }
 
-    /// <summary>
-    /// Reads the first run of entries that are not damaged: the peer asks again for the others.
-    /// </summary>
-    private static async Task<ImmutableArray<Entry>> ReadIntactAsync(
-        SeqRange slots, Func<SeqRange, Task<ImmutableArray<Entry>>> read)
-    {
-        for (var (first, last) = (slots.First, slots.Last); first <= last;)
-        {
-            try
-            {
-                return await read(new(first, last)).ConfigureAwait(false);
-            }
-            catch (StoreException e) when (e.Entry?.Dot.Seq is { } seq)
-            {
-                (first, last) = seq > first && seq <= last ? (first, seq - 1) : (first + 1, last);
-            }
-        }
-
-        return [];
-    }
-
     /// <summary>Page that is being filled, and the bytes left in it.</summary>
     private sealed class Page(int bytesMax)
     {
+        /// <summary>Reads that may meet damage: they cost much, and take no room.</summary>
+        private const int DamagedMax = 8;
+
         private readonly ImmutableArray<Entry>.Builder _entries =
             ImmutableArray.CreateBuilder<Entry>();
 
@@ -84,11 +66,34 @@ public static class PullPageReader
         private readonly ImmutableArray<ClosureProof>.Builder _proofs =
             ImmutableArray.CreateBuilder<ClosureProof>();
 
+        private int _damaged;
+
         public int BytesLeft { get; private set; } = bytesMax;
 
-        public bool HasRoom => BytesLeft > 0;
+        public bool HasRoom => BytesLeft > 0 && _damaged < DamagedMax;
 
         private bool IsEmpty => _entries.Count + _headers.Count + _proofs.Count == 0;
+
+        /// <summary>Reads the first run that is not damaged: the peer asks again for the rest.
+        /// </summary>
+        public async Task<ImmutableArray<T>> ReadIntactAsync<T>(
+            SeqRange slots, Func<SeqRange, Task<ImmutableArray<T>>> read)
+        {
+            for (var (first, last) = (slots.First, slots.Last); first <= last && HasRoom;)
+            {
+                try
+                {
+                    return await read(new(first, last)).ConfigureAwait(false);
+                }
+                catch (StoreException e) when (e.Entry?.Dot.Seq is { } seq)
+                {
+                    _damaged++;
+                    (first, last) = seq > first ? (first, seq - 1) : (first + 1, last);
+                }
+            }
+
+            return [];
+        }
 
         public void Add(ClosureProof proof)
         {

@@ -46,6 +46,9 @@ internal sealed class WebSocketCarrier : ICarrier
     public async Task<CarriedStream> AcceptAsync(Socket socket, CancellationToken stop)
     {
         await WebSocketUpgrade.AnswerAsync(socket, stop).ConfigureAwait(true);
+
+        // It counts as silent until TLS begins, as on TCP.
+        await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, stop).ConfigureAwait(true);
         return Of(WebSocket.CreateFromStream(
             new NetworkStream(socket, ownsSocket: true), new() { IsServer = true }));
     }

@@ -180,4 +180,32 @@ public sealed class PublishTests
     private static Task<ImmutableArray<Receipt>> PublishAsync(
         GossipNode node, string key, params string[] texts) =>
         node.PublishAsync(Cluster.Topic, Payloads(texts), new() { Key = new(key) }, Go);
+
+    /// <summary>More than an entry holds, and the end of the log must not overtake them.</summary>
+    [Fact]
+    public async Task Calls_that_share_a_batch_keep_their_order_and_get_their_own_receipts()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        static byte[] Text(int number) => System.Text.Encoding.UTF8.GetBytes($"{number}");
+        async Task<Receipt[]> ThreeAsync(int first)
+        {
+            var one = node.PublishAsync(Cluster.Topic, Text(first), default);
+            var two = node.PublishAsync(
+                Cluster.Topic, [new Payload(Text(first + 1)), new(Text(first + 2))], default);
+            return [await one, .. await two];
+        }
+
+        var calls = Enumerable.Range(0, 3000).Select(i => ThreeAsync(3 * i)).ToArray();
+        await node.EndLogAsync(Cluster.Topic, default);
+        var receipts = (await Task.WhenAll(calls)).SelectMany(three => three).ToArray();
+
+        Assert.Equal(
+            Enumerable.Range(0, 9000).Select(i => $"{i}"), await Cluster.ReadAllAsync(node));
+        var entries = await node.ReadAsync(Cluster.Topic, 0, 9001, default);
+        Assert.Equal(
+            entries.SelectMany(d => d.Payloads.Select((_, index) => (d.Entry.Id, index))),
+            receipts.Select(r => (r.Entry, r.Index)).Take(entries.Sum(d => d.Payloads.Length)));
+        Assert.Single(receipts.DistinctBy(receipt => receipt.Dot.Log));
+    }
 }

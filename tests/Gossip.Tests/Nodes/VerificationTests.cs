@@ -36,10 +36,12 @@ public sealed class VerificationTests
     }
 
     [Theory]
-    [InlineData("header = x'00'")]
+    [InlineData("header = x'00'", Entries)] // The topic reads its own head when it starts.
+    [InlineData("id = zeroblob(32)")]
     [InlineData("signature = zeroblob(64)")]
     [InlineData("payloads = CAST(replace(payloads, 'payload', 'qayload') AS BLOB)")]
-    public async Task A_damaged_entry_is_never_served_and_comes_again_from_a_peer(string damage)
+    public async Task A_damaged_entry_is_never_served_and_comes_again_from_a_peer(
+        string damage, int seq = Damaged)
     {
         await using var cluster = new Cluster(new MemoryNetwork());
         var node = await cluster.StartAsync("a", null);
@@ -49,7 +51,7 @@ public sealed class VerificationTests
         var written = await Cluster.ReadAllAsync(node);
         await cluster.StopAsync(holder);
         await cluster.StopAsync(node);
-        Edit(FileOf(cluster, "a"), $"UPDATE entries SET {damage} WHERE seq = {Damaged}");
+        Edit(FileOf(cluster, "a"), $"UPDATE entries SET {damage} WHERE seq = {seq}");
 
         node = await cluster.StartAsync("a", null);
         var refusal = await Assert.ThrowsAsync<GossipException>(() => Cluster.ReadAllAsync(node));

@@ -85,6 +85,33 @@ public sealed class PostgresFaultTests(PostgresServer server)
     }
 
     [StoreFact]
+    [Row("G6")]
+    public async Task A_data_directory_that_was_put_back_begins_a_new_incarnation()
+    {
+        await (await OpenAsync()).DisposeAsync();
+        var epoch = _directory.File(PostgresStore.EpochFileName);
+        var changed = FileIdentity.ChangeOf(epoch);
+        while (FileIdentity.ChangeOf(epoch) == changed) // The system's clock for files is coarse.
+        {
+            File.WriteAllBytes(epoch, File.ReadAllBytes(epoch));
+        }
+
+        await using var restored = await OpenAsync();
+        Assert.NotNull(restored.MovedReason);
+    }
+
+    [StoreFact]
+    public async Task A_node_does_not_change_its_store_in_silence()
+    {
+        await using var cluster = new Cluster(new MemoryNetwork());
+        await cluster.StopAsync(
+            await cluster.StartAsync("a", o => o with { Database = _database }));
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => cluster.StartAsync("a", null));
+        Assert.Equal("directory-unusable", refusal.Code);
+    }
+
+    [StoreFact]
     public async Task Commits_wait_for_the_disk_whatever_the_database_is_set_to()
     {
         _database += ";Options=-c synchronous_commit=off";

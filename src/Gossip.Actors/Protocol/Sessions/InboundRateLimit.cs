@@ -8,7 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimiter)
 {
-    private readonly Dictionary<TopicId, (long Request, long Items)> _asked = [];
+    private readonly Dictionary<(TopicId, bool), (long Request, long Items)> _asked = [];
 
     /// <summary>
     /// Records a request that is sent. One pull runs per topic and link: the newest is the one to
@@ -18,7 +18,7 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
     {
         if (message is GossipMessage.PullRequest(var topic, var request, var wants))
         {
-            _asked[topic] = (request, wants.Sum(ItemsOf));
+            _asked[KeyOf(topic, request)] = (request, wants.Sum(ItemsOf));
         }
     }
 
@@ -63,13 +63,17 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
     public bool MaySubscribe(ClockReading now, Outbox outbox) =>
         Take(LimitKind.PeerSubscriptions, 1, now, outbox) == 1;
 
+    /// <summary>Damaged entries are fetched beside that one pull.</summary>
+    private static (TopicId, bool) KeyOf(TopicId topic, long request) =>
+        (topic, request == EntryRefetch.Request);
+
     private static long ItemsOf(WantedEntries want) =>
         want.Entries.Slots + want.Headers.Length + (want.WantsProof ? 1 : 0);
 
     private bool IsAnswer(GossipMessage.PullResponse said) =>
-        _asked.TryGetValue(said.Topic, out var asked)
+        _asked.TryGetValue(KeyOf(said.Topic, said.Request), out var asked)
         && asked.Request == said.Request
-        && _asked.Remove(said.Topic)
+        && _asked.Remove(KeyOf(said.Topic, said.Request))
         && said.Entries.Length + said.Headers.Length + said.Proofs.Length <= asked.Items;
 
     /// <summary>Clips to the limits; the first ones stay, which leave no gaps.</summary>

@@ -31,6 +31,16 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
         try
         {
             connection.Open();
+            using var standby = new NpgsqlCommand("SELECT pg_is_in_recovery()", connection);
+            if (standby.ExecuteScalar() is true)
+            {
+                // It would grant the lock, and answer reads with the past.
+                throw new StoreException(
+                    StoreFault.ReadOnly,
+                    $"The database '{Name}' is a standby. Name the primary; of several hosts, with "
+                    + "Target Session Attributes=primary.");
+            }
+
             prepare(connection);
             return connection;
         }

@@ -10,6 +10,9 @@ namespace Gossip.Actors.Storage;
 /// </remarks>
 public sealed class PostgresStore : SqlStore
 {
+    /// <summary>Also marks a data directory whose entries are in PostgreSQL.</summary>
+    internal const string EpochFileName = "postgres.epoch";
+
     private readonly EpochFile? _epochs;
 
     private PostgresStore(
@@ -27,14 +30,15 @@ public sealed class PostgresStore : SqlStore
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, CancellationToken stop) => Task.Run(
-            () => Open(new(connectionString), dataDirectory is null ? null : new(dataDirectory)),
+            () => Open(
+                new(connectionString),
+                dataDirectory is null ? null : new(dataDirectory, EpochFileName)),
             stop);
 
     private protected override Task CloseAsync() => Writer.CloseAsync(session =>
     {
-        var epoch = EpochFile.Draw();
-        session.Transact(() => session.SetMeta("epoch", epoch));
-        _epochs?.Write(epoch, SealOf(session));
+        _epochs?.Write(EpochFile.Draw());
+        session.Transact(() => session.SetMeta("epoch", _epochs?.Fingerprint));
     });
 
     private static PostgresStore Open(PostgresDatabase database, EpochFile? epochs)
@@ -61,8 +65,7 @@ public sealed class PostgresStore : SqlStore
     /// <summary>Returns why own logs begin anew; null when they go on.</summary>
     private static string? Enter(SqlSession session, EpochFile? epochs, string name)
     {
-        var isAsLeft = session.GetMeta("epoch") is { } epoch
-            && epoch == epochs?.Read() && epochs.ReadSeal() == SealOf(session);
+        var isAsLeft = session.GetMeta("epoch") is { } epoch && epoch == epochs?.Fingerprint;
         var ended = 0;
         epochs?.Write(EpochFile.Draw());
         session.Transact(() =>
@@ -74,8 +77,4 @@ public sealed class PostgresStore : SqlStore
             ? null
             : $"'{name}' was not closed by this node, or was restored. Own logs begin anew.";
     }
-
-    /// <summary>A table that comes from a dump has another number.</summary>
-    private static string SealOf(SqlSession session) =>
-        (string)session.Scalar("SELECT 'meta'::regclass::oid::text")!;
 }

@@ -105,7 +105,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             topic.Number, log.Number, header.Seq, isDisputed ? -position : position,
             entry.Id.Hash.ToArray(), header.Prev.Hash.ToArray(), entry.Size, entry.PayloadCount,
             header.Time, arrival, entry.SignedHeader.HeaderBytes, entry.SignedHeader.Signature,
-            entry.PayloadList, SqlRowMapper.Checksum(entry.SignedHeader));
+            entry.PayloadList, SqlRowMapper.Checksum(entry));
         if (!isDisputed)
         {
             log.Tally = log.Tally.Add(entry);

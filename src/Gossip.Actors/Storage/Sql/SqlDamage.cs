@@ -34,10 +34,11 @@ internal static class SqlDamage
         if (topics.Get(signed.Topic, signed.Topic).Logs.TryGetValue(entry.Header.Log, out var log))
         {
             session.Run(
-                "UPDATE entries SET header = ?4, signature = ?5, payloads = ?6, checksum = ?7 "
-                + "WHERE log = ?1 AND seq = ?2 AND id = ?3 AND size = ?8 AND payload_count = ?9",
+                "UPDATE entries SET id = ?3, header = ?4, signature = ?5, payloads = ?6, "
+                + "checksum = ?7 WHERE log = ?1 AND seq = ?2 AND (id = ?3 OR header = ?4) "
+                + "AND size = ?8 AND payload_count = ?9",
                 log.Number, entry.Header.Seq, entry.Id.Hash.ToArray(), signed.HeaderBytes,
-                signed.Signature, entry.PayloadList, SqlRowMapper.Checksum(signed), entry.Size,
+                signed.Signature, entry.PayloadList, SqlRowMapper.Checksum(entry), entry.Size,
                 entry.PayloadCount);
         }
     }

@@ -44,9 +44,9 @@ internal static class SqlErasures
 
         var less = bytes - form.Length;
         session.Run(
-            "UPDATE entries SET payloads = ?2, payload_count = 0, size = size - ?3 "
-            + "WHERE number = ?1",
-            number, form, less);
+            "UPDATE entries SET payloads = ?2, payload_count = 0, size = size - ?3, "
+            + "checksum = (checksum & 4294967295) + ?4 WHERE number = ?1",
+            number, form, less, SqlRowMapper.Crc(form) << 32);
         SqlSegments.Shrink(session, log, erasure.Dot.Seq, less);
         if (!log.IsDisputed(erasure.Dot.Seq))
         {

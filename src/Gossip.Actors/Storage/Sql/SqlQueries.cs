@@ -84,7 +84,7 @@ internal static class SqlQueries
             .Select(row => (Header: SqlRowMapper.HeldHeader(row, 0), Row: row))
             .Select(found => new StoredEntry(
                 found.Header.Topic, found.Header.Id, found.Header.Header.Dot,
-                found.Row.IsDBNull(3) ? 0 : found.Row.GetInt64(3), found.Row.GetInt64(4))),
+                found.Row.IsDBNull(4) ? 0 : found.Row.GetInt64(4), found.Row.GetInt64(5))),
     ];
 
     public static long Count(SqlSession session, TopicId topic, LogId log, SeqRange slots) =>

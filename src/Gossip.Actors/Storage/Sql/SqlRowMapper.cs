@@ -20,9 +20,9 @@ internal static class SqlRowMapper
         + ", proof_first, proof_first_signature, proof_second, proof_second_signature, policy_end"
         + ", lost, floor_max";
 
-    public const string HeaderColumns = "id, header, signature";
+    public const string HeaderColumns = "id, header, signature, number";
 
-    public const string EntryColumns = HeaderColumns + ", payloads, checksum, number";
+    public const string EntryColumns = HeaderColumns + ", payloads, checksum";
 
     public static byte[] Bytes(DbDataReader row, int column) =>
         row.GetFieldValue<byte[]>(column);
@@ -89,34 +89,30 @@ internal static class SqlRowMapper
     /// <summary>Reads an entry from <see cref="EntryColumns"/>, and checks all its bytes.</summary>
     public static Entry Entry(DbDataReader row, int column)
     {
-        try
-        {
-            var entry = new Entry(HeldHeader(row, column), Bytes(row, column + 3));
-            var checksum = column + 4;
-            if (!row.IsDBNull(checksum) && row.GetInt64(checksum) != Checksum(entry.SignedHeader))
-            {
-                throw new FormatException("its signature is wrong");
-            }
-
-            return entry.IsErased
-                || Hash.OfBytes(entry.PayloadList.Span) == entry.Header.PayloadHash
-                ? entry
-                : throw new FormatException("its payloads are not those that were signed");
-        }
-        catch (FormatException e)
-        {
-            throw new DamagedRowException(row.GetInt64(column + 5), e.Message);
-        }
+        var entry = new Entry(HeldHeader(row, column), Bytes(row, column + 4));
+        var damage =
+            !row.IsDBNull(column + 5) && row.GetInt64(column + 5) != Checksum(entry)
+                ? "its signature is wrong"
+            : !entry.IsErased && Hash.OfBytes(entry.PayloadList.Span) != entry.Header.PayloadHash
+                ? "its payloads are not those that were signed"
+            : null;
+        return damage is null
+            ? entry
+            : throw new DamagedRowException(row.GetInt64(column + 3), damage);
     }
 
     /// <summary>
-    /// CRC-32C of the signature, the one part that no hash covers. To verify it at each read would
-    /// take a thousand times as long.
+    /// Covers what no hash does: the signature, and an erasure in place of the payloads. To verify
+    /// those at each read would take a thousand times as long.
     /// </summary>
-    public static long Checksum(SignedHeader header)
+    public static long Checksum(Entry entry) => Crc(entry.SignedHeader.Signature.Span)
+        + (entry.IsErased ? Crc(entry.PayloadList.Span) << 32 : 0);
+
+    /// <summary>CRC-32C.</summary>
+    public static long Crc(ReadOnlySpan<byte> bytes)
     {
         var sum = uint.MaxValue;
-        foreach (var part in header.Signature.Span)
+        foreach (var part in bytes)
         {
             sum = BitOperations.Crc32C(sum, part);
         }
@@ -124,13 +120,20 @@ internal static class SqlRowMapper
         return ~sum;
     }
 
-    /// <summary>Reads a header and checks its id, so that damaged data is never served.</summary>
+    /// <summary>Reads a header from <see cref="HeaderColumns"/>, and checks its id.</summary>
     public static SignedHeader HeldHeader(DbDataReader row, int column)
     {
-        var header = Header(row, column + 1);
-        return header.Id == Id(row, column)
-            ? header
-            : throw new FormatException($"{header.Header.Dot} changed since it was stored");
+        try
+        {
+            var header = Header(row, column + 1);
+            return header.Id == Id(row, column)
+                ? header
+                : throw new FormatException("its header changed since it was stored");
+        }
+        catch (FormatException e)
+        {
+            throw new DamagedRowException(row.GetInt64(column + 3), e.Message);
+        }
     }
 
     private static SignedHeader Header(DbDataReader row, int column)

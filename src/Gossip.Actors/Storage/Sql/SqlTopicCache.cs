@@ -102,7 +102,7 @@ internal sealed class SqlTopicCache(SqlSession session)
             [
                 .. session
                     .Rows(
-                        $"SELECT {SqlRowMapper.HeaderColumns}, payloads, NULL, number "
+                        $"SELECT {SqlRowMapper.HeaderColumns}, payloads, NULL "
                         + "FROM policies WHERE topic = ?1 ORDER BY number",
                         topic.Number)
                     .Select(row => SqlRowMapper.Entry(row, 0)),

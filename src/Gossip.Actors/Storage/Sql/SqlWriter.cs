@@ -22,11 +22,10 @@ internal sealed class SqlWriter
     private const long GroupBytesMax = 8 * 1024 * 1024;
 
     private readonly Channel<Job> _jobs = Channel.CreateBounded<Job>(
-        new BoundedChannelOptions(WaitingMax)
-        {
-            SingleReader = true,
-            AllowSynchronousContinuations = true, // All that one does is wake the thread.
-        });
+        new BoundedChannelOptions(WaitingMax) { SingleReader = true });
+
+    /// <summary>Wakes the thread; a wait for the channel would spin, and pass the pool.</summary>
+    private readonly AutoResetEvent _queued = new(initialState: false);
 
     private readonly ISqlDatabase _database;
     private readonly SqlSession _session;
@@ -130,6 +129,7 @@ internal sealed class SqlWriter
     public async Task CloseAsync(Action<SqlSession> last)
     {
         _jobs.Writer.Complete();
+        _queued.Set();
         await _loop.ConfigureAwait(false);
         try
         {
@@ -165,13 +165,14 @@ internal sealed class SqlWriter
             throw StoreException.Closed(_database.Name);
         }
 
+        _queued.Set();
         await job.Done.ConfigureAwait(false);
     }
 
     private void Run()
     {
         var group = new List<Job>();
-        while (_jobs.Reader.WaitToReadAsync().AsTask().GetAwaiter().GetResult())
+        while (!_jobs.Reader.Completion.IsCompleted)
         {
             long bytes = 0;
             while (group.Count < WaitingMax && bytes < GroupBytesMax
@@ -187,8 +188,13 @@ internal sealed class SqlWriter
                 Commit(group);
                 group.Clear();
             }
-            else if (_jobs.Reader.TryRead(out var job))
+            else if (!_jobs.Reader.TryPeek(out var job))
             {
+                _queued.WaitOne();
+            }
+            else if (job.Commit is null)
+            {
+                _jobs.Reader.TryRead(out _);
                 Work(job);
             }
         }
