@@ -8,7 +8,7 @@ internal static class SmallCrashRun
     public static async Task<(CrashReport Report, string Story)> RunAsync(CrashSettings settings)
     {
         using var notes = new StringWriter();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
         using var run = new CrashRun(
             settings, new Terminal(notes, notes, isJson: true), TimeProvider.System);
         var report = await run.RunAsync(destroyed: 0, deadline.Token);

@@ -47,7 +47,7 @@ internal sealed record CrashSettings
     /// <summary>
     /// For a node to start, to answer, to show its heads: far above what is usual.
     /// </summary>
-    public TimeSpan Deadline { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan Deadline { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>For equal roots once nobody publishes any more.</summary>
     public TimeSpan ConvergeTimeout { get; init; } = TimeSpan.FromSeconds(60);

@@ -274,6 +274,7 @@ public sealed class LayersTests : IDisposable
         _ when key.LastWord == "method" => ("merkle", "merkle"),
         _ when key.LastWord == "partners" => ("random", "random"),
         _ when key.LastWord == "fanout" => ("adaptive", "adaptive"),
+        _ when key.LastWord == "transport" => ("websocket", "websocket"),
         _ when key.LastWord == "compression" => ("all", "all"),
         _ when key.Expected.StartsWith("a duration", StringComparison.Ordinal) =>
             key.LastWord == "burst"

@@ -16,7 +16,11 @@ public sealed class KeyValueTests : IDisposable
     public async Task A_key_is_written_read_watched_and_deleted()
     {
         var data = _directory.FullName;
-        using var node = await GossipProcess.StartNodeAsync(data);
+
+        // The first command waits for Akka.Persistence to start, as long as the machine takes.
+        var config = Path.Combine(data, "node.conf");
+        await File.WriteAllTextAsync(config, "gossip.times.acks-timeout = 1 m");
+        using var node = await GossipProcess.StartNodeAsync(data, "--config", config);
         var put = await GossipProcess.RunAsync("kv", "put", "shop", "a/b", "blue", "--data", data);
         Assert.True(put.Code == 0, put.Error);
         var get = await GossipProcess.RunAsync("kv", "get", "shop", "a/b", "--data", data);

@@ -95,6 +95,8 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
 
         // Nothing that the store knows tells, and nobody is there: it writes slot 2 again.
         CopyTo(Copy, First);
+        File.Delete(Path.Combine(First, "peers")); // Else it would dial the other,
+        File.Delete(Path.Combine(First, "listen.port")); // or be found where it was.
         using (var alone = await GossipProcess.StartNodeAsync(First))
         {
             await PublishAsync(alone, "another two");

@@ -30,6 +30,9 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         var small = await cluster.StartAsync("small", null);
         var peer = await cluster.StartAsync("peer", null, small);
         var keys = await small.AttachEntitiesAsync(Cluster.Topic, new KeyValue(), default);
+        await Cluster.PublishAsync(small, "first");
+        await Cluster.UntilAsync(
+            () => Task.FromResult(small.Actors().Single().Position > 0), () => "no entities yet");
         Assert.Null(await TryPutAsync(keys, "before"));
         var acknowledged = await FillAsync(small);
         Assert.NotEmpty(acknowledged);
