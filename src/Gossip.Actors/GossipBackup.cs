@@ -42,7 +42,9 @@ public static class GossipBackup
         if (!File.Exists(Path.Combine(dataDirectory, SqliteStore.FileName)))
         {
             throw new GossipException(
-                "store-missing", $"'{dataDirectory}' holds no {SqliteStore.FileName}.");
+                "store-missing",
+                $"'{dataDirectory}' holds no {SqliteStore.FileName}. Of a node on PostgreSQL, copy "
+                + "the directory and use pg_dump.");
         }
 
         if (File.Exists(file))

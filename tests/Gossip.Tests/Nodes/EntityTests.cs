@@ -105,6 +105,32 @@ public sealed class EntityTests
         Assert.Equal("entity-restarted", refused.Code);
     }
 
+    /// <summary>As after a restore of PostgreSQL, which leaves the data directory alone.</summary>
+    [Fact]
+    public async Task An_index_that_is_ahead_of_a_restored_store_is_made_anew()
+    {
+        await using var nodes = new Cluster();
+        await AddAsync("tea");
+        var saved = Directory.GetFiles(nodes.DirectoryOf("ann"))
+            .Where(file => !file.Contains("entities-", StringComparison.Ordinal))
+            .ToDictionary(file => file, File.ReadAllBytes);
+        await AddAsync("lost");
+        saved.ToList().ForEach(file => File.WriteAllBytes(file.Key, file.Value));
+
+        Assert.Equal("1 milk, 1 tea", await AddAsync("milk"));
+
+        async Task<string> AddAsync(string product)
+        {
+            var node = await nodes.StartAsync("ann", options => options with
+            {
+                Times = options.Times with { AcksTimeout = TimeSpan.FromMinutes(1) },
+            });
+            var cart = await AskAsync(await AttachAsync(node), new Add(product, 1));
+            await nodes.StopAsync(node);
+            return cart;
+        }
+    }
+
     [Fact]
     public async Task Nothing_counts_after_a_deletion()
     {

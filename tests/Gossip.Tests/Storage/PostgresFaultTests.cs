@@ -28,6 +28,11 @@ public sealed class PostgresFaultTests(PostgresServer server)
         await using var first = await OpenAsync();
         Assert.Equal(StoreFault.Locked, (await FailsAsync(OpenAsync())).Fault);
         await CommitAsync(first, 1);
+
+        await first.DisposeAsync();
+        using var other = new TestDirectory();
+        var refusal = await FailsAsync(PostgresStore.OpenAsync(_database, other.Path, default));
+        Assert.Matches("another data directory", refusal.Message);
     }
 
     [StoreFact]

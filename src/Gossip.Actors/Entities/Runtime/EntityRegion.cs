@@ -150,7 +150,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
 
     private void Restore(IndexMark mark)
     {
-        if (mark.Index != _index.Id || mark.Position > _index.Position)
+        // One that is ahead may have read entries that a restored store no longer has.
+        if (mark.Index != _index.Id || mark.Position != _index.Position)
         {
             throw new InvalidOperationException("the index of its entities is lost");
         }

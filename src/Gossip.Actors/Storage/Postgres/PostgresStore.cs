@@ -37,7 +37,7 @@ public sealed class PostgresStore : SqlStore
 
     private protected override Task CloseAsync() => Writer.CloseAsync(session =>
     {
-        _epochs?.Write(EpochFile.Draw());
+        _epochs?.Write(EpochFile.Draw(), _epochs.ReadSeal() ?? "");
         session.Transact(() => session.SetMeta("epoch", _epochs?.Fingerprint));
     });
 
@@ -67,14 +67,33 @@ public sealed class PostgresStore : SqlStore
     {
         var isAsLeft = session.GetMeta("epoch") is { } epoch && epoch == epochs?.Fingerprint;
         var ended = 0;
-        epochs?.Write(EpochFile.Draw());
+        var owner = Claim(session, epochs, name);
         session.Transact(() =>
         {
             session.SetMeta("epoch", null);
+            session.SetMeta("owner", owner);
             ended = isAsLeft ? 0 : session.Change(SqlTopicCache.EndIncarnations);
         });
         return ended == 0
             ? null
             : $"'{name}' was not closed by this node, or was restored. Own logs begin anew.";
+    }
+
+    /// <summary>
+    /// Ends the epoch in the file, and returns the random name of the data directory, which stands
+    /// in its seal. Another node would get this one's private topics and subscriptions.
+    /// </summary>
+    private static string? Claim(SqlSession session, EpochFile? epochs, string name)
+    {
+        if (session.GetMeta("owner") is { } owner && owner != epochs?.ReadSeal())
+        {
+            throw new StoreException(
+                StoreFault.Locked,
+                $"The database '{name}' belongs to the node of another data directory. To hand it "
+                + "over: DELETE FROM gossip.meta WHERE key = 'owner'.");
+        }
+
+        epochs?.Write(EpochFile.Draw(), epochs.ReadSeal() ?? EpochFile.Draw());
+        return epochs?.ReadSeal();
     }
 }
