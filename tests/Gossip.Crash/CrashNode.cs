@@ -140,7 +140,11 @@ internal sealed class CrashNode(
     private static string WriteConfiguration(CrashSettings settings)
     {
         var file = Path.Combine(settings.Directory, "node.conf");
-        File.WriteAllText(file, $"gossip.push = {(settings.Push ? "on" : "off")}\n");
+        File.WriteAllText(file, $"""
+            gossip.push = {(settings.Push ? "on" : "off")}
+            # A restart takes as long as the machine needs, and is no partition.
+            gossip.times.partition-threshold = 1 h
+            """);
         return file;
     }
 }
