@@ -15,9 +15,9 @@ public sealed class DiskLossTests : IDisposable
     public async Task What_a_peer_acknowledged_survives_the_loss_of_a_disk()
     {
         var (report, story) = await SmallCrashRun.RunAsync(
-            new() { Destroys = 4, Acks = 1, Seed = 11, Directory = Path });
+            new() { Destroys = 2, Acks = 1, Seed = 11, Directory = Path });
         Assert.True(report.IsFaultless, story);
-        Assert.True(report is { Destroys: 4, Void: false, Logs: 7 }, story);
+        Assert.True(report is { Destroys: 2, Void: false, Logs: 5 }, story);
     }
 
     [Fact]

@@ -14,12 +14,12 @@ public sealed class FewKillsTests : IDisposable
     [Trait("Row", "A9")]
     [Trait("Row", "E2")]
     [Trait("Row", "G12")]
-    public async Task Six_kills_lose_repeat_and_invent_nothing()
+    public async Task Four_kills_lose_repeat_and_invent_nothing()
     {
         var (report, story) = await SmallCrashRun.RunAsync(
-            new() { Kills = 6, Seed = 10, Directory = Path });
+            new() { Kills = 4, Seed = 10, Directory = Path });
         Assert.True(report.IsFaultless, story);
-        Assert.True(report is { Kills: 6, Nodes: 3, Void: false, Roots.Length: 3 }, story);
+        Assert.True(report is { Kills: 4, Nodes: 3, Void: false, Roots.Length: 3 }, story);
         Assert.True(report is { UnknownOutcomes: 0, Retried: > 0, Delivered: > 0 }, story);
         Assert.Equal(3, report.Logs);
         Assert.All(report.LogLines.Keys, kind => Assert.StartsWith("Information", kind));

@@ -10,7 +10,8 @@ internal static class SmallCrashRun
         using var notes = new StringWriter();
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(10));
         using var run = new CrashRun(
-            settings, new Terminal(notes, notes, isJson: true), TimeProvider.System);
+            settings with { Rate = 40 }, // The node that is about to die gets all it can take.
+            new Terminal(notes, notes, isJson: true), TimeProvider.System);
         var report = await run.RunAsync(destroyed: 0, deadline.Token);
         return (report, $"{report}\n{notes}\n{string.Join('\n', run.Oddities)}");
     }

@@ -17,7 +17,8 @@ internal static class CommandRun
         command.SetAction(async (result, _) =>
         {
             using var interrupt = new Interrupt();
-            var terminal = Terminal.Of(result.GetValue(Json));
+            var terminal = ((Invocation)result.InvocationConfiguration)
+                .TerminalFor(result.GetValue(Json));
             try
             {
                 return await action(result, terminal, interrupt.Token);

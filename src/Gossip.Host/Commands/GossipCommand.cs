@@ -5,17 +5,22 @@ namespace Gossip.Host.Commands;
 /// <summary>The root command <c>gossip</c>, with all its subcommands.</summary>
 internal static class GossipCommand
 {
-    public static async Task<int> RunAsync(string[] args)
+    public static Task<int> RunAsync(string[] args)
     {
         if (StandardStream.IsClosed(StandardStream.Error))
         {
             Console.SetError(TextWriter.Null);
         }
 
-        var terminal = Terminal.Of(args.Contains(CommandRun.Json.Name));
+        return RunAsync(args, new Invocation(Terminal.Of));
+    }
+
+    public static async Task<int> RunAsync(string[] args, Invocation invocation)
+    {
+        var terminal = invocation.TerminalFor(args.Contains(CommandRun.Json.Name));
         try
         {
-            return await RunAsync(Create().Parse(args), terminal);
+            return await RunAsync(Create().Parse(args), invocation, terminal);
         }
         catch (CommandException failure)
         {
@@ -23,7 +28,8 @@ internal static class GossipCommand
         }
     }
 
-    private static async Task<int> RunAsync(ParseResult parsed, Terminal terminal)
+    private static async Task<int> RunAsync(
+        ParseResult parsed, Invocation invocation, Terminal terminal)
     {
         if (parsed.Errors.Count > 0 && parsed.Action is not System.CommandLine.Help.HelpAction)
         {
@@ -34,12 +40,10 @@ internal static class GossipCommand
 
         // Interrupt handles signals: the library would cut a stop off after two seconds.
         using var help = new StringWriter();
-        var code = await parsed.InvokeAsync(new InvocationConfiguration
-        {
-            ProcessTerminationTimeout = null,
-            EnableDefaultExceptionHandler = false,
-            Output = help,
-        });
+        invocation.ProcessTerminationTimeout = null;
+        invocation.EnableDefaultExceptionHandler = false;
+        invocation.Output = help;
+        var code = await parsed.InvokeAsync(invocation);
         if (help.ToString().TrimEnd() is { Length: > 0 } text)
         {
             terminal.Print(text);

@@ -8,9 +8,6 @@ namespace Gossip.Adversary.Connections;
 /// <summary>Certificates without a node's key, or with one that the client lacks.</summary>
 internal static class CertificateCases
 {
-    /// <summary>Made before any connection: it may take longer than a handshake may.</summary>
-    private static readonly RSAParameters RsaKey = RSA.Create(2048).ExportParameters(true);
-
     private const int PointBytes = 65;
 
     public static IEnumerable<ConnectionCase> All =>
@@ -156,7 +153,7 @@ internal static class CertificateCases
 
     private static Credentials Rsa()
     {
-        var key = RSA.Create(RsaKey);
+        var key = RSA.Create(2048);
         return new(
             [CraftedCertificate.Of(key.ExportSubjectPublicKeyInfo())],
             Scheme.Pss,

@@ -88,7 +88,7 @@ internal sealed class ConnectionRun : IAsyncDisposable
 
     private async Task<(Did Who, Ending Ending, string? Error)> AttackAsync(ConnectionCase one)
     {
-        await using var stranger = await Stranger.ConnectAsync(_scene);
+        await using var stranger = Stranger.In(_scene);
         try
         {
             return (stranger.Keys.Self, await one.AttackAsync(stranger), null);

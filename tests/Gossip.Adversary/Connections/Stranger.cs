@@ -42,8 +42,7 @@ internal sealed class Stranger : IAsyncDisposable
     /// <summary>What the node has said so far.</summary>
     public Hearing Heard { get; } = new();
 
-    public static async Task<Stranger> ConnectAsync(Scene scene) =>
-        new(await TlsClient.ConnectAsync(scene.Address), scene);
+    public static Stranger In(Scene scene) => new(new(scene.Address), scene);
 
     /// <summary>Bytes on the bare connection.</summary>
     public Task SendRawAsync(params byte[][] parts) => Tls.Wire.SendAsync(Spell.Join(parts));

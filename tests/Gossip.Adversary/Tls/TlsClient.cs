@@ -20,7 +20,7 @@ internal sealed class TlsClient : IAsyncDisposable
     private RecordKeys? _receiving;
     private (byte[] Client, byte[] Server) _application;
 
-    private TlsClient(Wire wire) => _wire = wire;
+    public TlsClient(string address) => _wire = new(address);
 
     /// <summary>How the server said that it ends; null for without a word.</summary>
     public int? AlertCode { get; private set; }
@@ -28,9 +28,6 @@ internal sealed class TlsClient : IAsyncDisposable
     public Wire Wire => _wire;
 
     public byte[] TranscriptHash => SHA256.HashData([.. _transcript]);
-
-    public static async Task<TlsClient> ConnectAsync(string address) =>
-        new(await Wire.ConnectAsync(address));
 
     /// <summary>The hello of an honest client, with its key share.</summary>
     public ClientHello Hello()

@@ -3,35 +3,35 @@ using Gossip.Actors.Transport;
 
 namespace Gossip.Adversary.Tls;
 
-/// <summary>A bare socket to a node, where an end is an answer and not an error.</summary>
-internal sealed class Wire : IAsyncDisposable
+/// <summary>
+/// A bare socket to a node, where an end is an answer and not an error. It connects when it is
+/// first used: the node's deadline does not run while an attack makes its keys.
+/// </summary>
+internal sealed class Wire(string address) : IAsyncDisposable
 {
     /// <summary>Far above any deadline that a node has in these runs.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    private readonly Socket _socket;
-
-    private Wire(Socket socket) => _socket = socket;
-
-    public static async Task<Wire> ConnectAsync(string address)
+    private readonly Lazy<Socket> _socket = new(() =>
     {
         var (host, port) = Address.Parse(address);
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
         {
             NoDelay = true,
         };
-        await socket.ConnectAsync(host, port);
-        return new(socket);
-    }
+        socket.Connect(host, port);
+        return socket;
+    });
 
     /// <summary>What the node does not want any more is not sent: that is no failure.</summary>
     public async Task SendAsync(byte[] bytes)
     {
+        var socket = _socket.Value;
         try
         {
             while (bytes.Length > 0)
             {
-                var sent = await _socket.SendAsync(bytes.AsMemory());
+                var sent = await socket.SendAsync(bytes.AsMemory());
                 bytes = bytes[sent..];
             }
         }
@@ -47,12 +47,12 @@ internal sealed class Wire : IAsyncDisposable
     {
         using var late = new CancellationTokenSource(Patience, TimeProvider.System);
         var bytes = new byte[count];
-        var read = 0;
+        var (socket, read) = (_socket.Value, 0);
         try
         {
             while (read < count)
             {
-                var more = await _socket.ReceiveAsync(bytes.AsMemory(read), late.Token);
+                var more = await socket.ReceiveAsync(bytes.AsMemory(read), late.Token);
                 if (more == 0)
                 {
                     return null;
@@ -73,14 +73,18 @@ internal sealed class Wire : IAsyncDisposable
         }
     }
 
-    public void EndSending() => _socket.Shutdown(SocketShutdown.Send);
+    public void EndSending() => _socket.Value.Shutdown(SocketShutdown.Send);
 
     /// <summary>Ends with a reset, as a process does that is killed.</summary>
-    public void Reset() => _socket.Close(0);
+    public void Reset() => _socket.Value.Close(0);
 
     public ValueTask DisposeAsync()
     {
-        _socket.Dispose();
+        if (_socket.IsValueCreated)
+        {
+            _socket.Value.Dispose();
+        }
+
         return ValueTask.CompletedTask;
     }
 }

@@ -38,7 +38,7 @@ public sealed class GuardedNodeTests : IDisposable
             Assert.Equal(ExitCode.Done, await AskAsync(reader, command.Split(' ')));
         }
 
-        var lines = await GossipProcess.RunAsync(["tail", "news", "--no-follow", "--name", "n",
+        var lines = await InProcess.RunAsync(["tail", "news", "--no-follow", "--name", "n",
             "--api", node.Api, "--ca", certificate, "--token-file", reader]);
         Assert.Equal($"{await File.ReadAllTextAsync(certificate)}\n", lines.Output);
         Assert.Equal((ExitCode.Refused, "certificate-refused"),
@@ -138,7 +138,7 @@ public sealed class GuardedNodeTests : IDisposable
     private async Task<string> TokenAsync(string scopes)
     {
         var path = Path.Combine(_folder, $"{scopes}.token");
-        var (code, output, error) = await GossipProcess.RunAsync(
+        var (code, output, error) = await InProcess.RunAsync(
             "token", "create", "--tokens", Tokens, "--scope", scopes, "--out", path);
         Assert.Equal((ExitCode.Done, ""), (code, output));
         Assert.Contains($"--tokens {Tokens}", error, StringComparison.Ordinal);

@@ -17,7 +17,7 @@ public sealed class ConfigCommandTests : IDisposable
     public async Task A_good_file_is_shown_with_where_each_value_came_from()
     {
         await File.WriteAllTextAsync(_file, "gossip.times {\n  pull-grace = 7 ms\n}\n");
-        var (code, output, error) = await GossipProcess.RunAsync(
+        var (code, output, error) = await InProcess.RunAsync(
             "check", _file, "--role", "member");
 
         Assert.Equal((ExitCode.Done, ""), (code, error));
@@ -40,7 +40,7 @@ public sealed class ConfigCommandTests : IDisposable
               sizes { frame-bytes-max = 16 MiB }
             }
             """);
-        var (code, output, error) = await GossipProcess.RunAsync("check", _file);
+        var (code, output, error) = await InProcess.RunAsync("check", _file);
 
         Assert.Equal((ExitCode.Usage, ""), (code, output));
         Assert.Equal(
@@ -69,7 +69,7 @@ public sealed class ConfigCommandTests : IDisposable
     public async Task A_program_reads_the_same_as_JSON()
     {
         await File.WriteAllTextAsync(_file, "gossip.push = perhaps\nakka.loglevel = INFO");
-        var (code, output, _) = await GossipProcess.RunAsync("check", _file, "--json");
+        var (code, output, _) = await InProcess.RunAsync("check", _file, "--json");
         using var wrong = JsonDocument.Parse(output);
         var mistake = wrong.RootElement.GetProperty("errors")[0];
 
@@ -80,7 +80,7 @@ public sealed class ConfigCommandTests : IDisposable
         Assert.Equal(15, mistake.GetProperty("column").GetInt32());
 
         await File.WriteAllTextAsync(_file, "gossip.push = off\nakka.loglevel = INFO");
-        (code, output, _) = await GossipProcess.RunAsync("check", _file, "--json");
+        (code, output, _) = await InProcess.RunAsync("check", _file, "--json");
         using var right = JsonDocument.Parse(output);
         var setting = right.RootElement.GetProperty("settings").EnumerateArray()
             .Single(s => s.GetProperty("key").GetString() == "gossip.push");
@@ -96,14 +96,14 @@ public sealed class ConfigCommandTests : IDisposable
     {
         string[] flags = ["--listen", "none", "--bootstrap", "a:1", "--bootstrap", "b:2",
             "--data", "some \"where\"", "--topic", "a/b", "--role", "member"];
-        var (code, shown, _) = await GossipProcess.RunAsync(["config", "show", .. flags]);
+        var (code, shown, _) = await InProcess.RunAsync(["config", "show", .. flags]);
         Assert.Equal(ExitCode.Done, code);
         Assert.DoesNotContain("#", shown, StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(_file, shown);
-        var (_, again, _) = await GossipProcess.RunAsync("config", "show", "--config", _file);
+        var (_, again, _) = await InProcess.RunAsync("config", "show", "--config", _file);
         Assert.Equal(shown, again);
-        var (_, origins, _) = await GossipProcess.RunAsync(
+        var (_, origins, _) = await InProcess.RunAsync(
             ["config", "show", "--origin", .. flags]);
         Assert.Matches("gossip.listen = null +# flag --listen\n", origins);
     }
@@ -111,7 +111,7 @@ public sealed class ConfigCommandTests : IDisposable
     [Fact]
     public async Task The_reference_is_printed_and_is_a_right_file()
     {
-        var (code, reference, _) = await GossipProcess.RunAsync("config", "reference");
+        var (code, reference, _) = await InProcess.RunAsync("config", "reference");
         Assert.Equal(ExitCode.Done, code);
         await File.WriteAllTextAsync(_file, reference);
         Assert.Equal(ExitCode.Done, await GossipCommand.RunAsync(["check", _file]));

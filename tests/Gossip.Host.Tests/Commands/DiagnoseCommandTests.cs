@@ -42,7 +42,7 @@ public sealed class DiagnoseCommandTests
 
         async Task<(int Code, string Output)> RunAsync(string line)
         {
-            var (exit, text, _) = await GossipProcess.RunAsync(
+            var (exit, text, _) = await InProcess.RunAsync(
                 [.. line.Split(' '), "--api", rig.Server.Address]);
             return (exit, text);
         }

@@ -16,13 +16,13 @@ public sealed class VerifyCommandTests
         Assert.Equal(HttpStatusCode.OK, published.StatusCode);
 
         var api = rig.Server.Address;
-        var (code, output, error) = await GossipProcess.RunAsync("verify", "--api", api);
+        var (code, output, error) = await InProcess.RunAsync("verify", "--api", api);
         Assert.Equal(
             (ExitCode.Done, "news: entries 1, all intact; no peer to compare with\n"),
             (code, output));
         Assert.DoesNotContain("gossip:", error, StringComparison.Ordinal);
 
-        (code, _, error) = await GossipProcess.RunAsync("verify", "olds", "--api", api);
+        (code, _, error) = await InProcess.RunAsync("verify", "olds", "--api", api);
         Assert.Equal(ExitCode.Refused, code);
         Assert.Contains("does not carry topic 'olds'", error, StringComparison.Ordinal);
     }

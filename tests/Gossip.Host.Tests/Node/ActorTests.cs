@@ -44,14 +44,14 @@ public sealed class ActorTests : IDisposable
         await PublishAsync("sour");
         await ParkedAsync();
 
-        var (code, list, _) = await GossipProcess.RunAsync("actor", "list", "--data", _data);
+        var (code, list, _) = await InProcess.RunAsync("actor", "list", "--data", _data);
         Assert.Equal(ExitCode.Failed, code);
         Assert.Contains("news/Taster is parked at position 2 after 3 failures: "
             + "InvalidOperationException: this is poison", list, StringComparison.Ordinal);
         Assert.Contains($"gossip actor resume news Taster --data {_data} --skip", list,
             StringComparison.Ordinal);
 
-        var (resumed, text, _) = await GossipProcess.RunAsync(
+        var (resumed, text, _) = await InProcess.RunAsync(
             "actor", "resume", "news", "Taster", "--skip", "--data", _data);
         Assert.Equal(ExitCode.Done, resumed);
         Assert.Equal("news/Taster goes on without position 2\n", text);
@@ -66,7 +66,7 @@ public sealed class ActorTests : IDisposable
         {
             await PublishAsync("poison");
             await ParkedAsync();
-            await GossipProcess.RunAsync(
+            await InProcess.RunAsync(
                 "actor", "resume", "news", "Taster", "--skip", "--data", _data);
             await UntilAsync(actor => actor.GetProperty("position").GetInt64() == 1);
             await node.KillAsync();
@@ -89,7 +89,7 @@ public sealed class ActorTests : IDisposable
         try
         {
             await PublishUntilSeenAsync(events);
-            await GossipProcess.RunAsync("actor", "resume", "news", "Taster", "--data", _data);
+            await InProcess.RunAsync("actor", "resume", "news", "Taster", "--data", _data);
 
             using var parked = await EventAsync(events, "actor-parked");
             Assert.Equal(1, parked.RootElement.GetProperty("position").GetInt64());
@@ -111,11 +111,11 @@ public sealed class ActorTests : IDisposable
             $"news={typeof(ActorTests).Assembly.Location}:{typeof(StillbornActor).FullName}@born");
         await ParkedAsync();
 
-        var (_, list, _) = await GossipProcess.RunAsync("actor", "list", "--data", _data);
+        var (_, list, _) = await InProcess.RunAsync("actor", "list", "--data", _data);
         Assert.Contains("news/born is parked while it was made after 3 failures: "
             + "InvalidOperationException: not me", list, StringComparison.Ordinal);
         Assert.DoesNotContain("--skip", list, StringComparison.Ordinal);
-        var (code, _, error) = await GossipProcess.RunAsync(
+        var (code, _, error) = await InProcess.RunAsync(
             "actor", "resume", "news", "born", "--skip", "--json", "--data", _data);
         Assert.Equal(ExitCode.Refused, code);
         Assert.Contains("\"error\":\"actor-nothing-to-skip\"", error, StringComparison.Ordinal);
@@ -128,7 +128,7 @@ public sealed class ActorTests : IDisposable
     public async Task Only_a_parked_actor_is_resumed(string name, string code)
     {
         using var node = await StartAsync("Taster");
-        var (exit, _, error) = await GossipProcess.RunAsync(
+        var (exit, _, error) = await InProcess.RunAsync(
             "actor", "resume", "news", name, "--json", "--data", _data);
         Assert.Equal(ExitCode.Refused, exit);
         Assert.Contains($"\"error\":\"{code}\"", error, StringComparison.Ordinal);

@@ -22,17 +22,17 @@ public sealed class ErasureTests : IDisposable
             var page = await GetAsync(node, "/topics/news/entries");
             var id = page.GetProperty("entries")[0].GetProperty("id").GetString()!;
 
-            var erased = await GossipProcess.RunAsync("erase", id, "--json", "--data", data);
+            var erased = await InProcess.RunAsync("erase", id, "--json", "--data", data);
             Assert.True(erased.Code == 0, erased.Error);
             var entry = await GetAsync(node, $"/entries/{id}");
             Assert.True(entry.GetProperty("erased").GetBoolean());
             Assert.Equal(0, entry.GetProperty("payloads").GetArrayLength());
 
-            var unknown = await GossipProcess.RunAsync(
+            var unknown = await InProcess.RunAsync(
                 "erase", new string('0', 64), "--data", data);
             Assert.Equal(4, unknown.Code);
             Assert.Contains("does not hold", unknown.Error, StringComparison.Ordinal);
-            var garbage = await GossipProcess.RunAsync("erase", "xyz", "--data", data);
+            var garbage = await InProcess.RunAsync("erase", "xyz", "--data", data);
             Assert.Equal(2, garbage.Code);
             await node.TerminateAsync();
         }

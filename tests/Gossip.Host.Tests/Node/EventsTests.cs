@@ -48,7 +48,7 @@ public sealed class EventsTests : IDisposable
             await second.KillAsync();
             await NextAsync(events, "peer-removed");
             var apart = await NextAsync(events, "partition-suspected");
-            var (_, status, _) = await GossipProcess.RunAsync("status", "--data", First);
+            var (_, status, _) = await InProcess.RunAsync("status", "--data", First);
             Assert.Contains($"apart    {apart.GetProperty("peer").GetString()} since ", status,
                 StringComparison.Ordinal);
 
@@ -69,7 +69,7 @@ public sealed class EventsTests : IDisposable
     public async Task An_unknown_topic_has_no_log_to_end()
     {
         using var first = await GossipProcess.StartNodeAsync(First);
-        var (code, _, error) = await GossipProcess.RunAsync(
+        var (code, _, error) = await InProcess.RunAsync(
             "topics", "end", "nowhere", "--json", "--data", First);
         Assert.Equal(ExitCode.Refused, code);
         Assert.Contains("\"error\":\"topic-unknown\"", error, StringComparison.Ordinal);
@@ -112,7 +112,7 @@ public sealed class EventsTests : IDisposable
     }
 
     private async Task<int> EndAsync() =>
-        (await GossipProcess.RunAsync("topics", "end", "news", "--data", Second)).Code;
+        (await InProcess.RunAsync("topics", "end", "news", "--data", Second)).Code;
 
     private Task<JsonElement> TopicAsync() =>
         JsonAsync("topics", "show", "news", "--json", "--data", First);

@@ -31,7 +31,7 @@ public sealed class KeyRotationTests : IDisposable
 
         using var renewed = await GossipProcess.StartNodeAsync(data);
         Assert.Equal(next, renewed.Did);
-        var shown = await GossipProcess.RunAsync("topics", "show", "news", "--data", data);
+        var shown = await InProcess.RunAsync("topics", "show", "news", "--data", data);
         Assert.Contains("\"rotation\"", shown.Output, StringComparison.Ordinal);
         Assert.Contains(next, shown.Output, StringComparison.Ordinal);
     }
@@ -71,7 +71,7 @@ public sealed class KeyRotationTests : IDisposable
         Assert.True(next == old || next == renewed.Did, $"{next} is neither");
         for (var i = 1; i <= 8; i++)
         {
-            var shown = await GossipProcess.RunAsync("topics", "show", $"t{i}", "--data", data);
+            var shown = await InProcess.RunAsync("topics", "show", $"t{i}", "--data", data);
             Assert.Contains(
                 $"\"successor\": \"{renewed.Did}\"", shown.Output, StringComparison.Ordinal);
         }

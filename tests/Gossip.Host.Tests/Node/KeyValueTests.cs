@@ -21,14 +21,14 @@ public sealed class KeyValueTests : IDisposable
         var config = Path.Combine(data, "node.conf");
         await File.WriteAllTextAsync(config, "gossip.times.acks-timeout = 1 m");
         using var node = await GossipProcess.StartNodeAsync(data, "--config", config);
-        var put = await GossipProcess.RunAsync("kv", "put", "shop", "a/b", "blue", "--data", data);
+        var put = await InProcess.RunAsync("kv", "put", "shop", "a/b", "blue", "--data", data);
         Assert.True(put.Code == 0, put.Error);
-        var get = await GossipProcess.RunAsync("kv", "get", "shop", "a/b", "--data", data);
+        var get = await InProcess.RunAsync("kv", "get", "shop", "a/b", "--data", data);
         Assert.Equal((0, "blue\n"), (get.Code, get.Output));
         var watch = await GossipProcess.RunAsync(
             "kv", "watch", "shop", "a/b", "--count", "1", "--json", "--data", data);
         Assert.Contains("\"value\":\"blue\"", watch.Output, StringComparison.Ordinal);
-        var entity = await GossipProcess.RunAsync("entity", "shop", "kv", "a/b", "--data", data);
+        var entity = await InProcess.RunAsync("entity", "shop", "kv", "a/b", "--data", data);
         Assert.Contains(
             "[[\"written\",{\"Value\":\"blue\"}]]", entity.Output, StringComparison.Ordinal);
 
@@ -39,7 +39,7 @@ public sealed class KeyValueTests : IDisposable
         Assert.Equal(JsonValueKind.Null, answer.RootElement.GetProperty("value").ValueKind);
         using var elsewhere = await http.GetAsync(new Uri($"{node.Api}/topics/other/keys/a"));
         Assert.Equal(HttpStatusCode.NotFound, elsewhere.StatusCode);
-        var none = await GossipProcess.RunAsync("kv", "get", "shop", "a/b", "--data", data);
+        var none = await InProcess.RunAsync("kv", "get", "shop", "a/b", "--data", data);
         Assert.Equal((1, ""), (none.Code, none.Output));
         await node.TerminateAsync();
     }

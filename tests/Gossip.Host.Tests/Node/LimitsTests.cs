@@ -20,9 +20,9 @@ public sealed class LimitsTests : IDisposable
     {
         using var node = await GossipProcess.StartNodeAsync(_data);
         await GossipProcess.RunAsync("one", ["publish", "news", "--data", _data]);
-        var (code, json, _) = await GossipProcess.RunAsync("limits", "--json", "--data", _data);
-        var (_, table, _) = await GossipProcess.RunAsync("limits", "--data", _data);
-        var (_, status, _) = await GossipProcess.RunAsync("status", "--json", "--data", _data);
+        var (code, json, _) = await InProcess.RunAsync("limits", "--json", "--data", _data);
+        var (_, table, _) = await InProcess.RunAsync("limits", "--data", _data);
+        var (_, status, _) = await InProcess.RunAsync("status", "--json", "--data", _data);
 
         Assert.Equal(ExitCode.Done, code);
         using var shown = JsonDocument.Parse(json);

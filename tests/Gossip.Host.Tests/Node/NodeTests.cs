@@ -53,7 +53,7 @@ public sealed class NodeTests : IDisposable
         }
 
         using var again = await GossipProcess.StartNodeAsync(_data);
-        var (_, lines, _) = await GossipProcess.RunAsync(
+        var (_, lines, _) = await InProcess.RunAsync(
             "tail", "news", "--no-follow", "--api", again.Api);
 
         Assert.Equal("kept\n", lines);
@@ -232,7 +232,7 @@ public sealed class NodeTests : IDisposable
 
     private static async Task<string> DidAsync(GossipProcess node)
     {
-        var (_, status, _) = await GossipProcess.RunAsync("status", "--json", "--api", node.Api);
+        var (_, status, _) = await InProcess.RunAsync("status", "--json", "--api", node.Api);
         using var json = JsonDocument.Parse(status);
         return json.RootElement.GetProperty("did").GetString()!;
     }

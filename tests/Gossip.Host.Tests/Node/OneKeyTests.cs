@@ -54,7 +54,7 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
                 first.Did, twins[1].GetProperty("log").GetString(), StringComparison.Ordinal);
             Assert.Equal(0, await CountAsync(node, "closures", "closures"));
             Assert.Equal(2, (await TopicAsync(node)).GetProperty("logs").GetInt32());
-            var (code, text, _) = await GossipProcess.RunAsync("status", "--api", node.Api);
+            var (code, text, _) = await InProcess.RunAsync("status", "--api", node.Api);
             Assert.Equal(ExitCode.Done, code);
             Assert.Contains(
                 $"twin     another process runs with this node's key at {other.Listen}, connected",
@@ -95,8 +95,7 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
 
         // Nothing that the store knows tells, and nobody is there: it writes slot 2 again.
         CopyTo(Copy, First);
-        File.Delete(Path.Combine(First, "peers")); // Else it would dial the other,
-        File.Delete(Path.Combine(First, "listen.port")); // or be found where it was.
+        await other.SignalAsync("STOP"); // Each remembers where the other is.
         using (var alone = await GossipProcess.StartNodeAsync(First))
         {
             await PublishAsync(alone, "another two");
@@ -104,6 +103,7 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
             await alone.KillAsync();
         }
 
+        await other.SignalAsync("CONT");
         using var back = await StartAsync(other);
         var watch = Stopwatch.StartNew();
         await UntilAsync(async () => await CountAsync(back, "closures", "closures") == 1
@@ -128,12 +128,12 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
                 closed.GetProperty("first").GetString(), closed.GetProperty("second").GetString());
         }
 
-        var (code, table, _) = await GossipProcess.RunAsync(
+        var (code, table, _) = await InProcess.RunAsync(
             "topics", "--closed", "--api", other.Api);
         Assert.Equal(ExitCode.Done, code);
         Assert.Contains("DISPUTED", table, StringComparison.Ordinal);
         Assert.Contains(back.Did, table, StringComparison.Ordinal);
-        var (_, json, _) = await GossipProcess.RunAsync(
+        var (_, json, _) = await InProcess.RunAsync(
             "topics", "--closed", "--json", "--api", other.Api);
         Assert.Equal(await Http.GetStringAsync($"{other.Api}/closures"), json.TrimEnd());
     }

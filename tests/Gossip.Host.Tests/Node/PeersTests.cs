@@ -197,7 +197,7 @@ public sealed class PeersTests : IDisposable
 
     private static async Task<string> RunAsync(int code, params string[] arguments)
     {
-        var (ended, output, error) = await GossipProcess.RunAsync(arguments);
+        var (ended, output, error) = await InProcess.RunAsync(arguments);
         Assert.True(code == ended, $"exit {ended}: {output}{error}");
         return output;
     }

@@ -49,15 +49,15 @@ public sealed class PolicyTests : IDisposable
         Assert.Equal(2, closed.GetProperty("slot").GetInt64());
         Assert.Equal(0, closed.GetProperty("disputed").GetInt64());
         Assert.False(closed.TryGetProperty("first", out _));
-        var table = await GossipProcess.RunAsync("topics", "--closed", "--data", a);
+        var table = await InProcess.RunAsync("topics", "--closed", "--data", a);
         Assert.Matches($@"revocation +0 +[0-9a-f]{{16}} +- +- +{did}", table.Output);
 
-        var twice = await GossipProcess.RunAsync("topic", "revoke", name, did, "--data", a);
+        var twice = await InProcess.RunAsync("topic", "revoke", name, did, "--data", a);
         Assert.Equal(4, twice.Code);
         Assert.Contains("no member", twice.Error, StringComparison.Ordinal);
-        var taken = await GossipProcess.RunAsync("topic", "create", "plans", "--data", a);
+        var taken = await InProcess.RunAsync("topic", "create", "plans", "--data", a);
         Assert.Equal(4, taken.Code);
-        var foreign = await GossipProcess.RunAsync("topic", "invite", name, did, "--data", b);
+        var foreign = await InProcess.RunAsync("topic", "invite", name, did, "--data", b);
         Assert.Equal(4, foreign.Code);
     }
 
@@ -67,7 +67,7 @@ public sealed class PolicyTests : IDisposable
         var (a, b) = (Folder("a"), Folder("b"));
         using var owner = await GossipProcess.StartNodeAsync(a);
         using var heir = await GossipProcess.StartNodeAsync(b, "--bootstrap", owner.Listen);
-        var gated = await GossipProcess.RunAsync(
+        var gated = await InProcess.RunAsync(
             "topic", "create", "circle", "--min-trust", "0.3", "--data", a);
         Assert.NotEqual(0, gated.Code);
         Assert.Contains("trust-gated", gated.Error, StringComparison.Ordinal);
@@ -80,7 +80,7 @@ public sealed class PolicyTests : IDisposable
         await JsonAsync(["topic", "appoint", name, heir.Did, "successor", "--data", a]);
         await JsonAsync(["sync", "--data", b]);
 
-        var taken = await GossipProcess.RunAsync("topic", "take-over", name, "--data", b);
+        var taken = await InProcess.RunAsync("topic", "take-over", name, "--data", b);
         Assert.True(taken.Code == 0, taken.Error);
         Assert.Contains($"owner: {heir.Did}", taken.Output, StringComparison.Ordinal);
         Assert.Contains("keeps: entries for 86400 s", taken.Output, StringComparison.Ordinal);
@@ -95,7 +95,7 @@ public sealed class PolicyTests : IDisposable
 
     private static async Task<JsonElement> JsonAsync(string[] arguments)
     {
-        var run = await GossipProcess.RunAsync([.. arguments, "--json"]);
+        var run = await InProcess.RunAsync([.. arguments, "--json"]);
         Assert.True(run.Code == 0, run.Error);
         using var document = JsonDocument.Parse(run.Output);
         return document.RootElement.Clone();

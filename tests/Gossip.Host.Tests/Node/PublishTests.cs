@@ -41,7 +41,7 @@ public sealed class PublishTests : IDisposable
         Assert.Equal(
             peer.Did,
             Assert.Single(second.GetProperty("holders").EnumerateArray()).GetString());
-        var (_, lines, _) = await GossipProcess.RunAsync(
+        var (_, lines, _) = await InProcess.RunAsync(
             "tail", "news", "--no-follow", "--api", peer.Api);
         Assert.Equal("kept\n", lines);
     }
@@ -57,7 +57,7 @@ public sealed class PublishTests : IDisposable
 
         Assert.Equal((ExitCode.Done, ExitCode.Done), (code, again));
         Assert.Equal(output.Split('\n')[..2], repeated.Split('\n')[..2]);
-        var (_, lines, _) = await GossipProcess.RunAsync(
+        var (_, lines, _) = await InProcess.RunAsync(
             "tail", "news", "--no-follow", "--api", node.Api);
         Assert.Equal("one\ntwo\n", lines);
     }
@@ -72,7 +72,7 @@ public sealed class PublishTests : IDisposable
             ["publish", "news", "--key", "k", "--json", "--api", node.Api]);
         Assert.Equal(ExitCode.Failed, code);
         Assert.StartsWith("{\"error\":\"payloads-too-many\"", error, StringComparison.Ordinal);
-        var (_, lines, _) = await GossipProcess.RunAsync(
+        var (_, lines, _) = await InProcess.RunAsync(
             "tail", "news", "--no-follow", "--api", node.Api);
         Assert.Empty(lines);
     }
@@ -101,7 +101,7 @@ public sealed class PublishTests : IDisposable
         string lines;
         do
         {
-            (_, lines, _) = await GossipProcess.RunAsync(
+            (_, lines, _) = await InProcess.RunAsync(
                 "tail", "news", "--no-follow", "--api", node.Api);
         }
         while (lines.Length == 0);

@@ -60,7 +60,7 @@ public sealed class SubscriptionTests : IDisposable
     public async Task An_end_of_a_log_leaves_no_lag_behind()
     {
         using var node = await StartAsync("one");
-        var (code, _, _) = await GossipProcess.RunAsync("topics", "end", "news", "--data", _data);
+        var (code, _, _) = await InProcess.RunAsync("topics", "end", "news", "--data", _data);
         Assert.Equal(ExitCode.Done, code);
         Assert.Equal("one\n", await TailAsync("--name", "w", "--no-follow"));
         Assert.Equal((2, 0), await StandAsync("w"));
@@ -156,12 +156,12 @@ public sealed class SubscriptionTests : IDisposable
         (await GossipProcess.RunAsync(["tail", "news", "--data", _data, .. arguments])).Output;
 
     private async Task<int> RunAsync(string verb, params string[] arguments) =>
-        (await GossipProcess.RunAsync(
+        (await InProcess.RunAsync(
             ["subscription", verb, "news", .. arguments, "--data", _data])).Code;
 
     private async Task<(long Position, long Lag)> StandAsync(string name)
     {
-        var (_, output, _) = await GossipProcess.RunAsync(
+        var (_, output, _) = await InProcess.RunAsync(
             "subscription", "list", "--json", "--data", _data);
         using var list = JsonDocument.Parse(output);
         var found = Assert.Single(

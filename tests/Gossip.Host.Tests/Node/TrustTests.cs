@@ -49,7 +49,7 @@ public sealed class TrustTests : IDisposable
         }
 
         Assert.Equal($"no longer trusts {friend}\n", await RunAsync("remove", $"{friend}"));
-        var (code, _, error) = await GossipProcess.RunAsync(
+        var (code, _, error) = await InProcess.RunAsync(
             "trust", "remove", $"{friend}", "--json", "--data", _data);
         Assert.Equal(ExitCode.Refused, code);
         Assert.Contains("\"error\":\"attestation-unknown\"", error, StringComparison.Ordinal);
@@ -57,7 +57,7 @@ public sealed class TrustTests : IDisposable
 
     private async Task<string> RunAsync(params string[] arguments)
     {
-        var (code, output, error) = await GossipProcess.RunAsync(
+        var (code, output, error) = await InProcess.RunAsync(
             ["trust", .. arguments, "--data", _data]);
         Assert.True(code == ExitCode.Done, error);
         return output;

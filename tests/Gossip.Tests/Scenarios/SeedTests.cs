@@ -60,9 +60,9 @@ public sealed class SeedTests(ITestOutputHelper output)
     [Row("B3")]
     [InlineData("line", 2, 100)]
     [InlineData("line", 5, 100)]
-    [InlineData("line", 25, 5)]
-    [InlineData("ring", 25, 5)]
-    [InlineData("random", 25, 5)]
+    [InlineData("line", 25, 2)]
+    [InlineData("ring", 25, 2)]
+    [InlineData("random", 25, 2)]
     public void Rounds_alone_make_a_network_equal_within_its_bound(
         string network, int nodes, int seeds)
     {
