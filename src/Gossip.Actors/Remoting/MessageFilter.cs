@@ -37,7 +37,8 @@ internal sealed class MessageFilter(AkkaAddress self, AkkaAddress peer, bool isM
             case RemotePduKind.Heartbeat or RemotePduKind.Disassociate:
                 return true;
             case RemotePduKind.Envelope when IsToSession(pdu.Recipient.Span):
-                return pdu is { IsSessionMessage: true, IsPlain: true }
+                return pdu is { IsSessionMessage: true, IsReliable: false }
+                    && (isMember || !pdu.Acknowledges)
                     && pdu.Sender.Span.StartsWith(_ownPaths);
             case RemotePduKind.Envelope or RemotePduKind.Acknowledgement:
                 IsShared |= isMember;

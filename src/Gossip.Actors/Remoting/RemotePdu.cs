@@ -14,6 +14,13 @@ internal readonly record struct RemotePdu
     /// <summary>Sequence number of a message that needs no acknowledgement.</summary>
     private const ulong NoSequence = ulong.MaxValue;
 
+    /// <summary>
+    /// The acknowledgement "all up to -1". After each reconnection Akka.Remote (1.5.75) puts it on
+    /// its next message, whatever that is: see findings/akka-remote-ack-after-reconnect.sh.
+    /// </summary>
+    private static ReadOnlySpan<byte> NothingReceived =>
+        [9, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
+
     public RemotePduKind Kind { get; private init; }
 
     /// <summary>The node that claims to associate; null for every other kind.</summary>
@@ -37,8 +44,11 @@ internal readonly record struct RemotePdu
     /// <summary>The manifest, in UTF-8; for a session's message, its name.</summary>
     public ReadOnlyMemory<byte> Manifest { get; private init; }
 
-    /// <summary>Whether Akka.Remote neither resends nor acknowledges the message.</summary>
-    public bool IsPlain { get; private init; }
+    /// <summary>Whether Akka.Remote resends the message until it is acknowledged.</summary>
+    public bool IsReliable { get; private init; }
+
+    /// <summary>Whether the envelope also acknowledges such messages of the other side.</summary>
+    public bool Acknowledges { get; private init; }
 
     public bool IsSessionMessage =>
         Kind == RemotePduKind.Envelope && SerializerId == SessionMessageSerializer.Id;
@@ -94,7 +104,8 @@ internal readonly record struct RemotePdu
             Message = payload[1],
             SerializerId = (int)payload.Varint(2),
             Manifest = payload[3],
-            IsPlain = !container.Has(1) && envelope.Fixed64(5) == NoSequence,
+            IsReliable = envelope.Fixed64(5) != NoSequence,
+            Acknowledges = container.Has(1) && !container[1].Span.SequenceEqual(NothingReceived),
         };
     }
 

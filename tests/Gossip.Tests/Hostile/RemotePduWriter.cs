@@ -28,8 +28,10 @@ internal static class RemotePduWriter
     /// </summary>
     public static byte[] Envelope(
         string recipient, string sender, string manifest, byte[]? message = null,
-        int serializerId = SessionMessageSerializer.Id, ulong sequence = NoSequence) => Message(
+        int serializerId = SessionMessageSerializer.Id, ulong sequence = NoSequence,
+        long? acknowledged = null) => Message(
         (1, Message(
+            (1, acknowledged is { } last ? Message((1, last)) : null),
             (2, Message(
                 (1, Message((1, Text(recipient)))),
                 (2, Message(
@@ -41,8 +43,9 @@ internal static class RemotePduWriter
 
     private static byte[] Text(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 
-    /// <summary>Fields in order: bytes, a ulong as a varint, a long as eight bytes.</summary>
-    private static byte[] Message(params (int Field, object Value)[] fields)
+    /// <summary>Fields in order: bytes, a ulong as a varint, a long as eight bytes, or none.
+    /// </summary>
+    private static byte[] Message(params (int Field, object? Value)[] fields)
     {
         using var stream = new MemoryStream();
         using (var output = new CodedOutputStream(stream, leaveOpen: true))

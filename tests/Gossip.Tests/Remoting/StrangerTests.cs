@@ -101,6 +101,21 @@ public sealed class StrangerTests : IAsyncLifetime
         await IsServedAsync(stranger);
     }
 
+    /// <summary>
+    /// Akka.Remote 1.5.75 sends so after each reconnection. Where a Subscribe was dropped for it,
+    /// two nodes stayed connected and never compared.
+    /// </summary>
+    [Fact]
+    public async Task A_message_that_acknowledges_nothing_reaches_its_session()
+    {
+        await using var stranger = await OpenAsync(P256Signer.Generate());
+        await stranger.SendRawAsync(
+            RemotePduWriter.Envelope(stranger.Recipient, stranger.Self, "Ping", acknowledged: -1),
+            MessageCodec.Encode(new GossipMessage.Ping(1), null));
+        Assert.NotNull(await stranger.ReceiveAsync(default));
+        Assert.Equal(0, _node.Status().Counters["messages-dropped"]);
+    }
+
     [Fact]
     public async Task Nobody_speaks_in_the_name_of_another_node()
     {
