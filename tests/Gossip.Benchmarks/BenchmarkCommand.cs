@@ -167,7 +167,9 @@ internal static class BenchmarkCommand
         WarmUp = result.GetValue(WarmUp),
         Repetitions = result.GetValue(Repetitions),
         Size = result.GetValue(Size),
-        Rate = result.GetValue(Rate),
+        Rate = result.GetValue(Case) == "budgets" && result.GetResult(Rate) is { Implicit: true }
+            ? Budgets.RateUnlessSaid
+            : result.GetValue(Rate),
         Count = result.GetValue(Count),
         Concurrency = result.GetValue(Concurrency),
         IsOneByOne = result.GetValue(OneByOne),

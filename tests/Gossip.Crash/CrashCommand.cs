@@ -92,7 +92,7 @@ internal static class CrashCommand
         return parsed.Errors.Count > 0
             ? Terminal.Of(args.Contains(CommandRun.Json.Name)).Fail(CommandException.Usage(
                 string.Join(" ", parsed.Errors.Select(error => error.Message))))
-            : await parsed.InvokeAsync(new InvocationConfiguration
+            : await parsed.InvokeAsync(new Invocation(Terminal.Of)
             {
                 ProcessTerminationTimeout = null,
                 EnableDefaultExceptionHandler = false,

@@ -65,6 +65,10 @@ public sealed class P256Signer : ISigner, IDisposable
             && key.Verify(Digest(id), signature);
     }
 
+    /// <summary>Uses the cores that are free: signatures are most of a catch-up.</summary>
+    public void VerifyEach<T>(T[] items, Action<T> verify) => Parallel.ForEach(
+        items, new() { TaskScheduler = TaskScheduler.Default }, verify);
+
     public void Dispose() => _key.Dispose();
 
     /// <summary>A copy of the key, for the transport's certificate.</summary>

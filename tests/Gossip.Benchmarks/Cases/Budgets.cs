@@ -11,6 +11,9 @@ internal sealed class Budgets : ICase
 {
     public const int NodesUnlessSaid = 50;
 
+    /// <summary>Payloads a second, each an entry: 500 deliveries a second fit two cores.</summary>
+    public const int RateUnlessSaid = 10;
+
     /// <summary>A hundredth of a link of 10 Mbit/s.</summary>
     private const double IdleBytesPerSecondMax = 12_500;
 

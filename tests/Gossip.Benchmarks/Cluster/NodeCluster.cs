@@ -6,6 +6,9 @@ namespace Gossip.Benchmarks.Cluster;
 /// <summary>Some node processes that know each other, with their data in one folder.</summary>
 internal sealed class NodeCluster : IDisposable
 {
+    /// <summary>More nodes run without Akka.Cluster, and find each other by one address.</summary>
+    private const int MembersMax = 25;
+
     private const string AnyPort = "127.0.0.1:0";
 
     private static readonly TimeSpan ConnectDeadline = TimeSpan.FromMinutes(3);
@@ -36,7 +39,9 @@ internal sealed class NodeCluster : IDisposable
         var cluster = new NodeCluster(settings);
         try
         {
-            await cluster.AddAsync(settings.Nodes, NodeCommand);
+            await (settings.Nodes <= MembersMax
+                ? cluster.AddAsync(settings.Nodes, NodeCommand)
+                : cluster.AddOverlayAsync(settings.Nodes));
             return cluster;
         }
         catch
@@ -55,6 +60,19 @@ internal sealed class NodeCluster : IDisposable
         }
 
         await ConnectedAsync();
+    }
+
+    private async Task AddOverlayAsync(int count)
+    {
+        var seed = Launch(NodeCommand);
+        await seed.OpenAsync(AnyPort, [], 0, null, isOverlay: true);
+        foreach (var some in Enumerable.Range(1, count - 1).Chunk(Environment.ProcessorCount))
+        {
+            await Task.WhenAll(some.Select(_ => Launch(NodeCommand)
+                .OpenAsync(AnyPort, [seed.Address], 0, null, isOverlay: true)));
+        }
+
+        await ConnectedAsync(NodeWorker.OverlayConnections / 2);
     }
 
     /// <summary>Adds a process, in which no node runs yet.</summary>
@@ -96,12 +114,12 @@ internal sealed class NodeCluster : IDisposable
         }
     }
 
-    /// <summary>Until every node is connected to every other.</summary>
-    public Task ConnectedAsync() => UntilAsync(
+    /// <summary>Until every node is connected to so many others, or to all.</summary>
+    public Task ConnectedAsync(int? others = null) => UntilAsync(
         async () =>
         {
             var peers = await AskAllAsync("status");
-            return peers.All(p => p["peers"]!.GetValue<int>() >= _nodes.Count - 1);
+            return peers.All(p => p["peers"]!.GetValue<int>() >= (others ?? _nodes.Count - 1));
         },
         ConnectDeadline,
         "the nodes did not find each other");

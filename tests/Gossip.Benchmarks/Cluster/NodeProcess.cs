@@ -44,7 +44,8 @@ internal sealed class NodeProcess : IDisposable
     /// is there when the node has started.
     /// </summary>
     public async Task OpenAsync(
-        string listen, IEnumerable<string> bootstrap, int phase, long? after)
+        string listen, IEnumerable<string> bootstrap, int phase, long? after,
+        bool isOverlay = false)
     {
         var ready = await AskAsync("start", new()
         {
@@ -53,6 +54,7 @@ internal sealed class NodeProcess : IDisposable
             ["bootstrap"] = new JsonArray([.. bootstrap.Select(b => (JsonNode)b)]),
             ["phase"] = phase,
             ["after"] = after,
+            ["overlay"] = isOverlay,
         });
         Address = ready["address"]!.GetValue<string>();
         ReadySeconds = TimeProvider.System.GetElapsedTime(_launched).TotalSeconds;

@@ -13,6 +13,9 @@ internal sealed class NodeWorker : WorkerLoop
 
     public const string Network = "benchmark";
 
+    /// <summary>Peers of a node that is no member of a cluster: the most that a mesh has.</summary>
+    public const int OverlayConnections = 12;
+
     public static readonly TopicName Topic = new("benchmark");
 
     private CancellationTokenSource _stop = new();
@@ -51,6 +54,15 @@ internal sealed class NodeWorker : WorkerLoop
             Bootstrap = others,
             Topics = [Topic],
         };
+        if (question["overlay"]!.GetValue<bool>())
+        {
+            options = options with
+            {
+                Cluster = false,
+                Discovery = new() { Connections = OverlayConnections },
+            };
+        }
+
         _node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, _stop.Token);
         _hops = new(_node);

@@ -179,6 +179,21 @@ public sealed class LanesTests
     }
 
     [Fact]
+    public void Where_entries_are_small_the_first_waits_do_not_grow()
+    {
+        Push(1, First);
+        Array.ForEach([2, 3, 4], link => ShowHead(link, 2));
+        var asked = new List<int>();
+        for (var i = 0; i < 12; i++)
+        {
+            Wait();
+            asked.AddRange(Receivers<GossipMessage.PullRequest>().Select(_ => i));
+        }
+
+        Assert.Equal([0, 2, 4], asked);
+    }
+
+    [Fact]
     public void When_the_source_dies_all_others_push_again()
     {
         Push(2, First);

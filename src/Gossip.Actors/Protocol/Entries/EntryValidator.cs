@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Gossip.Actors.Wire;
 
@@ -9,6 +10,9 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class EntryValidator(string network, TopicId topic, ISigner signer)
 {
+    /// <summary>Fewer signatures take less time than it takes to wake another thread.</summary>
+    private const int BatchMin = 16;
+
     private readonly long _seqMax = SystemTopic.SeqMax(topic);
 
     public (RefusalCode Code, string Detail)? RefusalOf(Entry entry)
@@ -70,6 +74,23 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
     /// <summary>As above; an erasure in place of the payloads must be signed too.</summary>
     public bool IsSigned(Entry entry) =>
         IsSigned(entry.SignedHeader) && (Erasure.Of(entry) is not { } erasure || IsSigned(erasure));
+
+    /// <summary>
+    /// Verifies the expected ones of many entries as a batch. Returns for each entry whether it is
+    /// signed; null where that was not verified.
+    /// </summary>
+    public bool?[]? VerifyAhead(ImmutableArray<Entry> entries, Func<Entry, bool> isExpected)
+    {
+        if (entries.Length < BatchMin)
+        {
+            return null;
+        }
+
+        var signed = new bool?[entries.Length];
+        var expected = entries.Index().Where(e => !e.Item.IsErased && isExpected(e.Item)).ToArray();
+        signer.VerifyEach(expected, entry => signed[entry.Index] = IsSigned(entry.Item));
+        return signed;
+    }
 
     public bool IsSigned(Erasure erasure) => signer.Verify(
         erasure.By, Erasure.StatementOf(erasure.Entry), erasure.Signature.Span);

@@ -12,4 +12,10 @@ public interface ISigner
     byte[] Sign(EntryId id);
 
     bool Verify(Did author, EntryId id, ReadOnlySpan<byte> signature);
+
+    /// <summary>
+    /// Runs verifications that do not depend on each other, and returns when all have ended. A
+    /// signer that is safe for threads may use several.
+    /// </summary>
+    void VerifyEach<T>(T[] items, Action<T> verify) => Array.ForEach(items, verify);
 }

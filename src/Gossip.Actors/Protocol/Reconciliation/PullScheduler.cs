@@ -32,6 +32,12 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// <summary>Late answers that are counted: more would come after the timeout.</summary>
     private const int PatienceShiftMax = 16;
 
+    /// <summary>Entries up to this size cost less as copies than as a wait.</summary>
+    private const int CheapBytesMax = 2048;
+
+    /// <summary>Late answers for such entries after which the wait begins to grow.</summary>
+    private const int CheapLateMax = 4;
+
     /// <summary>Proofs and bisections that one request asks for: it must fit a frame.</summary>
     private const int SuspectsMax = WireLimits.HeadersMax / ProbesMax;
 
@@ -236,7 +242,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
 
     /// <summary>
     /// Time after which another peer is asked too: four times that of the one before, since on a
-    /// slow line more answers only delay.
+    /// slow line more answers only delay. Small entries fill no line.
     /// </summary>
     private TimeSpan PatienceOf(
         PeerOffers offers, ImmutableArray<WantedEntries> wants, ClockReading now)
@@ -245,6 +251,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         var late = overdue.Length == 0
             ? 0
             : wants.Max(want => overdue.Count(o => o.Running!.Overlaps([want])));
+        late = Math.Max(0, late - (topic.EntryBytes <= CheapBytesMax ? CheapLateMax : 0));
         var patience = offers.Patience * (1 << Math.Min(2 * late, PatienceShiftMax));
         return patience < options.Times.PullTimeout ? patience : options.Times.PullTimeout;
     }

@@ -27,7 +27,8 @@ internal sealed class EntryIngest(
             forks.Examine(proof, outbox);
         }
 
-        var admitted = entries.Count(entry => Judge(link, entry, outbox));
+        var signed = rules.VerifyAhead(entries, IsExpected);
+        var admitted = entries.Where((entry, i) => Judge(link, entry, signed?[i], outbox)).Count();
         outbox.Count(Counter.EntriesReceived, admitted);
         if (admitted > 0)
         {
@@ -63,6 +64,7 @@ internal sealed class EntryIngest(
         var state = topic.LogOf(header.Log);
         var isLate = state.IsMissed(header.Seq);
         state.Add(header, entry.Id);
+        topic.EntryBytes = Math.Max(entry.Size, (topic.EntryBytes ?? 0) * 7 / 8);
         topic.Next.Entries.Add(entry);
         topic.Next.Touched.Add(header.Log);
         if (header.IsPolicy || header.Statement is not null)
@@ -93,19 +95,25 @@ internal sealed class EntryIngest(
     {
         foreach (var (link, entry) in _accessCheck.TakeHeldBack())
         {
-            outbox.Count(Counter.EntriesReceived, Judge(link, entry, outbox) ? 1 : 0);
+            outbox.Count(Counter.EntriesReceived, Judge(link, entry, null, outbox) ? 1 : 0);
         }
     }
 
-    private bool Judge(Link link, Entry entry, Outbox outbox)
+    /// <summary>Whether judging it will most likely get as far as its signature.</summary>
+    private bool IsExpected(Entry entry) =>
+        topic.Logs.TryGetValue(entry.Header.Log, out var state)
+        && entry.Header.Seq >= state.Floor && entry.Header.Seq < state.End
+        && !state.Holds(entry.Header.Seq);
+
+    private bool Judge(Link link, Entry entry, bool? isSigned, Outbox outbox)
     {
         outbox.Judged = new(topic.Id, entry.Id, entry.Dot, link);
-        var isAdmitted = Admit(link, entry, outbox);
+        var isAdmitted = Admit(link, entry, isSigned, outbox);
         outbox.Judged = null;
         return isAdmitted;
     }
 
-    private bool Admit(Link link, Entry entry, Outbox outbox)
+    private bool Admit(Link link, Entry entry, bool? isSigned, Outbox outbox)
     {
         if (rules.RefusalOf(entry) is var (code, detail))
         {
@@ -146,7 +154,7 @@ internal sealed class EntryIngest(
             }
         }
 
-        if (!rules.IsSigned(entry))
+        if (!(isSigned ?? rules.IsSigned(entry)))
         {
             outbox.Refuse(RefusalCode.SignatureWrong, $"{entry.Dot}: not signed by its author");
             outbox.NotSigned(link, header);

@@ -43,6 +43,10 @@ internal sealed class TopicState
 
     public TopicScope PublicScope { get; init; }
 
+    /// <summary>Bytes of the largest recent entry, fading by an eighth an entry; null: none yet.
+    /// </summary>
+    public int? EntryBytes { get; set; }
+
     /// <summary>
     /// Whether sessions know with whom the topic is shared: in a topic with an owner, once a policy
     /// is stored. Until then nothing is pushed on.
