@@ -39,14 +39,7 @@ public static class GossipBackup
     public static void Write(
         string dataDirectory, string file, IProgress<string>? progress, CancellationToken stop)
     {
-        if (!File.Exists(Path.Combine(dataDirectory, SqliteStore.FileName)))
-        {
-            throw new GossipException(
-                "store-missing",
-                $"'{dataDirectory}' holds no {SqliteStore.FileName}. Of a node on PostgreSQL, copy "
-                + "the directory and use pg_dump.");
-        }
-
+        GossipStoreFile.In(dataDirectory);
         if (File.Exists(file))
         {
             throw new GossipException(

@@ -11,7 +11,7 @@ public sealed class SqliteCorruptionTests : SqliteTestBase
         new Random(5).NextBytes(garbage);
         await File.WriteAllBytesAsync(DbFile, garbage);
         var failure = await OpeningFailsAsync(StoreFault.Corrupt);
-        Assert.Contains(".recover", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("store repair", failure.Message, StringComparison.Ordinal);
         Assert.Equal(garbage, await File.ReadAllBytesAsync(DbFile));
     }
 

@@ -51,23 +51,26 @@ public sealed class SqliteFaultTests : SqliteTestBase
         await OpeningFailsAsync(StoreFault.ReadOnly, "/proc/self");
 
     [Fact]
-    public async Task A_commit_whose_outcome_is_unknown_ends_writing_but_not_reading()
+    public async Task After_a_commit_of_unknown_outcome_writing_waits_for_a_new_write_ahead_log()
     {
-        var store = await OpenAsync();
+        await using var store = await OpenAsync();
         await store.CommitAsync(Log.Append(1, 2), 1, Go);
         store.Writer.Committing = _ => throw new SqliteException("disk I/O error", 10, 1034);
-        var failure = await FailsAsync(store, Log.Append(3, 3), StoreFault.Io, "restart");
+        var failure = await FailsAsync(store, Log.Append(3, 3), StoreFault.Io, "unknown");
         Assert.True(failure.OutcomeUnknown);
         store.Writer.Committing = commit => commit();
-        failure = await FailsAsync(store, Log.Append(3, 3), StoreFault.Io, "restart");
-        Assert.False(failure.OutcomeUnknown);
-        Assert.Equal(2, Assert.Single((await store.LoadAsync(Topic, 2, Go)).Logs).Head);
-        await store.DisposeAsync();
 
-        // The log that follows is a new incarnation: a slot may have been used without our knowing.
-        await using var next = await OpenAsync();
-        Assert.NotNull(next.MovedReason);
-        await next.CommitAsync(Log.Append(3, 3), 1, Go);
+        // A reader keeps the log from beginning anew, as a disk does that still fails.
+        using (var reader = SqliteSession.OpenReader(DbFile))
+        {
+            reader.Execute("BEGIN; SELECT count(*) FROM entries");
+            failure = await FailsAsync(store, Log.Append(3, 3), StoreFault.Io, "unknown");
+            Assert.False(failure.OutcomeUnknown);
+            Assert.Equal(2, Assert.Single((await store.LoadAsync(Topic, 1, Go)).Logs).Head);
+        }
+
+        await store.CommitAsync(Log.Append(3, 3), 1, Go);
+        Assert.Null(store.Fault);
     }
 
     [Fact]

@@ -16,10 +16,12 @@ public sealed class SqliteUpgradeTests : SqliteTestBase
 
     [Theory]
     [InlineData("schema-6.db.gz")]
+    [InlineData("schema-7.db.gz")]
     public async Task What_an_earlier_version_wrote_is_all_there(string file)
     {
         Unpack(file);
-        Edit("INSERT INTO readers(topic, kind, name, position, taken_back, skipped, snapshot) "
+        Edit($"INSERT INTO {(file == "schema-6.db.gz" ? "readers" : "former_actors")}"
+            + "(topic, kind, name, position, taken_back, skipped, snapshot) "
             + "SELECT number, 2, 'sum', 1, 0, '', x'01' FROM topics");
 
         await using var store = await SqliteStore.OpenAsync(Directory, Go);
@@ -39,6 +41,36 @@ public sealed class SqliteUpgradeTests : SqliteTestBase
         Assert.Equal("sum", (await store.HistoryAsync(topic.Id, Go)).FormerActors);
         var storedPublish = await store.FindKeyAsync(topic.Id, new("k1"), Go);
         Assert.Equal((entries[0].Entry.Id, 3), (storedPublish?.Entry, storedPublish?.Count));
+    }
+
+    /// <summary>A crash leaves some beginning of the write-ahead log, torn anywhere.</summary>
+    [Fact]
+    public async Task A_crash_at_any_point_of_a_migration_leaves_the_old_schema_or_a_new_one()
+    {
+        Unpack("schema-6.db.gz");
+        byte[] log;
+        using (var session = SqliteSession.OpenWriter(DbFile))
+        {
+            SqliteSchema.Migrate(session, DbFile, SqliteSchema.Migrations);
+            log = await File.ReadAllBytesAsync(DbFile + "-wal", Go);
+        }
+
+        var versions = new SortedSet<int>();
+        for (var length = log.Length; length > 0; length -= 3000)
+        {
+            Unpack("schema-6.db.gz");
+            await File.WriteAllBytesAsync(DbFile + "-wal", log[..length], Go);
+            using (var session = SqliteSession.OpenReader(DbFile))
+            {
+                versions.Add(SqliteSchema.VersionOf(session, DbFile, int.MaxValue));
+            }
+
+            await using var store = await SqliteStore.OpenAsync(Directory, Go);
+            Assert.Single(await store.ReadersAsync(TopicId.OfPublic(Golden), Go));
+            Assert.Equal(new(2, 0, null), Actors.GossipStoreFile.Verify(Directory, null, Go));
+        }
+
+        Assert.Equal(Enumerable.Sequence(6, SqliteSchema.Migrations.Count, 1), versions);
     }
 
     private void Unpack(string file)

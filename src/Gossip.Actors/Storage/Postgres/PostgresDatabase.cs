@@ -21,7 +21,7 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
         $"{_settings.Host}:{_settings.Port}/{_settings.Database ?? _settings.Username}";
 
     /// <summary>The lock is free only when the transaction before has ended, either way.</summary>
-    public bool SurvivesUnknownOutcome => true;
+    public bool TryRecover(SqlSession writer) => true;
 
     public SqlSession OpenReader() => new PostgresSession(this);
 

@@ -7,10 +7,10 @@ internal interface ISqlDatabase
     string Name { get; }
 
     /// <summary>
-    /// Whether what is read after a commit of unknown outcome is durable, so that writing can go
-    /// on.
+    /// After a commit of unknown outcome, makes sure that all that can be read is durable. False
+    /// while that fails: nothing may be written.
     /// </summary>
-    bool SurvivesUnknownOutcome { get; }
+    bool TryRecover(SqlSession writer);
 
     SqlSession OpenReader();
 

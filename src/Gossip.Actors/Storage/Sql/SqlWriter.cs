@@ -53,12 +53,6 @@ internal sealed class SqlWriter
     /// </summary>
     public Action<Action> Committing { get; set; } = commit => commit();
 
-    /// <summary>
-    /// After a commit whose outcome is unknown, the reason why no more is written; otherwise null.
-    /// </summary>
-    private StoreException? Refusal =>
-        _lost is null ? null : new(StoreFault.Io, _lost.Message, inner: _lost);
-
     public Task CommitAsync(TopicCommit commit, long generation, CancellationToken stop) =>
         DoAsync(new Job { Commit = commit, Generation = generation }, stop);
 
@@ -80,7 +74,7 @@ internal sealed class SqlWriter
     public Task TryWriteAsync(CancellationToken stop) => DoAsync(
         (session, _) =>
         {
-            if (Refusal is { } refusal)
+            if (Recover() is { } refusal)
             {
                 throw refusal;
             }
@@ -217,7 +211,7 @@ internal sealed class SqlWriter
     private void Commit(List<Job> group)
     {
         using var _ = CpuProfile.Measure(Stage.Store);
-        var failure = Refusal ?? Transact(group);
+        var failure = Recover() ?? Transact(group);
         _fault = failure?.Message;
         if (failure is not null)
         {
@@ -275,18 +269,18 @@ internal sealed class SqlWriter
         _session.Run("RELEASE batch");
     }
 
-    private StoreException OutcomeUnknown(Exception e)
+    private StoreException OutcomeUnknown(Exception e) => _lost = new(
+        StoreFault.Io,
+        $"Whether the last commit to '{_database.Name}' is durable is unknown ({e.Message}). The "
+        + "node goes on when it can write again: check the disk or the server, and its log.",
+        outcomeUnknown: true,
+        e);
+
+    /// <summary>Returns why nothing may be written since such a commit; null when it may.</summary>
+    private StoreException? Recover()
     {
-        var failure = new StoreException(
-            StoreFault.Io,
-            $"Whether the last commit to '{_database.Name}' is durable is unknown ({e.Message}). "
-            + (_database.SurvivesUnknownOutcome
-                ? "The node goes on when the database answers again."
-                : "No further write is taken: check the disk and the system's log, then restart "
-                    + "the node."),
-            outcomeUnknown: true,
-            e);
-        return _database.SurvivesUnknownOutcome ? failure : _lost = failure;
+        _lost = _lost is null || _database.TryRecover(_session) ? null : _lost;
+        return _lost is null ? null : new(StoreFault.Io, _lost.Message, inner: _lost);
     }
 
     private bool TryRollback()

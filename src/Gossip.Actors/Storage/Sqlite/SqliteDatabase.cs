@@ -9,8 +9,22 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
 {
     public string Name => file;
 
-    /// <summary>After a failed fsync Linux shows pages that it will never write.</summary>
-    public bool SurvivesUnknownOutcome => false;
+    /// <summary>
+    /// After a failed fsync Linux shows pages that it will never write. They are all in the
+    /// write-ahead log, so what was committed before is moved out, and the log begins anew.
+    /// </summary>
+    public bool TryRecover(SqlSession writer)
+    {
+        try
+        {
+            writer.Rollback();
+            return writer.Scalar("PRAGMA wal_checkpoint(TRUNCATE)") is 0L;
+        }
+        catch (SqliteException)
+        {
+            return false;
+        }
+    }
 
     public SqlSession OpenReader() => SqliteSession.OpenReader(file);
 
@@ -43,9 +57,9 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
 
     public StoreException Corrupt(string what, Exception? inner = null) => new(
         StoreFault.Corrupt,
-        $"'{file}' is damaged or is no gossip store: {what}. Keep a copy, move it away together "
-        + "with its -wal and -shm files, and start again: peers bring the entries back. What only "
-        + "this node held can be salvaged with 'sqlite3 FILE .recover'.",
+        $"'{file}' is damaged or is no gossip store: {what}. Stop the node and run 'gossip store "
+        + "repair'. If that fails too, restore a backup, or move the file away with its -wal and "
+        + "-shm files: peers bring the entries back.",
         inner: inner);
 
     private StoreException ToStoreException(SqliteException e)

@@ -136,10 +136,21 @@ internal static class SqliteSchema
     public static void Migrate(
         SqliteSession session, string file, IReadOnlyList<string> migrations)
     {
-        var version = Number(session, "PRAGMA user_version");
-        if (version > migrations.Count)
+        for (var next = VersionOf(session, file, migrations.Count); next < migrations.Count; next++)
         {
-            throw StoreException.Newer(file, version, migrations.Count);
+            session.Transact(() => session.Execute(
+                $"PRAGMA application_id={ApplicationId}; {migrations[next]}; "
+                + $"PRAGMA user_version={next + 1};"));
+        }
+    }
+
+    /// <exception cref="StoreException">A newer version's file, or another program's.</exception>
+    public static int VersionOf(SqliteSession session, string file, int newest)
+    {
+        var version = Number(session, "PRAGMA user_version");
+        if (version > newest)
+        {
+            throw StoreException.Newer(file, version, newest);
         }
 
         var isOurs = Number(session, "PRAGMA application_id") == ApplicationId;
@@ -148,11 +159,16 @@ internal static class SqliteSchema
             throw new SqliteDatabase(file).Corrupt("it is another program's database");
         }
 
-        for (var next = version; next < migrations.Count; next++)
+        return (int)version;
+    }
+
+    /// <exception cref="StoreException">The file is not of this version.</exception>
+    public static void RequireCurrent(SqliteSession session, string file)
+    {
+        if (VersionOf(session, file, Migrations.Count) < Migrations.Count)
         {
-            session.Transact(() => session.Execute(
-                $"PRAGMA application_id={ApplicationId}; {migrations[(int)next]}; "
-                + $"PRAGMA user_version={next + 1};"));
+            throw new StoreException(
+                StoreFault.Io, $"'{file}' is empty, or of an older version: start its node once.");
         }
     }
 

@@ -44,6 +44,13 @@ internal sealed class SqliteSession : SqlSession
     public static SqliteSession OpenReader(string file) =>
         Open(file, SqliteOpenMode.ReadWrite, "PRAGMA query_only=1; PRAGMA cache_size=-4000;");
 
+    /// <summary>
+    /// As <see cref="OpenReader"/>, also for a file that is shorter than its header says: SQLite
+    /// reads such a one only with writable_schema.
+    /// </summary>
+    public static SqliteSession OpenDamaged(string file) =>
+        Open(file, SqliteOpenMode.ReadWrite, "PRAGMA writable_schema=1; PRAGMA query_only=1;");
+
     public override void Execute(string sql)
     {
         using var command = _connection.CreateCommand();

@@ -1,0 +1,150 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// Counts, checks and repairs the SQLite file of a data directory without a node. Each call throws
+/// a <see cref="GossipException"/>, store-missing, where there is none, and an
+/// <see cref="IOException"/> when it cannot be read at all.
+/// </summary>
+public static class GossipStoreFile
+{
+    private const int EntriesPerReport = 10_000;
+
+    /// <summary>What each topic holds; the node may run meanwhile.</summary>
+    public static ImmutableArray<(TopicName Topic, StoreStatistics Statistics)> Count(
+        string dataDirectory) => With(dataDirectory, file =>
+        {
+            using var session = SqliteSession.OpenReader(file);
+            return SqlQueries.Topics(session)
+                .Select(topic => (topic.Name, SqlQueries.Statistics(session, topic.Id)))
+                .ToImmutableArray();
+        });
+
+    /// <summary>
+    /// Checks the file's structure, and the hashes and checksum of each entry; the node may run
+    /// meanwhile. Signatures are left to <see cref="GossipNode.VerifyAsync"/>.
+    /// </summary>
+    public static StoreCheck Verify(
+        string dataDirectory, IProgress<string>? progress, CancellationToken stop) =>
+        With(dataDirectory, file =>
+        {
+            var (intact, claimed) = (0L, 0L);
+            try
+            {
+                using var session = SqliteSession.OpenReader(file);
+                session.Begin(writes: false);
+                SqliteSchema.RequireCurrent(session, file);
+                claimed = (long)session.Scalar("SELECT coalesce(sum(entries), 0) FROM segments")!;
+                foreach (var _ in SqliteRecount.Scan(session).Where(row => row.Entry is not null))
+                {
+                    stop.ThrowIfCancellationRequested();
+                    if (++intact % EntriesPerReport == 0)
+                    {
+                        progress?.Report($"{intact} of {claimed} entries");
+                    }
+                }
+
+                var verdict = (string)session.Scalar("PRAGMA integrity_check(1)")!;
+                return new StoreCheck(intact, claimed - intact, verdict == "ok" ? null : verdict);
+            }
+            catch (SqliteException e)
+                when (e.SqliteErrorCode is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB)
+            {
+                return new(intact, Math.Max(0, claimed - intact), e.Message);
+            }
+        });
+
+    /// <summary>
+    /// Writes the store anew with all that is intact, and keeps the old file beside it. The node
+    /// must be stopped; it then fetches the rest from its peers, and writes in new logs.
+    /// </summary>
+    /// <exception cref="GossipException">directory-in-use, file-exists.</exception>
+    public static StoreRepair Repair(
+        string dataDirectory, IProgress<string>? progress, CancellationToken stop) =>
+        With(dataDirectory, file =>
+        {
+            using var held = DataDirectory.Open(dataDirectory);
+            var (unfinished, kept) = (file + ".new", file + ".damaged");
+            if (File.Exists(kept))
+            {
+                throw new GossipException(
+                    "file-exists", $"'{kept}' is left from the last repair. Move it away first.");
+            }
+
+            try
+            {
+                File.Delete(unfinished);
+                var (entries, missing) = Salvage(file, unfinished, progress, stop);
+                if (File.Exists(file + "-wal"))
+                {
+                    File.Move(file + "-wal", kept + "-wal", overwrite: true);
+                }
+
+                File.Delete(file + "-shm");
+                File.Replace(unfinished, file, kept);
+                return new StoreRepair(entries, missing, kept);
+            }
+            finally
+            {
+                File.Delete(unfinished);
+            }
+        });
+
+    /// <summary>The full path of the store in a data directory.</summary>
+    /// <exception cref="GossipException">store-missing.</exception>
+    public static string In(string dataDirectory) =>
+        Path.GetFullPath(Path.Combine(dataDirectory, SqliteStore.FileName)) is var file
+        && File.Exists(file) ? file : throw new GossipException(
+            "store-missing",
+            $"'{dataDirectory}' holds no {SqliteStore.FileName}. Of a node on PostgreSQL, copy "
+            + "the directory and use pg_dump, gossip topics and gossip verify.");
+
+    private static (long Entries, long Missing) Salvage(
+        string file, string target, IProgress<string>? progress, CancellationToken stop)
+    {
+        using var from = SqliteSession.OpenDamaged(file);
+        using var to = SqliteSession.OpenWriter(target);
+
+        // No write-ahead log, which would hold it all once more: each commit is in the file.
+        to.Execute("PRAGMA journal_mode=memory");
+        var version = SqliteSchema.VersionOf(from, file, SqliteSchema.Migrations.Count);
+        SqliteSchema.Migrate(to, target, [.. SqliteSchema.Migrations.Take(version)]);
+        to.Transact(new SqliteSalvage(from, to, progress, stop).Copy);
+        SqliteSchema.Migrate(to, target, SqliteSchema.Migrations);
+        progress?.Report("checking every entry");
+        to.Begin(writes: true);
+        var missing = new SqliteRecount(to).Run(stop);
+        to.Commit();
+        return ((long)to.Scalar("SELECT count(*) FROM entries")!, missing);
+    }
+
+    private static T With<T>(string dataDirectory, Func<string, T> work)
+    {
+        var file = In(dataDirectory);
+        try
+        {
+            return work(file);
+        }
+        catch (Exception e) when (e is SqliteException or FormatException)
+        {
+            throw new SqliteDatabase(file).Map(e);
+        }
+    }
+}
+
+/// <summary>What <see cref="GossipStoreFile.Verify"/> found.</summary>
+/// <param name="Entries">Those that are intact.</param>
+/// <param name="Missing">Those that are damaged, gone, or were not reached.</param>
+/// <param name="Problem">The first defect in the file's structure; null: none.</param>
+public sealed record StoreCheck(long Entries, long Missing, string? Problem);
+
+/// <summary>What <see cref="GossipStoreFile.Repair"/> saved.</summary>
+/// <param name="Entries">Those that the store holds now.</param>
+/// <param name="Missing">Those that it is known to have held, and lacks.</param>
+/// <param name="Kept">Path of the file as it was.</param>
+public sealed record StoreRepair(long Entries, long Missing, string Kept);

@@ -1,0 +1,126 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// Makes a salvaged store claim what it holds and no more. Entries keep their positions. A missing
+/// one below them is recorded as lost: each new peer is asked for it, and it is delivered as late.
+/// </summary>
+internal sealed class SqliteRecount(SqliteSession session)
+{
+    private const string Tallies = """
+        UPDATE logs SET (entries, payloads, bytes, oldest, newest) = (
+            SELECT count(*), coalesce(sum(payload_count), 0), coalesce(sum(size), 0),
+                coalesce(min(time), 0), coalesce(max(time), 0)
+            FROM entries WHERE log = logs.number AND seq < coalesce(closed_at, 1 << 62));
+        DELETE FROM segments;
+        INSERT INTO segments SELECT log, seq / 1024, count(*), sum(size), max(arrival)
+            FROM entries GROUP BY log, seq / 1024;
+        UPDATE topics SET own_incarnation = NULL, position = max(position, (
+            SELECT coalesce(max(abs(position)), 0) FROM entries WHERE topic = topics.number));
+        """;
+
+    /// <summary>Reads every row of entries; null for one that is not what was stored.</summary>
+    public static IEnumerable<(long Number, Entry? Entry)> Scan(SqliteSession session)
+    {
+        foreach (var row in session.Rows($"SELECT seq, {SqlRowMapper.EntryColumns} FROM entries"))
+        {
+            Entry? entry;
+            try
+            {
+                entry = SqlRowMapper.Entry(row, 1);
+            }
+            catch (Exception e) when (e is FormatException or InvalidOperationException)
+            {
+                entry = null;
+            }
+
+            yield return (row.GetInt64(4), entry?.Header.Seq == row.GetInt64(0) ? entry : null);
+        }
+    }
+
+    /// <summary>Returns how many entries the store had claimed and lacks.</summary>
+    public long Run(CancellationToken stop)
+    {
+        session.Execute("DELETE FROM logs WHERE topic NOT IN (SELECT number FROM topics)");
+        var dropped = Scan(session)
+            .Where(row => !stop.IsCancellationRequested && !Keep(row.Number, row.Entry))
+            .Select(row => row.Number).ToList();
+        stop.ThrowIfCancellationRequested();
+        dropped.ForEach(number => session.Run("DELETE FROM entries WHERE number = ?1", number));
+        var missing = session.Rows($"SELECT number, {SqlRowMapper.RecordColumns} FROM logs")
+            .Select(row => (Number: row.GetInt64(0), Record: SqlRowMapper.Record(row, 1)))
+            .ToList().Sum(log => Lower(log.Number, log.Record));
+        session.Execute(Tallies);
+        return Math.Max(missing, dropped.Count);
+    }
+
+    /// <summary>
+    /// Whether an entry stands in its topic and log. What it proves is written again: the row of
+    /// its log, and of its policy, so that no right comes back.
+    /// </summary>
+    private bool Keep(long number, Entry? entry)
+    {
+        if (entry is null)
+        {
+            return false;
+        }
+
+        const string Placed = "FROM entries WHERE entries.number = ?2 "
+            + $"AND entries.topic = {SqlQueries.TopicNumber}";
+        object?[] key =
+            [entry.SignedHeader.Topic.Hash.ToArray(), number, .. SqlRowMapper.Key(entry.Dot.Log)];
+        session.Run(
+            $"INSERT OR IGNORE INTO logs(number, topic, {SqlRowMapper.LogColumns}) "
+            + $"SELECT log, topic, ?3, ?4, ?5, ?6 {Placed}",
+            key);
+        if (entry.Header is { IsPolicy: true } or { Statement: not null })
+        {
+            session.Run(
+                "INSERT OR REPLACE INTO policies(topic, id, header, signature, payloads) "
+                + $"SELECT topic, id, header, signature, payloads {Placed}",
+                key[..2]);
+        }
+
+        return session.Scalar(
+            $"SELECT 1 FROM logs WHERE (number, topic) = (SELECT log, topic {Placed}) "
+            + $"AND ({SqlRowMapper.LogColumns}) = (?3, ?4, ?5, ?6)",
+            key) is not null;
+    }
+
+    /// <summary>Lowers a log's record to what is there; returns how many slots it lacks.</summary>
+    private long Lower(long log, LogRecord record)
+    {
+        var (held, placed) = (IntervalSet.Empty, record.Floor - 1);
+        foreach (var row in session.Rows(
+            "SELECT seq, position FROM entries WHERE log = ?1 AND seq < ?2 ORDER BY seq",
+            log, record.ClosedAt ?? long.MaxValue))
+        {
+            held = held.Add(new(row.GetInt64(0), row.GetInt64(0)));
+            placed = row.IsDBNull(1) ? placed : row.GetInt64(0);
+        }
+
+        var head = held.NextOutside(placed + 1) - 1;
+        var delivered = Math.Max(placed, Math.Min(record.Delivered, record.FloorMax - 1));
+        session.Run(
+            "UPDATE logs SET head = ?2, delivered = ?3, lost = ?4, "
+            + $"head_id = {IdAt("?2")}, delivered_id = {IdAt("?3")} WHERE number = ?1",
+            log, head, delivered, SqlRowMapper.Text(Lacking(placed)));
+        var missing = Lacking(Math.Max(record.Head, placed)).Except(record.Lost).Slots;
+        if (missing > 0)
+        {
+            // Topic actors begin anew: they would count twice what comes again.
+            session.Run(
+                "UPDATE topics SET taken_back = taken_back + 1 "
+                + "WHERE number = (SELECT topic FROM logs WHERE number = ?1)",
+                log);
+        }
+
+        return missing;
+
+        IntervalSet Lacking(long last) =>
+            IntervalSet.UpTo(last).Within(record.Floor, Dot.SeqMax).Except(held);
+        static string IdAt(string seq) =>
+            $"coalesce((SELECT id FROM entries WHERE log = ?1 AND seq = {seq}), zeroblob(32))";
+    }
+}
