@@ -29,19 +29,6 @@ public sealed partial class GossipNode
     }
 
     /// <summary>
-    /// Whether old entries of a topic were removed by retention, here or before it came here.
-    /// </summary>
-    internal async Task<bool> HasForgottenAsync(TopicName topic, CancellationToken stop)
-    {
-        var id = IdOf(topic);
-        var history = await _node.AskAsync(store => store.HistoryAsync(id, stop))
-            .ConfigureAwait(false);
-        return history.Forgotten > 0
-            || _node.Outputs.Status.Latest<StatusView.Topic>(id)?.Rows.Values
-                .Any(row => row.Holdings.Floor > 1) is true;
-    }
-
-    /// <summary>
     /// Returns all entries after a position, then new ones as they arrive: each once, in causal
     /// order. Retention does not wait for a slow reader: <see cref="DeliveredEntry.Missed"/> says
     /// how many entries it removed before they were read.

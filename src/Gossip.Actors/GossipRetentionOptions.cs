@@ -45,6 +45,12 @@ public sealed record GossipRetentionOptions
     /// </summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// Time for which events are held before a checkpoint contains them, and a checkpoint before
+    /// they may be removed. Events of a node that was away for longer count after all others.
+    /// </summary>
+    public TimeSpan EntitySettle { get; init; } = TimeSpan.FromDays(7);
+
     internal IEnumerable<string> Refusals()
     {
         var year = TimeSpan.FromDays(365);
@@ -53,6 +59,8 @@ public sealed record GossipRetentionOptions
                 ("keep", Keep, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
                 ("grace", Grace, TimeSpan.Zero, year, "0 to 365 days"),
                 ("clock-grace", ClockGrace, TimeSpan.FromMinutes(1), year, "1 minute to 365 days"),
+                ("entity-settle", EntitySettle, TimeSpan.FromMilliseconds(100), year,
+                    "100 ms to 365 days"),
                 ("sweep-interval", SweepInterval, TimeSpan.FromMilliseconds(100),
                     TimeSpan.FromHours(1), "100 ms to 1 h"))
             .Concat(GossipLimitOptions.OutOfRange(

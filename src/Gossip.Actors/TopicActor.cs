@@ -41,6 +41,9 @@ public abstract class TopicActor : ReceiveActor
     /// </summary>
     protected IActorRef StableSelf => _context.StableSelf;
 
+    /// <summary>Whether it is parked when retention has removed entries that it needs.</summary>
+    internal virtual bool NeedsWholePast => true;
+
     /// <summary>
     /// Handles the next entry, whose payloads are in <c>entry.Payloads</c>. No other message is
     /// handled until the task ends. Await long operations: blocking takes a thread from the whole
@@ -162,7 +165,8 @@ public abstract class TopicActor : ReceiveActor
         }
 
         _position = begin.Position;
-        _context.Feed.Tell(new TopicActorMessage.Begun(_state is not null, refusal));
+        _context.Feed.Tell(
+            new TopicActorMessage.Begun(_state is not null, refusal, NeedsWholePast));
     }
 
     private async Task TakeAsync(DeliveredEntry entry)

@@ -34,4 +34,13 @@ public sealed class FewKillsTests : IDisposable
         var report = await run.RunAsync(deadline.Token);
         Assert.True(report is { Actors: 50, Wrong: 0, Payloads: > 0 }, $"{report}");
     }
+
+    [Fact]
+    [Trait("Row", "G16")]
+    public async Task Entities_keep_every_event_that_they_replied_to_and_each_has_its_effect()
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
+        var report = await new EntityRun(kills: 1, seed: 1).RunAsync(deadline.Token);
+        Assert.True(report.IsFaultless, $"{report}");
+    }
 }

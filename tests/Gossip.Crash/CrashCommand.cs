@@ -39,6 +39,9 @@ internal static class CrashCommand
         "Instead cut the power of one node's disk so often (a loop mount: as root); --control "
         + "runs its store with synchronous=NORMAL");
 
+    private static readonly Option<int> Entities = Number("--entities", 0, 0, 100_000,
+        "Instead kill one process with entities, their effects and checkpoints so often");
+
     private static readonly Option<int> Nodes = Number("--nodes", 3, 2, CrashSettings.NodesMax,
         "How many node processes");
 
@@ -85,7 +88,7 @@ internal static class CrashCommand
             + "0 passed, 1 failed, 2 usage, 3 void: too little load to show anything.")
         {
             Kills, Destroys, Nodes, Rate, Seed, Keep, Control, NoPush, TopicActors, PowerCuts,
-            CommandRun.Json,
+            Entities, CommandRun.Json,
         };
         ((Command)root).Does(RunAsync);
         var parsed = root.Parse(args);
@@ -107,6 +110,13 @@ internal static class CrashCommand
         {
             return await RunPowerCutsAsync(
                 new(cuts, isControl, result.GetValue(Seed)), terminal, stop);
+        }
+
+        if (result.GetValue(Entities) is > 0 and var kills)
+        {
+            var found = await new EntityRun(kills, result.GetValue(Seed)).RunAsync(stop);
+            terminal.Print(JsonSerializer.Serialize(found, CrashJson.Shared.EntityRunReport));
+            return found.IsFaultless ? ExitCode.Done : ExitCode.Failed;
         }
 
         var keep = result.GetValue(Keep)?.FullName;

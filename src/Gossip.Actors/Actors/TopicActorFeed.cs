@@ -167,14 +167,15 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
 
     private void Begin(TopicActorMessage.Begun begun)
     {
-        _hasState = begun.HasState;
+        (_hasState, _source.NeedsWholePast) = (begun.HasState, begun.NeedsWholePast);
         if (begun.Refusal is { } refusal)
         {
             Restart(refusal);
             return;
         }
 
-        if (_snapshot is null && _hasState && _past.History.Forgotten > _beginning.Forgotten)
+        if (_snapshot is null && _hasState && begun.NeedsWholePast
+            && _past.History.Forgotten > _beginning.Forgotten)
         {
             throw new PastLostException(
                 "Its snapshot cannot be used any more, and the log does not reach back to where it "

@@ -10,7 +10,8 @@ internal abstract record TopicActorMessage
     public sealed record Begin(ReadOnlyMemory<byte>? State, long Position) : TopicActorMessage;
 
     /// <summary>Answer to Begin; a refusal says why the state cannot be restored.</summary>
-    public sealed record Begun(bool HasState, string? Refusal) : TopicActorMessage;
+    public sealed record Begun(bool HasState, string? Refusal, bool NeedsWholePast)
+        : TopicActorMessage;
 
     /// <summary>To the actor: the next entry.</summary>
     public sealed record Entry(DeliveredEntry Next) : TopicActorMessage;

@@ -14,6 +14,9 @@ internal sealed class TopicActorSource(NodeCore node, TopicId topic)
     private const int PageEntries = 256;
     private const int PageBytes = 256 * 1024;
 
+    /// <inheritdoc cref="TopicActor.NeedsWholePast"/>
+    public bool NeedsWholePast { get; set; }
+
     public async Task<Past> LookBackAsync(ActorSnapshot? snapshot)
     {
         var disturbances = node.Outputs.Watermarks.DisturbancesOf(topic);
@@ -38,7 +41,7 @@ internal sealed class TopicActorSource(NodeCore node, TopicId topic)
         var entries = await ReadAsync(position, PageEntries, PageBytes).ConfigureAwait(false);
 
         // Missing positions belong to entries that a closed log lost, or that retention removed.
-        if (!entries.IsEmpty && entries[^1].Position > position + entries.Length
+        if (NeedsWholePast && !entries.IsEmpty && entries[^1].Position > position + entries.Length
             && (await HistoryAsync().ConfigureAwait(false)).ForgottenTo
                 > Math.Max(position, past.History.ForgottenTo))
         {

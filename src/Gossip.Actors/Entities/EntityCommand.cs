@@ -14,4 +14,13 @@ public sealed record EntityCommand(string Id, object Command)
 
     /// <summary>Nodes that must hold the events before the reply.</summary>
     public Acks Acks { get; init; } = Acks.Local;
+
+    /// <summary>Whether the answer is an <see cref="EntityReply"/>.</summary>
+    public bool WithPosition { get; init; }
+
+    /// <summary>
+    /// An event that this node must have before it decides: read your writes, on any node. After
+    /// <c>times.acks-timeout</c> without it the answer is entity-behind.
+    /// </summary>
+    public EventId? After { get; init; }
 }

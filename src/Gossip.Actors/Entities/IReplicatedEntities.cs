@@ -12,7 +12,8 @@ public interface IReplicatedEntities<T>
     /// </summary>
     /// <exception cref="GossipException">
     /// command-refused: the entity's class refused it. command-known: a command with this id was
-    /// stored before. entity-busy, entity-id, entity-newer, actor-parked; store-…, stopped,
+    /// stored before. entity-behind, entity-busy, entity-deleted, entity-id, entity-incomplete,
+    /// entity-newer, actor-parked; store-…, stopped,
     /// entity-restarted: nothing was stored, or it is unknown: retry with the same command id.
     /// </exception>
     Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop);

@@ -16,7 +16,8 @@ public static class ReplicatedEntities
     /// </summary>
     /// <param name="node">The node that takes commands.</param>
     /// <param name="topic">
-    /// Topic of which this node removes nothing, or the entities would lose their past.
+    /// A topic with an owner, of which retention then removes only what checkpoints contain; or a
+    /// public one of which this node removes nothing.
     /// </param>
     /// <param name="entity">Serves all ids.</param>
     /// <param name="stop">Cancels the wait.</param>
@@ -31,12 +32,8 @@ public static class ReplicatedEntities
         ArgumentNullException.ThrowIfNull(entity);
         entity.Check();
         Check(node.Options.Retention, topic);
-        if (node.Find(topic) is null)
-        {
-            await node.JoinAsync(topic, stop).ConfigureAwait(false);
-        }
-
-        if (await node.HasForgottenAsync(topic, stop).ConfigureAwait(false))
+        await node.JoinIfPublicAsync(topic, stop).ConfigureAwait(false);
+        if (topic.IsPublic && await node.HasForgottenAsync(topic, stop).ConfigureAwait(false))
         {
             throw new GossipException(
                 "entity-topic",
@@ -44,7 +41,8 @@ public static class ReplicatedEntities
                 + "topic, or a node that has them.");
         }
 
-        var host = new EntityHost(node, topic, entity.TypeName);
+        var history = await node.HistoryAsync(topic, stop).ConfigureAwait(false);
+        var host = new EntityHost(node, topic, entity.TypeName, history.Id);
         var actor = await node
             .AttachAsync(topic, host.Type, entity.ActorIn(host), stop)
             .ConfigureAwait(false);
@@ -90,18 +88,19 @@ public static class ReplicatedEntities
     }
 
     /// <summary>
-    /// Refuses a topic from which entries may be removed: entities would begin from what is left.
+    /// Refuses a public topic from which entries may be removed: nobody writes checkpoints there.
     /// </summary>
     private static void Check(GossipRetentionOptions retention, TopicName topic)
     {
-        var removes = !topic.IsPublic || retention.Keep > TimeSpan.Zero
+        var removes = retention.Keep > TimeSpan.Zero
             || retention.TopicBytesMax > 0 || retention.BytesMax > 0;
-        if (removes && !retention.Protected.Any(kept => kept.Name == topic))
+        if (topic.IsPublic && removes && !retention.Protected.Any(kept => kept.Name == topic))
         {
             throw new GossipException(
                 "entity-topic",
-                $"Old entries of '{topic}' may be removed here, by gossip.retention or by the "
-                + "topic's policy, and entities need them all: add it to retention.protected.");
+                $"Old entries of '{topic}' may be removed here by gossip.retention, and entities "
+                + "need them all: add it to retention.protected, or take a topic with an owner, "
+                + "who writes checkpoints.");
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Gossip.Actors.Entities.Runtime;
 
 namespace Gossip.Actors.Entities;
@@ -15,6 +16,12 @@ public abstract class ReplicatedEntity
     /// By default that of the class; set it, so that the class can be renamed.
     /// </summary>
     protected internal virtual string TypeName => GetType().Name;
+
+    /// <summary>
+    /// Version of the state and of what events do to it, stored with each checkpoint. Raise it when
+    /// either changes, on the owner's node last: an older class cannot read its checkpoints.
+    /// </summary>
+    protected internal virtual int StateVersion => 1;
 
     /// <summary>Returns what creates the actor that runs all entities of this class in a topic.
     /// </summary>
@@ -63,6 +70,25 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
     /// who may delete.
     /// </summary>
     protected internal virtual bool IsDeleted(TState state) => false;
+
+    /// <summary>
+    /// Reads the state from a checkpoint of an older <see cref="ReplicatedEntity.StateVersion"/>. A
+    /// pure function; by default the JSON is read as the present type.
+    /// </summary>
+    protected internal virtual TState Upgrade(int version, JsonElement state) =>
+        EntityJson.Read<TState>(state);
+
+    /// <summary>
+    /// Performs the side effects of an event once it is durable, on the node that stored it alone,
+    /// one event after the other and beside the commands. After an exception or a crash it is
+    /// called again with the same <see cref="StoredEvent{TEvent, TState}.Key"/>; later ones wait.
+    /// </summary>
+    protected internal virtual Task OnStoredAsync(
+        StoredEvent<TEvent, TState> stored, CancellationToken stop) => Task.CompletedTask;
+
+    /// <summary>Whether the class overrides <see cref="OnStoredAsync"/>.</summary>
+    internal bool HasSideEffects => ((Delegate)OnStoredAsync).Method.DeclaringType
+        != typeof(ReplicatedEntity<TCommand, TEvent, TState>);
 
     /// <summary>Stores events, all or none, and replies when they are durable.</summary>
     protected static Decision Store(params ImmutableArray<TEvent> events) =>

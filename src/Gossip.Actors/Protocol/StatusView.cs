@@ -91,8 +91,14 @@ public sealed record PolicyView(
     bool MayGovern,
     string? Problem)
 {
-    internal static PolicyView Of(
-        Permissions permissions, Did self) => Of(permissions, self, permissions.SeatOf(self));
+    /// <summary>Whether this node has the founder's key, or one that replaced it.</summary>
+    internal bool WritesAsOwner { get; init; }
+
+    internal static PolicyView Of(Permissions permissions, Did self) =>
+        Of(permissions, self, permissions.SeatOf(self)) with
+        {
+            WritesAsOwner = permissions.WritesUnder(self) == permissions.OwnersAdmission,
+        };
 
     private static PolicyView Of(Permissions permissions, Did self, PolicyDelegation? ours) => new(
         permissions.Owner,

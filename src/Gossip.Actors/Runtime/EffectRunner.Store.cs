@@ -16,7 +16,10 @@ internal sealed partial class EffectRunner
         {
             if (await AskPastDamageAsync(actor, effect).ConfigureAwait(false) is { } answer)
             {
-                actor.Answer(answer);
+                actor.Answer(answer is Signal.StorageMeasured measured
+                    ? await _outputs.Holds.ApplyAsync(measured, _store, Stopping)
+                        .ConfigureAwait(false)
+                    : answer);
             }
         }
         catch (StoreException) when (effect is Effect.FollowClock or Effect.RestoreEntry)

@@ -33,6 +33,8 @@ internal sealed class NodeOutputs
     /// <summary>Readers of named subscriptions.</summary>
     public SubscriptionReaders Readers { get; }
 
+    public RetentionHolds Holds { get; } = new();
+
     /// <summary>Publishes that wait for peers.</summary>
     public ReplicationAcks ReplicationAcks { get; }
 

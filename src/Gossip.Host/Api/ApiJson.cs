@@ -63,6 +63,10 @@ namespace Gossip.Host.Api;
 [JsonSerializable(typeof(FindingsShape))]
 [JsonSerializable(typeof(TokensShape))]
 [JsonSerializable(typeof(StoreFileShape))]
+[JsonSerializable(typeof(StoreStatsShape))]
+[JsonSerializable(typeof(Actors.StoreCheck))]
+[JsonSerializable(typeof(Actors.StoreRepair))]
+[JsonSerializable(typeof(EntityDiffShape))]
 [JsonSerializable(typeof(JsonNode))]
 internal sealed partial class ApiJson : JsonSerializerContext
 {

@@ -53,8 +53,27 @@ internal sealed class EntityRoutes(
         var (topic, key) = (
             RequestParameters.Topic(context), RequestParameters.LastSegment(context));
         var keys = await KeysAsync(topic, context.RequestAborted);
-        return Shape(topic, key, await keys.AskAsync<MultiValueRegister<string>>(
-            key, command, context.RequestAborted));
+        var (state, position) = await keys.AskAsync<EntityReply>(
+            new(key, command) { WithPosition = true, After = After(context) },
+            context.RequestAborted);
+        return Shape(topic, key, (MultiValueRegister<string>)state) with
+        {
+            Position = position?.ToString(),
+        };
+    }
+
+    private static Actors.Entities.EventId? After(HttpContext context)
+    {
+        try
+        {
+            return (string?)context.Request.Query["after"] is { } text
+                ? Actors.Entities.EventId.Parse(text)
+                : null;
+        }
+        catch (FormatException)
+        {
+            throw ApiException.Invalid("after-invalid", "after: the position in an answer.");
+        }
     }
 
     /// <summary>Streams the value under a key, then each new one, as server-sent events.</summary>

@@ -27,7 +27,8 @@ internal static class ErrorCodes
                 + "peer-unknown topic-unknown"),
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
-                + "already-invited command-known command-refused entity-newer entity-topic "
+                + "already-invited command-known command-refused entity-checkpoint "
+                + "entity-newer entity-topic "
                 + "erase-refused key-given log-full peer-alive peer-self "
                 + "position-ahead store-named subscription-taken topic-exists topic-public "
                 + "topics-too-many trust-not-carried trust-off"),
@@ -41,7 +42,8 @@ internal static class ErrorCodes
                 + "passphrase-invalid passphrase-unreadable store-corrupt store-io "
                 + "store-missing store-newer store-read-only system-unfit"),
             (StatusCodes.Status503ServiceUnavailable,
-                "actor-database entity-busy entity-restarted key-rotated not-started stopped "
+                "actor-database entity-behind entity-busy entity-incomplete entity-restarted "
+                + "key-rotated not-started stopped "
                 + "store-closed store-locked store-superseded topic-busy topic-failed"),
             (StatusCodes.Status504GatewayTimeout, "acks-missing"),
             (StatusCodes.Status507InsufficientStorage, "store-full"),

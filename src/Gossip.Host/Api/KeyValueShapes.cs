@@ -4,9 +4,14 @@ namespace Gossip.Host.Api;
 
 /// <summary>
 /// What stands under a key: the value that was written last, null when there is none, and those
-/// that were written at the same time by nodes that did not know of it.
+/// that were written at the same time by nodes that did not know of it. A request to another
+/// node that names the position waits for it.
 /// </summary>
-internal sealed record KeyShape(string Topic, string Key, string? Value, string[] Concurrent);
+internal sealed record KeyShape(
+    string Topic, string Key, string? Value, string[] Concurrent, string? Position = null);
+
+/// <summary>Whether two nodes have the same events of an entity, and the same state.</summary>
+internal sealed record EntityDiffShape(bool SameEvents, bool SameState, string Verdict);
 
 /// <summary>An entity on this node: its state, and the newest events that led to it.</summary>
 internal sealed record EntityShape(

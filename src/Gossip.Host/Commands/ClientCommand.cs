@@ -14,7 +14,10 @@ internal static class ClientCommand
         return command.Does(async (result, terminal, stop) =>
         {
             using var node = client.Connect(result);
-            return await action(new(result, node, terminal, client.Again(result), stop));
+            return await action(new(result, node, terminal, client.Again(result), stop)
+            {
+                ConnectTo = api => client.Connect(result, api),
+            });
         });
     }
 
@@ -74,6 +77,9 @@ internal static class ClientCommand
 internal sealed record ClientCall(
     ParseResult Result, NodeClient Node, Terminal Terminal, string Again, CancellationToken Stop)
 {
+    /// <summary>Connects to another node's API with the same credentials.</summary>
+    public required Func<string, NodeClient> ConnectTo { get; init; }
+
     /// <summary>
     /// Sends a request. With --json its answer is printed as it came, else by
     /// <paramref name="show"/>.

@@ -49,18 +49,18 @@ internal sealed class ClientOptions
         + (result.GetValue(_token) is { } token ? $" --token-file {token}" : "")
         + (result.GetValue(_authority) is { } authority ? $" --ca {authority}" : "");
 
-    public NodeClient Connect(ParseResult result)
+    public NodeClient Connect(ParseResult result, string? api = null)
     {
         var file = result.GetValue(_token) ?? Variable(TokenFileVariable);
         return new(new ApiEndpoint(
-            Address(result),
+            Address(result, api ?? result.GetValue(_api)),
             file is null ? Variable(TokenVariable) : ApiEndpoint.ReadToken(file),
             result.GetValue(_authority) ?? Variable(AuthorityVariable)));
     }
 
-    private string Address(ParseResult result)
+    private string Address(ParseResult result, string? api)
     {
-        if (result.GetValue(_api) is { } api)
+        if (api is not null)
         {
             // The node's own flag takes host:port; here both spellings are understood.
             return api.Contains("://", StringComparison.Ordinal) ? api : $"http://{api}";

@@ -13,18 +13,48 @@ internal static class EntityCommand
         var topic = Argument("TOPIC", "Topic that carries its events.");
         var type = Argument("TYPE", "Name of its class; kv for the keys of gossip kv.");
         var id = Argument("ID", "Its id.");
+        var diff = Option<string?>("--diff", "URL",
+            "Compares with the node whose API is there, by the same token; exit 1 if they differ.");
         return new Command("entity",
             "Shows the state of a replicated entity on this node, and its newest events: who wrote "
             + "them, and which did not know all that stands before them. Two nodes with equal "
             + $"events have equal digests.\n\n{ExitCode.Explanation}")
         {
-            topic, type, id,
-        }.Asks<EntityShape>(
-            result => new(HttpMethod.Get, NodeClient.Path(
-                result.GetValue(topic)!,
-                $"/entities/{Uri.EscapeDataString(result.GetValue(type)!)}"
-                + $"/{Uri.EscapeDataString(result.GetValue(id)!)}")),
-            Print);
+            topic, type, id, diff,
+        }.Asks(async call =>
+        {
+            var path = NodeClient.Path(
+                call.Result.GetValue(topic)!,
+                $"/entities/{Uri.EscapeDataString(call.Result.GetValue(type)!)}"
+                + $"/{Uri.EscapeDataString(call.Result.GetValue(id)!)}");
+            if (call.Result.GetValue(diff) is { } api)
+            {
+                return await CompareAsync(call, path, api);
+            }
+
+            await call.ShowAsync<EntityShape>(new(HttpMethod.Get, path), e => Print(e, call));
+            return ExitCode.Done;
+        });
+    }
+
+    private static async Task<int> CompareAsync(ClientCall call, string path, string api)
+    {
+        using var peer = call.ConnectTo(api);
+        var (here, there) = (await GetAsync(call.Node), await GetAsync(peer));
+        var (events, state) = (
+            here.EventsDigest == there.EventsDigest, here.StateDigest == there.StateDigest);
+        var verdict = !events
+                ? $"not exchanged yet: {here.Changes} changes here, {there.Changes} there"
+            : state ? $"equal: {here.Changes} changes"
+            : "diverged: the same events give different states. Unless a checkpoint is on its "
+                + "way, Apply is no pure function, or the nodes run different versions of it";
+        call.Terminal.Print(call.Terminal.IsJson
+            ? ApiJson.Text(new EntityDiffShape(events, state, verdict))
+            : verdict);
+        return events && state ? ExitCode.Done : ExitCode.Failed;
+
+        async Task<EntityShape> GetAsync(NodeClient node) => NodeClient.Parse<EntityShape>(
+            await node.SendAsync(new(HttpMethod.Get, path), call.Stop));
     }
 
     private static void Print(EntityShape entity, ClientCall call)

@@ -12,7 +12,8 @@ internal static class KeyValueCommand
     public static Command Create(TimeProvider time) => new("kv",
         "Values under keys, in a topic that several nodes carry. Each node takes reads and writes, "
         + "also alone; the last write counts. Writes that did not know each other are shown "
-        + $"together until the next one.\n\n{ExitCode.Explanation}")
+        + "together until the next one. A public topic keeps every write for ever; one with an "
+        + $"owner and --keep gets checkpoints instead.\n\n{ExitCode.Explanation}")
     {
         Get(), Put(), Delete(), Watch(time),
     };
@@ -24,13 +25,18 @@ internal static class KeyValueCommand
     private static Command Get()
     {
         var (topic, key) = (Topic(), Key());
+        var after = Option<string?>("--after", "POSITION",
+            "Waits for a write to another node: the position that its --json printed.");
         return new Command("get", "Prints the value under a key; exit 1 when there is none.")
         {
-            topic, key,
+            topic, key, after,
         }.Asks(async call =>
         {
+            var path = Path(call.Result, topic, key) + (call.Result.GetValue(after) is { } position
+                ? $"?after={Uri.EscapeDataString(position)}"
+                : "");
             var answer = await call.ShowAsync<KeyShape>(
-                new(HttpMethod.Get, Path(call.Result, topic, key)), answer => Print(answer, call));
+                new(HttpMethod.Get, path), answer => Print(answer, call));
             return answer.Value is null ? ExitCode.Failed : ExitCode.Done;
         });
     }

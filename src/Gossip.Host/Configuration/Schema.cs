@@ -120,6 +120,7 @@ internal static class Schema
         new("retention.clock-grace", Duration("1 m", "365 d")),
         new("retention.protected", ListOf<TopicRef>(Topic)),
         new("retention.sweep-interval", Duration("100 ms", "1 h")),
+        new("retention.entity-settle", Duration("100 ms", "365 d")),
         new("http.certificate", FileName.OrNull("no TLS")),
         new("http.certificate-key", FileName.OrNull("no TLS")),
         new("http.tokens", FileName.OrNull("no tokens, and loopback only")),

@@ -9,7 +9,7 @@ namespace Gossip.Host.Tests.Commands;
 public sealed class StoreCommandTests
 {
     [Fact]
-    public async Task A_backup_is_written_restored_and_compacted()
+    public async Task A_backup_is_written_restored_compacted_and_repaired()
     {
         var folder = Directory.CreateTempSubdirectory("gossip-test-");
         try
@@ -20,7 +20,7 @@ public sealed class StoreCommandTests
                 NullLoggerFactory.Instance, TimeProvider.System, default))
             {
                 await ExpectFileAsync("backup.zip", "backup", Path("backup.zip"), Path("node"));
-                var (code, _, error) = await GossipProcess.RunAsync(
+                var (code, _, error) = await InProcess.RunAsync(
                     "store", "compact", "--data", Path("node"));
                 Assert.Equal(ExitCode.Failed, code);
                 Assert.Contains("Another node is running", error, StringComparison.Ordinal);
@@ -28,6 +28,21 @@ public sealed class StoreCommandTests
 
             await ExpectFileAsync("gossip.db", "restore", Path("backup.zip"), Path("new"));
             await ExpectFileAsync("gossip.db", "compact", null, Path("new"));
+
+            using (var file = File.OpenWrite(Path("new/gossip.db")))
+            {
+                file.SetLength(file.Length - 4096);
+            }
+
+            foreach (var (command, code, says) in new[]
+            {
+                ("verify", 1, "store repair"), ("repair", 0, "gossip.db.damaged"),
+                ("verify", 0, "all intact"), ("stats", 0, "news +0"),
+            })
+            {
+                var run = await InProcess.RunAsync("store", command, "--data", Path("new"));
+                Assert.Matches($"(?s)^{code} .*{says}", $"{run.Code} {run.Output}{run.Error}");
+            }
         }
         finally
         {
@@ -38,7 +53,7 @@ public sealed class StoreCommandTests
     private static async Task ExpectFileAsync(
         string name, string command, string? file, string directory)
     {
-        var (code, output, error) = await GossipProcess.RunAsync(
+        var (code, output, error) = await InProcess.RunAsync(
         [
             "store", command, .. file is null ? Array.Empty<string>() : [file],
             "--data", directory, "--json",

@@ -39,7 +39,14 @@ public sealed class KeyValueTests : IDisposable
         Assert.Equal(JsonValueKind.Null, answer.RootElement.GetProperty("value").ValueKind);
         using var elsewhere = await http.GetAsync(new Uri($"{node.Api}/topics/other/keys/a"));
         Assert.Equal(HttpStatusCode.NotFound, elsewhere.StatusCode);
-        var none = await InProcess.RunAsync("kv", "get", "shop", "a/b", "--data", data);
+        var same = await InProcess.RunAsync(
+            "entity", "shop", "kv", "a/b", "--diff", node.Api, "--data", data);
+        Assert.Equal((0, "equal: 2 changes\n"), (same.Code, same.Output));
+        using var garbled = await http.GetAsync(new Uri($"{key}?after=7"));
+        Assert.Equal(HttpStatusCode.BadRequest, garbled.StatusCode);
+        var none = await InProcess.RunAsync(
+            "kv", "get", "shop", "a/b", "--data", data,
+            "--after", answer.RootElement.GetProperty("position").GetString()!);
         Assert.Equal((1, ""), (none.Code, none.Output));
         await node.TerminateAsync();
     }

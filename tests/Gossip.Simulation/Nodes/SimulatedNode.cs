@@ -166,7 +166,10 @@ public sealed partial class SimulatedNode
     public void Govern(TopicRef topic, PolicyCommand wish) =>
         Tell(new Signal.Govern(topic.Id, new(++_calls), wish));
 
-    public CallId Publish(TopicId id, PublishKey? key, params byte[][] payloads)
+    public CallId Publish(TopicId id, PublishKey? key, params byte[][] payloads) =>
+        Publish(id, key, Array.ConvertAll(payloads, bytes => new Payload(bytes)));
+
+    public CallId Publish(TopicId id, PublishKey? key, Payload[] payloads)
     {
         var call = new CallId(++_calls);
         if (!IsUp)
@@ -176,8 +179,8 @@ public sealed partial class SimulatedNode
         }
 
         _publishing.Add(call.Number, id);
-        _cluster.Watch.Asked(this, call, key, payloads);
-        Tell(new Signal.Publish(id, call, [.. payloads.Select(p => new Payload(p))], key));
+        _cluster.Watch.Asked(this, call, key, [.. payloads.Select(p => p.Data.ToArray())]);
+        Tell(new Signal.Publish(id, call, [.. payloads], key));
         return call;
     }
 

@@ -42,7 +42,7 @@ public sealed class PolicyChanges : Scenario
         Agree(cluster, topic, trial.Figures);
     }
 
-    private static TopicRef Found(Cluster cluster)
+    internal static TopicRef Found(Cluster cluster)
     {
         var owner = cluster[0];
         var self = new LocalNode(owner.Did, 1, "simulation", "");
@@ -113,7 +113,7 @@ public sealed class PolicyChanges : Scenario
         figures["entries"] = owner.Delivered(topic).Count;
     }
 
-    private static PolicyCommand.Invite Invite(SimulatedNode node) => new(node.Did, true, 0, "");
+    internal static PolicyCommand.Invite Invite(SimulatedNode node) => new(node.Did, true, 0, "");
 
     private static SimulatedNode Any(Cluster cluster) =>
         cluster.Nodes[cluster.Draw.Random.Next(cluster.Nodes.Length)];

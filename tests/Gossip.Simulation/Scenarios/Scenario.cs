@@ -71,6 +71,7 @@ public abstract class Scenario
             ["fork"] = new Fork(),
             ["stale"] = new Stale(),
             ["policy"] = new PolicyChanges(),
+            ["entities"] = new EntityPartitions(),
             ["forgetting"] = new Forgetting(),
             ["two-faced"] = new TwoFaced(),
             ["stale-restore"] = new StaleRestore(),

@@ -134,7 +134,7 @@ public sealed class EntityOrderTests
             Change(1, 3, 30), Change(2, 1, 40),
         ]).Current;
         Assert.Equal([1, 2], now.State.Order.Select(step => (int)step.Id.Log));
-        Assert.Equal([1L, 1L], now.Newest.Select(newest => newest.Change.Seq));
+        Assert.Equal([1L, 1L], now.Newest.Select(newest => newest.Seq));
         Assert.Equal([(UInt128)1], now.UnknownIn);
         Assert.Equal([(UInt128)1], Restored(now).UnknownIn);
     }

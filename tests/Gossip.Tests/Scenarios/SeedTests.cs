@@ -22,6 +22,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     [InlineData("two-faced", 25, 1, 2)]
     [InlineData("stale-restore", 5, 1, 20)]
     [InlineData("policy", 5, 1, 20)]
+    [InlineData("entities", 4, 1, 6)]
     [InlineData("forgetting", 5, 1, 2)]
     public void Many_seeds_all_converge(string scenario, int nodes, int first, int last) =>
         AssertHeld(scenario, nodes, Run(scenario, nodes, first, last));

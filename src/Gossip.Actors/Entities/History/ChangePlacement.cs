@@ -12,7 +12,10 @@ namespace Gossip.Actors.Entities.History;
 /// Finds the log and slot of an entry whose payloads were erased: what stands before it in its log
 /// still counts as applied.
 /// </param>
-internal sealed class ChangePlacement(Func<UInt128, SeenLog?> erased)
+/// <param name="settled">What the checkpoint contains; no such change is placed here.</param>
+/// <param name="settledStamp">Its newest stamp: all other changes come after it.</param>
+internal sealed class ChangePlacement(
+    Func<UInt128, SeenLog?> erased, Frontier settled, ulong settledStamp)
 {
     /// <summary>Changes of each log that are remembered, at least.</summary>
     private const int KeptMin = 64;
@@ -20,6 +23,8 @@ internal sealed class ChangePlacement(Func<UInt128, SeenLog?> erased)
     private readonly Dictionary<UInt128, SeenLog> _entries = [];
     private readonly Dictionary<UInt128, List<StampedSlot>> _logs = [];
     private bool _isPartial;
+
+    public ulong SettledStamp => settledStamp;
 
     /// <summary>Places changes that may have arrived in any order.</summary>
     public IEnumerable<PlacedChange> PlaceAll(IReadOnlyCollection<EntityChange> changes)
@@ -63,11 +68,15 @@ internal sealed class ChangePlacement(Func<UInt128, SeenLog?> erased)
             return null;
         }
 
-        var newest = own.Count > 0 ? own[^1].Stamp : 0;
+        var newest = own.Count > 0 ? own[^1].Stamp : settledStamp;
         var seen = ImmutableArray.CreateBuilder<SeenLog>(change.Seen.Length);
-        foreach (var entry in change.Seen)
+        foreach (var (i, entry) in change.Seen.Index())
         {
-            if ((_entries.TryGetValue(entry, out var known) ? known : erased(entry)) is not { } log)
+            if (change.SeenAt.ElementAtOrDefault(i) is var at && settled.Contains(at.Log, at.Seq))
+            {
+                seen.Add(at);
+            }
+            else if (Find(entry) is not { } log)
             {
                 if (_isPartial)
                 {
@@ -125,6 +134,11 @@ internal sealed class ChangePlacement(Func<UInt128, SeenLog?> erased)
             }
         }
     }
+
+    /// <summary>Not every node knows the erased entries of a checkpoint: none counts.</summary>
+    private SeenLog? Find(UInt128 entry) => _entries.TryGetValue(entry, out var known) ? known
+        : erased(entry) is { } gone && !settled.Contains(gone.Log, gone.Seq) ? gone
+        : null;
 
     /// <summary>
     /// The stamp of the last change of a log up to an entry; 0: there is none; null: forgotten.

@@ -33,6 +33,12 @@ internal sealed record EntityChange
     /// </summary>
     public ImmutableArray<UInt128> Seen { get; init; } = [];
 
+    /// <summary>
+    /// Where the writer says that each of <see cref="Seen"/> stands; empty in a public topic. It is
+    /// believed within a checkpoint, whose entries may be gone and come first anyway.
+    /// </summary>
+    public ImmutableArray<SeenLog> SeenAt { get; init; } = [];
+
     /// <summary>Identifies the command, so that it counts once; null: none was given.</summary>
     public string? CommandId { get; init; }
 

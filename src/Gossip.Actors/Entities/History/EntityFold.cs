@@ -15,7 +15,7 @@ internal sealed class EntityFold<TEvent, TState>
     public const int CommandIdsMax = 256;
 
     private readonly IEntityRules<TEvent, TState> _rules;
-    private readonly Dictionary<UInt128, PlacedChange> _newest;
+    private readonly Dictionary<UInt128, NewestChange> _newest;
     private readonly HashSet<UInt128> _unknown;
     private readonly Queue<AuthorCommand> _commandIds;
 
@@ -29,7 +29,7 @@ internal sealed class EntityFold<TEvent, TState>
     {
         (_rules, State, Last) = (rules, saved.State, saved.Last);
         (Count, Digest, Failed) = (saved.Count, saved.Digest, saved.Failed);
-        _newest = saved.Newest.ToDictionary(placed => placed.Change.Log);
+        _newest = saved.Newest.ToDictionary(newest => newest.Log);
         (_unknown, _commandIds) = ([.. saved.UnknownIn], new(saved.CommandIds));
     }
 
@@ -58,7 +58,10 @@ internal sealed class EntityFold<TEvent, TState>
     public FailedChange? Failed { get; private set; }
 
     /// <summary>The newest change of each log.</summary>
-    public IEnumerable<PlacedChange> Newest => _newest.Values;
+    public IEnumerable<NewestChange> Newest => _newest.Values;
+
+    /// <summary>Stamp of the last change that was applied; 0 before the first.</summary>
+    public ulong Stamp => _newest.Count == 0 ? 0 : Newest.Max(newest => newest.Stamp);
 
     /// <summary>
     /// Logs with an event that this program does not know. It and all later ones of its log count
@@ -73,19 +76,11 @@ internal sealed class EntityFold<TEvent, TState>
     /// the program that made it.
     /// </summary>
     public FoldSnapshot<TState> Save() => new(
-        State, Last, Count, Digest,
-        [
-            .. _newest.Values.Select(
-                placed => placed with { Change = placed.Change with { Events = null } }),
-        ],
-        [.. _commandIds],
-        [.. _unknown],
-        Failed);
+        State, Last, Count, Digest, [.. Newest], [.. _commandIds], [.. _unknown], Failed);
 
     /// <summary>Whether the writer of the next change did not know all that is applied.</summary>
     public bool IsConcurrent(PlacedChange next) => _newest.Values.Any(
-        other => other.Change.Log != next.Change.Log
-            && other.Change.Seq > next.SeenOf(other.Change.Log));
+        other => other.Log != next.Change.Log && other.Seq > next.SeenOf(other.Log));
 
     /// <summary>Whether any node stored events of this command.</summary>
     public bool Knows(string commandId) => _commandIds.Any(known => known.Id == commandId);
@@ -140,7 +135,7 @@ internal sealed class EntityFold<TEvent, TState>
     private void Remember(PlacedChange placed)
     {
         var change = placed.Change;
-        _newest[change.Log] = placed;
+        _newest[change.Log] = new(change.Entry, change.Log, change.Seq, placed.Place.Stamp);
         Count++;
         Digest += Protocol.Hash.Of(
             "gossip/event/1",

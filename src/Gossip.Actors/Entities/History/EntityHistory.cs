@@ -22,14 +22,19 @@ internal sealed class EntityHistory<TEvent, TState>
     /// <param name="rules">What the entity's class says.</param>
     /// <param name="changes">The changes.</param>
     /// <param name="erased">See <see cref="ChangePlacement"/>.</param>
+    /// <param name="settled">What the newest checkpoint contains; null: there is none.</param>
+    /// <param name="checkpoint">The entity in that checkpoint; null: it had no events.</param>
     public EntityHistory(
         IEntityRules<TEvent, TState> rules, IReadOnlyCollection<EntityChange> changes,
-        Func<UInt128, SeenLog?> erased)
+        Func<UInt128, SeenLog?> erased, Frontier? settled = null,
+        FoldSnapshot<TState>? checkpoint = null)
     {
-        _placement = new(erased);
-        _base = new(rules);
+        settled ??= Frontier.Empty;
+        _base = checkpoint is null ? new(rules) : new(rules, checkpoint);
+        _placement = new(erased, settled, _base.Stamp);
         _current = _base.Copy();
-        _later.AddRange(_placement.PlaceAll(changes));
+        _later.AddRange(
+            _placement.PlaceAll([.. changes.Where(c => !settled.Contains(c.Log, c.Seq))]));
         _later.Sort((one, other) => one.Place.CompareTo(other.Place));
         Forget();
     }
@@ -37,9 +42,9 @@ internal sealed class EntityHistory<TEvent, TState>
     /// <summary>Goes on from a snapshot, with the changes that were delivered after it.</summary>
     public EntityHistory(
         IEntityRules<TEvent, TState> rules, HistorySnapshot<TState> saved,
-        Func<UInt128, SeenLog?> erased)
+        Func<UInt128, SeenLog?> erased, Frontier? settled = null)
     {
-        _placement = new(erased);
+        _placement = new(erased, settled ?? Frontier.Empty, saved.SettledStamp);
         _placement.Restore(saved.Logs);
         _base = new(rules, saved.Fold);
         _current = _base.Copy();
@@ -75,7 +80,8 @@ internal sealed class EntityHistory<TEvent, TState>
         }
     }
 
-    public HistorySnapshot<TState> Save() => new(Current.Save(), _placement.Save());
+    public HistorySnapshot<TState> Save() =>
+        new(Current.Save(), _placement.Save(), _placement.SettledStamp);
 
     /// <summary>
     /// Adds a change that was just delivered. False when it belongs before all that is kept, or

@@ -5,21 +5,24 @@ namespace Gossip.Actors.Entities.History;
 
 /// <summary>State of an entity, and what later changes need to know of those before it.</summary>
 internal sealed record HistorySnapshot<TState>(
-    FoldSnapshot<TState> Fold, ImmutableArray<StampedLog> Logs);
+    FoldSnapshot<TState> Fold, ImmutableArray<StampedLog> Logs, ulong SettledStamp);
 
 /// <summary>An <see cref="EntityFold{TEvent, TState}"/> without its code.</summary>
 /// <param name="State">The state.</param>
 /// <param name="Last">Place of the last change.</param>
 /// <param name="Count">Number of changes.</param>
 /// <param name="Digest">Sum over their ids.</param>
-/// <param name="Newest">The newest change of each log, without its events.</param>
+/// <param name="Newest">The newest change of each log.</param>
 /// <param name="CommandIds">Ids of the last commands.</param>
 /// <param name="UnknownIn">Logs with an event that the program does not know.</param>
 /// <param name="Failed">The last change that could not be applied.</param>
 internal sealed record FoldSnapshot<TState>(
     TState State, ChangePlace? Last, long Count, UInt128 Digest,
-    ImmutableArray<PlacedChange> Newest, ImmutableArray<AuthorCommand> CommandIds,
+    ImmutableArray<NewestChange> Newest, ImmutableArray<AuthorCommand> CommandIds,
     ImmutableArray<UInt128> UnknownIn, FailedChange? Failed);
+
+/// <summary>The last change of a log that was applied: its entry, slot and stamp.</summary>
+internal readonly record struct NewestChange(UInt128 Entry, UInt128 Log, long Seq, ulong Stamp);
 
 /// <summary>Id of a command, and the node that stored its events.</summary>
 internal readonly record struct AuthorCommand(Did Author, string Id);

@@ -7,7 +7,8 @@ namespace Gossip.Actors.Entities.Runtime;
 /// <param name="Node">The node that it runs on.</param>
 /// <param name="Topic">Topic that carries the events.</param>
 /// <param name="Type">Name of the class, stored with each event.</param>
-internal sealed record EntityHost(GossipNode Node, TopicName Topic, string Type)
+/// <param name="Origin">Differs for each store that the topic is in.</param>
+internal sealed record EntityHost(GossipNode Node, TopicName Topic, string Type, string Origin)
 {
     /// <summary>State of each entity that is in memory, for readers on any thread.</summary>
     public ConcurrentDictionary<string, object> States { get; } = new(StringComparer.Ordinal);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Entities.History;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -16,7 +17,7 @@ namespace Gossip.Actors.Entities.Runtime;
 /// </summary>
 internal sealed class EntityIndex : IDisposable
 {
-    private const int Version = 1;
+    private const int Version = 2;
 
     private const string Schema = """
         CREATE TABLE reader(id TEXT NOT NULL, position INTEGER NOT NULL);
@@ -25,7 +26,7 @@ internal sealed class EntityIndex : IDisposable
         CREATE TABLE change(
           entity TEXT NOT NULL, position INTEGER NOT NULL, payload INTEGER NOT NULL,
           entry BLOB NOT NULL, log INTEGER NOT NULL, seq INTEGER NOT NULL, time INTEGER NOT NULL,
-          seen BLOB NOT NULL, command TEXT, events BLOB NOT NULL,
+          seen BLOB NOT NULL, command TEXT, seen_at BLOB NOT NULL, events BLOB NOT NULL,
           PRIMARY KEY(entity, position, payload)) WITHOUT ROWID;
         CREATE INDEX change_entry ON change(entry);
         CREATE TABLE missing(
@@ -38,7 +39,7 @@ internal sealed class EntityIndex : IDisposable
         """;
 
     private static readonly string[] Tables =
-        ["reader", "log", "change", "missing", "snapshot", "erased"];
+        ["reader", "log", "change", "missing", "snapshot", "erased", .. CheckpointIndex.Tables];
 
     private readonly SqliteSession _session;
     private readonly Dictionary<UInt128, long> _numbers = [];
@@ -61,8 +62,11 @@ internal sealed class EntityIndex : IDisposable
             Know(row.GetInt64(0), Number(row, 1), Did.FromKey(row.GetFieldValue<byte[]>(2)));
         }
 
+        Checkpoints = new(session);
         session.Run("BEGIN IMMEDIATE");
     }
+
+    public CheckpointIndex Checkpoints { get; private set; } = null!;
 
     /// <summary>Differs for each index that was made, so that a lost one is noticed.</summary>
     public string Id { get; private set; } = "";
@@ -100,9 +104,10 @@ internal sealed class EntityIndex : IDisposable
                 _session.Execute($"DROP TABLE IF EXISTS {table}");
             }
 
-            _session.Execute($"{Schema} PRAGMA user_version = {Version};");
+            _session.Execute($"{Schema} {CheckpointIndex.Schema} PRAGMA user_version = {Version};");
             _session.Run("INSERT INTO reader VALUES (?1, 0)", Id);
         });
+        Checkpoints = new(_session);
         _session.Run("BEGIN IMMEDIATE");
     }
 
@@ -110,6 +115,7 @@ internal sealed class EntityIndex : IDisposable
     public void Commit()
     {
         _session.Run("UPDATE reader SET position = ?1", Position);
+        Checkpoints.Save();
         _session.Run("COMMIT");
         _session.Run("BEGIN IMMEDIATE");
     }
@@ -122,10 +128,10 @@ internal sealed class EntityIndex : IDisposable
     {
         var entry = Bytes(change.Entry);
         _session.Run(
-            "INSERT INTO change VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)",
+            "INSERT INTO change VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)",
             entity, position, change.Payload, entry, NumberOf(change), change.Seq,
             change.Time, MemoryMarshal.AsBytes(change.Seen.AsSpan()).ToArray(), change.CommandId,
-            change.Events!.Value);
+            MemoryMarshal.AsBytes(change.SeenAt.AsSpan()).ToArray(), change.Events!.Value);
         foreach (var seen in change.Seen)
         {
             _session.Run(
@@ -162,6 +168,33 @@ internal sealed class EntityIndex : IDisposable
     public void RemoveSnapshot(string entity) =>
         _session.Run("DELETE FROM snapshot WHERE entity = ?1", entity);
 
+    public void RemoveSnapshots() => _session.Run("DELETE FROM snapshot");
+
+    /// <summary>The next entities by id that have changes, or stand in the checkpoint.</summary>
+    public string[] EntitiesAfter(string entity, int count) =>
+    [
+        .. _session.Rows(
+            "SELECT entity FROM change WHERE entity > ?1 UNION "
+            + "SELECT entity FROM part WHERE checkpoint = ?2 AND entity > ?1 ORDER BY 1 LIMIT ?3",
+            entity, Checkpoints.Current.Id, count).Select(row => row.GetString(0)),
+    ];
+
+    /// <summary>Removes the changes that retention may remove from the topic.</summary>
+    public void Trim(Frontier released)
+    {
+        foreach (var (log, head) in released.Heads)
+        {
+            var floor = Segment.FloorAt(head);
+            if (Checkpoints.Slots.Trim(log, floor) && _numbers.TryGetValue(log, out var number))
+            {
+                _session.Run("DELETE FROM change WHERE log = ?1 AND seq < ?2", number, floor);
+                _session.Run("DELETE FROM erased WHERE log = ?1 AND seq < ?2", Bytes(log), floor);
+            }
+        }
+
+        _session.Run("DELETE FROM missing WHERE entity NOT IN (SELECT entity FROM change)");
+    }
+
     /// <summary>
     /// The changes of an entity after a position, in this node's order of delivery.
     /// </summary>
@@ -169,8 +202,8 @@ internal sealed class EntityIndex : IDisposable
     [
         .. _session.Rows(
             "SELECT payload, entry, log, seq, time, seen, command, "
-            + $"CASE WHEN length(events) <= {EntityChange.EventsKeptMax} THEN events END "
-            + "FROM change "
+            + $"CASE WHEN length(events) <= {EntityChange.EventsKeptMax} THEN events END, "
+            + "seen_at FROM change "
             + "WHERE entity = ?1 AND position > ?2 ORDER BY position, payload",
             entity, after).Select(row => new EntityChange
             {
@@ -184,6 +217,7 @@ internal sealed class EntityIndex : IDisposable
                 [
                     .. MemoryMarshal.Cast<byte, UInt128>(row.GetFieldValue<byte[]>(5)),
                 ],
+                SeenAt = [.. MemoryMarshal.Cast<byte, SeenLog>(row.GetFieldValue<byte[]>(8))],
                 CommandId = row.IsDBNull(6) ? null : row.GetString(6),
                 Events = row.IsDBNull(7)
                     ? default(ReadOnlyMemory<byte>?)

@@ -43,11 +43,20 @@ internal static class EntityJson
         {
             return JsonSerializer.Deserialize<T>(bytes, Options);
         }
-        catch (JsonException)
+        catch (Exception e) when (e is JsonException or ArgumentException)
         {
             return null;
         }
     }
+
+    /// <exception cref="JsonException">It is no such value.</exception>
+    public static T Read<T>(JsonElement json) =>
+        json.Deserialize<T>(Options) ?? throw new JsonException("It is null.");
+
+    /// <summary>Whether these bytes are read, and written again as they are.</summary>
+    public static bool IsStable<T>(byte[] bytes) =>
+        Read<T[]>([(byte)'[', .. bytes, (byte)']']) is [var value]
+        && bytes.AsSpan().SequenceEqual(TryWrite(value));
 
     /// <summary>Strings are sorted by ordinal, on every node and after a restart.</summary>
     public static IComparer<T> ComparerOf<T>() => typeof(T) == typeof(string)

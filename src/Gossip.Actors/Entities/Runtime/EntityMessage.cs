@@ -24,6 +24,15 @@ internal abstract record EntityMessage
     /// <summary>Time to give watchers the states that must be read anew.</summary>
     public sealed record ShowDue : EntityMessage;
 
-    /// <summary>Time to let idle entities go.</summary>
+    /// <summary>Time to let idle entities go, and to see to checkpoints.</summary>
     public sealed record SweepDue : EntityMessage;
+
+    /// <summary>A command that every class answers with its state.</summary>
+    public sealed record ReadState : EntityMessage;
+
+    /// <summary>A command has waited long enough for the event that it comes after.</summary>
+    public sealed record WaitOver(AskedCommand Asked) : EntityMessage;
+
+    /// <summary>A page of a checkpoint is published, or why it is not.</summary>
+    public sealed record PagePublished(Exception? Fault) : EntityMessage;
 }

@@ -16,7 +16,11 @@ internal static class EntityPayload
     /// <summary>Header with the class's name, a slash, and the entity's id.</summary>
     public const string Entity = "entity";
 
+    /// <summary>Header of events with side effects: the store whose node performs them.</summary>
+    public const string Origin = "origin";
+
     private const string Seen = "seen";
+    private const string SeenAt = "seen-at";
     private const string CommandId = "command-id";
 
     /// <summary>
@@ -25,6 +29,7 @@ internal static class EntityPayload
     private const int SeenMax = 64;
 
     private const int IdBytes = 16;
+    private const int SlotBytes = IdBytes + sizeof(long);
 
     /// <summary>Most bytes of an entity's id, and of a command's.</summary>
     public const int IdBytesMax = 256;
@@ -32,24 +37,40 @@ internal static class EntityPayload
     public static bool IsId(string id) =>
         PublishKey.IsValid(id) && Encoding.UTF8.GetByteCount(id) <= IdBytesMax;
 
+    public static string? HeaderOf(Payload payload, string name) =>
+        payload.Headers.LastOrDefault(header => header.Key == name).Value;
+
+    /// <summary>What follows "type/" in a header; null when it is of another class.</summary>
+    public static string? NameIn(Payload payload, string header, string type) =>
+        HeaderOf(payload, header) is { } value
+        && value.StartsWith($"{type}/", StringComparison.Ordinal)
+            ? value[(type.Length + 1)..]
+            : null;
+
+    /// <summary>Slots are named only where there may be checkpoints.</summary>
     public static Payload Write(
-        string type, string id, string? commandId, IEnumerable<PlacedChange> newest, byte[] events)
+        string type, string id, string? commandId, IEnumerable<NewestChange> newest, byte[] events,
+        bool namesSlots)
     {
-        var headers = ImmutableArray.CreateBuilder<KeyValuePair<string, string>>(3);
+        var headers = ImmutableArray.CreateBuilder<KeyValuePair<string, string>>(4);
         headers.Add(new(Entity, $"{type}/{id}"));
-        UInt128[] seen =
-        [
-            .. newest.OrderByDescending(c => c.Place).Take(SeenMax).Select(c => c.Change.Entry),
-        ];
+        var seen = newest.OrderByDescending(change => change.Stamp).Take(SeenMax).ToArray();
+        var (ids, slots) = (new byte[seen.Length * IdBytes], new byte[seen.Length * SlotBytes]);
+        foreach (var (i, (entry, log, seq, _)) in seen.Index())
+        {
+            BinaryPrimitives.WriteUInt128BigEndian(ids.AsSpan(i * IdBytes), entry);
+            BinaryPrimitives.WriteUInt128BigEndian(slots.AsSpan(i * SlotBytes), log);
+            BinaryPrimitives.WriteInt64BigEndian(slots.AsSpan((i * SlotBytes) + IdBytes), seq);
+        }
+
         if (seen.Length > 0)
         {
-            var bytes = new byte[seen.Length * IdBytes];
-            for (var i = 0; i < seen.Length; i++)
-            {
-                BinaryPrimitives.WriteUInt128BigEndian(bytes.AsSpan(i * IdBytes), seen[i]);
-            }
+            headers.Add(new(Seen, Base64Url.EncodeToString(ids)));
+        }
 
-            headers.Add(new(Seen, Base64Url.EncodeToString(bytes)));
+        if (seen.Length > 0 && namesSlots)
+        {
+            headers.Add(new(SeenAt, Base64Url.EncodeToString(slots)));
         }
 
         if (commandId is not null)
@@ -69,27 +90,10 @@ internal static class EntityPayload
     public static (string Id, EntityChange Change)? Read(
         string type, Entry entry, UInt128 log, Payload payload, int index)
     {
-        string? id = null, seen = null, commandId = null;
-        foreach (var (name, value) in payload.Headers)
-        {
-            switch (name)
-            {
-                case Entity:
-                    id = value.StartsWith($"{type}/", StringComparison.Ordinal)
-                        ? value[(type.Length + 1)..]
-                        : null;
-                    break;
-                case Seen:
-                    seen = value;
-                    break;
-                case CommandId:
-                    commandId = value;
-                    break;
-            }
-        }
-
+        var (id, commandId) = (NameIn(payload, Entity, type), HeaderOf(payload, CommandId));
         return id is null || !IsId(id) || (commandId is not null && !IsId(commandId))
-            || ReadSeen(seen) is not { } entries
+            || ItemsOf(HeaderOf(payload, Seen), IdBytes) is not { } entries
+            || ItemsOf(HeaderOf(payload, SeenAt), SlotBytes) is not { } slots
             ? null
             : (id, new()
             {
@@ -99,31 +103,21 @@ internal static class EntityPayload
                 Seq = entry.Header.Seq,
                 Payload = index,
                 Time = entry.Header.Time,
-                Seen = entries,
+                Seen = [.. entries.Select(item => BinaryPrimitives.ReadUInt128BigEndian(item))],
+                SeenAt = [.. slots.Select(ReadSlot)],
                 CommandId = commandId,
                 Events = payload.Data,
             });
     }
 
-    private static ImmutableArray<UInt128>? ReadSeen(string? text)
-    {
-        if (text is null)
-        {
-            return [];
-        }
+    private static SeenLog ReadSlot(byte[] item) => new(
+        BinaryPrimitives.ReadUInt128BigEndian(item),
+        BinaryPrimitives.ReadInt64BigEndian(item.AsSpan(IdBytes)));
 
-        var bytes = new byte[SeenMax * IdBytes];
-        if (!Base64Url.IsValid(text, out var length) || length > bytes.Length
-            || length % IdBytes != 0)
-        {
-            return null;
-        }
-
-        Base64Url.DecodeFromChars(text, bytes);
-        return
-        [
-            .. Enumerable.Range(0, length / IdBytes)
-                .Select(i => BinaryPrimitives.ReadUInt128BigEndian(bytes.AsSpan(i * IdBytes))),
-        ];
-    }
+    /// <summary>Splits a header into items of so many bytes; null when it is malformed.</summary>
+    private static IEnumerable<byte[]>? ItemsOf(string? text, int bytes) => text is null ? []
+        : Base64Url.IsValid(text, out var length)
+            && length <= SeenMax * bytes && length % bytes == 0
+            ? Base64Url.DecodeFromChars(text).Chunk(bytes)
+            : null;
 }

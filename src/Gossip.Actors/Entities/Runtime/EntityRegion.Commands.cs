@@ -11,8 +11,24 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     /// <summary>Most bytes of one command's events that a report has.</summary>
     private const int ReportedMax = 4096;
 
+    /// <summary>Commands that wait for an event of another node.</summary>
+    private readonly List<AskedCommand> _behind = [];
+
     /// <summary>Digest of the log that this node writes; null until it has written.</summary>
     private UInt128? _ownLog;
+
+    /// <summary>Answers with the reason why an entity cannot be had.</summary>
+    private static void Guard(IActorRef sender, Action work)
+    {
+        try
+        {
+            work();
+        }
+        catch (GossipException e)
+        {
+            sender.Tell(new Status.Failure(e));
+        }
+    }
 
     private void Take(AskedCommand asked)
     {
@@ -25,7 +41,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             return;
         }
 
-        if (command is not TCommand)
+        if (command is not (TCommand or EntityMessage.ReadState))
         {
             asked.Fail(new GossipException(
                 "command-type",
@@ -33,17 +49,49 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             return;
         }
 
-        var live = Wake(id);
+        var live = IsBehind(asked) ? null : Wake(id);
         var most = _host.Node.Options.Sizes.EntityCommandsMax;
-        if (live.Waiting.Count >= most)
+        if ((live?.Waiting.Count ?? _behind.Count) >= most)
         {
             asked.Fail(new GossipException(
                 "entity-busy", $"{most} commands wait for {_host.Type}/{id}: try again."));
-            return;
         }
+        else if (live is null)
+        {
+            _behind.Add(asked);
+            Timers.StartSingleTimer(
+                asked, new EntityMessage.WaitOver(asked), _host.Node.Options.Times.AcksTimeout);
+        }
+        else if (command is EntityMessage.ReadState)
+        {
+            asked.Reply(new(Now(live).State, null));
+        }
+        else
+        {
+            live.Waiting.Enqueue(asked);
+            Run(live);
+        }
+    }
 
-        live.Waiting.Enqueue(asked);
-        Run(live);
+    private bool IsBehind(AskedCommand asked) => asked.Command.After is { } after
+        && (_index.Checkpoints.Slots.LastOf(after.Log) < after.Seq || IsIncomplete);
+
+    private void TakeCaughtUp()
+    {
+        foreach (var asked in _behind.Where(asked => !IsBehind(asked)).ToArray())
+        {
+            _behind.Remove(asked);
+            Timers.Cancel(asked);
+            Guard(asked.Sender, () => Take(asked));
+        }
+    }
+
+    private void GiveUp(EntityMessage.WaitOver over)
+    {
+        _behind.Remove(over.Asked);
+        over.Asked.Fail(new GossipException(
+            "entity-behind",
+            $"This node does not have {over.Asked.Command.After} yet: try again, or ask another."));
     }
 
     private void Run(LiveEntity<TEvent, TState> live)
@@ -93,7 +141,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         }
         else if (decision.Events.IsEmpty)
         {
-            asked.Reply(decision.Answer(now.State));
+            var last = now.Newest.OrderBy(change => change.Stamp)
+                .Select(change => (EventId?)new EventId(change.Log, change.Seq, 0, 0));
+            asked.Reply(new(decision.Answer(now.State), last.LastOrDefault()));
         }
         else if (_ownLog is { } own && now.UnknownIn.Contains(own))
         {
@@ -103,17 +153,17 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         }
         else
         {
-            var events = _rules.Write(decision.Events);
-            Try(now, events);
-            live.Storing = (asked, decision.Answer, null);
-            StoreAsync(live.Id, asked.Command, now, events).PipeTo(Self);
+            var payload = _replica.Write(asked.Command, now, decision.Events);
+            Try(now, payload.Data);
+            live.Storing = (asked, decision.Answer);
+            StoreAsync(asked.Command, payload).PipeTo(Self);
         }
     }
 
     /// <summary>
     /// Applies new events to the state, which stays as it is: what throws is not stored.
     /// </summary>
-    private void Try(EntityFold<TEvent, TState> now, byte[] bytes)
+    private void Try(EntityFold<TEvent, TState> now, ReadOnlyMemory<byte> bytes)
     {
         var change = new EntityChange
         {
@@ -126,11 +176,11 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             Events = bytes,
         };
         var place = new ChangePlace(
-            Math.Max((ulong)change.Time << ChangePlace.CounterBits, (now.Last?.Stamp ?? 0) + 1),
+            Math.Max((ulong)change.Time << ChangePlace.CounterBits, now.Stamp + 1),
             change.Author, change.Log, change.Slot);
         var placed = new PlacedChange(
-            change, place, [.. now.Newest.Select(c => new SeenLog(c.Change.Log, c.Change.Seq))]);
-        if (!_rules.TryRead(bytes, out var events))
+            change, place, [.. now.Newest.Select(c => new SeenLog(c.Log, c.Seq))]);
+        if (!_replica.Rules.TryRead(bytes, out var events))
         {
             throw new InvalidOperationException("Its events cannot be read again.");
         }
@@ -138,15 +188,17 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         var state = now.State;
         for (var i = 0; i < events.Value.Length; i++)
         {
-            state = _rules.Apply(state, events.Value[i], new(placed, i, isConcurrent: false));
+            state = _replica.Rules.Apply(
+                state, events.Value[i], new(placed, i, isConcurrent: false));
         }
     }
 
-    private async Task<EntityMessage.Stored> StoreAsync(
-        string id, EntityCommand command, EntityFold<TEvent, TState> now, byte[] events)
+    private async Task<EntityMessage.Stored> StoreAsync(EntityCommand command, Payload payload)
     {
-        var payload = EntityPayload.Write(
-            _host.Type, id, command.CommandId, now.Newest, events);
+        var id = command.Id;
+        payload = _effects is null
+            ? payload
+            : new(payload.Data, [.. payload.Headers, new(EntityPayload.Origin, _host.Origin)]);
         try
         {
             var receipts = await _host.Node.PublishAsync(
@@ -169,38 +221,33 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     /// <summary>Replies once the events are in their place, which may be already.</summary>
     private void Finish(EntityMessage.Stored stored)
     {
-        var live = _live[stored.Id];
-        live.Storing = live.Storing!.Value with { Fault = stored.Fault };
-        if (stored.Receipt is not { } receipt)
+        _ownLog = stored.Receipt is null ? _ownLog : EventId.LogOf(stored.Receipt.Dot.Log);
+        if (stored.Receipt?.Position > _index.Position)
         {
-            Answer(live);
-            return;
-        }
-
-        _ownLog = EventId.LogOf(receipt.Dot.Log);
-        if (receipt.Position <= _index.Position)
-        {
-            Answer(live);
+            _storedAt.Enqueue(stored, stored.Receipt.Position);
         }
         else
         {
-            _storedAt.Enqueue(live, receipt.Position);
+            Answer(stored);
         }
     }
 
-    private void Answer(LiveEntity<TEvent, TState> live)
+    private void Answer(EntityMessage.Stored stored)
     {
-        var (asked, answer, fault) = live.Storing!.Value;
+        var live = _live[stored.Id];
+        var (asked, answer) = live.Storing!.Value;
         live.Storing = null;
         try
         {
-            if (fault is not null)
+            if (stored.Fault is { } fault)
             {
                 asked.Fail(fault);
             }
             else
             {
-                var reply = answer(Now(live).State);
+                var (_, (log, seq), payload, _) = stored.Receipt!;
+                var reply = new EntityReply(
+                    answer(Now(live).State), new(EventId.LogOf(log), seq, payload, 0));
                 live.Remember(asked.Command.CommandId, reply);
                 asked.Reply(reply);
             }
@@ -241,7 +288,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private ReportedChange Report(PlacedChange placed, bool isConcurrent)
     {
         var context = new EventContext(placed, 0, isConcurrent);
-        var events = _rules.EventsOf(placed.Change);
+        var events = _replica.Rules.EventsOf(placed.Change);
         return new(
             context.Id, context.Author, context.Time,
             events.Length > ReportedMax

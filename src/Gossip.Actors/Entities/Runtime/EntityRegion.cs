@@ -23,57 +23,68 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
     private static readonly TimeSpan ShowDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly ReplicatedEntity<TCommand, TEvent, TState> _entity;
-    private readonly EntityRules<TCommand, TEvent, TState> _rules;
+    private readonly EntityReplica<TCommand, TEvent, TState> _replica;
+    private readonly SideEffects<TCommand, TEvent, TState>? _effects;
+    private readonly CancellationTokenSource _stopped = new();
     private readonly EntityHost _host;
     private readonly EntityIndex _index;
     private readonly Dictionary<string, LiveEntity<TEvent, TState>> _live =
         new(StringComparer.Ordinal);
 
-    private readonly PriorityQueue<LiveEntity<TEvent, TState>, long> _storedAt = new();
+    private readonly PriorityQueue<EntityMessage.Stored, long> _storedAt = new();
     private bool _isIndexed;
 
     public EntityRegion(ReplicatedEntity<TCommand, TEvent, TState> entity, EntityHost host)
     {
         (_entity, _host, _index) = (entity, host, EntityIndex.Open(host.IndexFile));
-        _rules = new(entity, _index);
+        _replica = new(entity, host.Node.Find(host.Topic)!.Value, _index);
+        _effects = entity.HasSideEffects ? new(entity, host, StableSelf) : null;
         State(Save, Restore);
-        Receive<EntityCommand>(command => Take(new(command, Sender)));
+        Receive<EntityCommand>(command => Guard(Sender, () => Take(new(command, Sender))));
+        Receive<EntityMessage.WaitOver>(GiveUp);
+        Receive<EntityMessage.PagePublished>(page => WriteCheckpoint(page.Fault));
         Receive<EntityMessage.Stored>(Finish);
-        Receive<EntityMessage.Watch>(Watch);
+        Receive<EntityMessage.Watch>(watch => Guard(Sender, () => Watch(watch)));
         Receive<EntityMessage.Unwatch>(watch =>
             _live.GetValueOrDefault(watch.Id)?.Watchers.Remove(watch.Reader));
-        Receive<EntityMessage.Inspect>(asked => Sender.Tell(Report(asked.Id)));
+        Receive<EntityMessage.Inspect>(asked => Guard(Sender, () => Sender.Tell(Report(asked.Id))));
         Receive<EntityMessage.SweepDue>(_ => Sweep());
         Receive<EntityMessage.ShowDue>(_ => _live.Values
-            .Where(live => live.Watchers.Count > 0).ToList().ForEach(live => Now(live)));
+            .Where(live => live.Watchers.Count > 0).ToList().ForEach(ShowAnew));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(
-        nameof(EntityMessage.SweepDue), new EntityMessage.SweepDue(),
-        _host.Node.Options.Times.EntityIdle);
+    /// <summary>A checkpoint takes the place of what retention removed.</summary>
+    internal override bool NeedsWholePast => _host.Topic.IsPublic;
+
+    protected override void PreStart()
+    {
+        var (options, log) = (_host.Node.Options, Context.GetLogger());
+        var (idle, settle) = (options.Times.EntityIdle, options.Retention.EntitySettle);
+        Timers.StartPeriodicTimer(
+            nameof(EntityMessage.SweepDue), new EntityMessage.SweepDue(),
+            idle < settle ? idle : settle);
+        _ = _effects is null ? null : Task.Run(() => _effects.RunAsync(log, _stopped.Token));
+    }
 
     protected override void PostStop()
     {
+        _stopped.Cancel();
+        Release(Frontier.Empty);
         _host.States.Clear();
+        var open = _behind.ToList();
         foreach (var live in _live.Values)
         {
             live.Watchers.ForEach(watcher => watcher.TryComplete());
-            if (live.Storing is var (command, _, _))
-            {
-                live.Waiting.Enqueue(command);
-            }
-
-            foreach (var asked in live.Waiting)
-            {
-                asked.Fail(new GossipException(
-                    "entity-restarted",
-                    $"The actor of {_host.Type} ends or restarts, and whether this command was "
-                    + "stored is unknown: retry with the same command id."));
-            }
+            open.AddRange(live.Waiting);
+            open.AddRange(live.Storing is var (command, _) ? [command] : []);
         }
 
+        open.ForEach(asked => asked.Fail(new GossipException(
+            "entity-restarted",
+            $"The actor of {_host.Type} ends or restarts, and whether this command was stored is "
+            + "unknown: retry with the same command id.")));
         _index.Dispose();
     }
 
@@ -91,11 +102,12 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             return;
         }
 
-        while (_storedAt.TryPeek(out var live, out var position) && position <= entry.Position)
+        while (_storedAt.TryPeek(out _, out var position) && position <= entry.Position)
         {
-            _storedAt.Dequeue();
-            Answer(live);
+            Answer(_storedAt.Dequeue());
         }
+
+        TakeCaughtUp();
     }
 
     private async Task IndexAsync(DeliveredEntry entry, CancellationToken stop)
@@ -111,12 +123,22 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             if (await _host.Node.FindAsync(erasure.Entry, stop).ConfigureAwait(true)
                 is { IsErased: true } erased)
             {
-                Erase(erased);
+                Update(_replica.Erase(erased));
             }
         }
 
-        Index(entry);
-        _index.Position = entry.Position;
+        var settled = _replica.Settled;
+        var changed = _replica.Add(entry);
+        if (!ReferenceEquals(settled, _replica.Settled))
+        {
+            _live.Values.ToList().ForEach(Forget);
+        }
+
+        Update(changed);
+        if (_heldAt is null && (changed.Count > 0 || _index.Checkpoints.Current.Parts > 0))
+        {
+            Hold();
+        }
     }
 
     private IndexMark Save()
@@ -169,34 +191,17 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         }
     }
 
-    private void Index(DeliveredEntry delivered)
+    /// <summary>Gives the entities that are in memory their changes.</summary>
+    private void Update(List<(string Id, EntityChange? Next)> changes)
     {
-        var entry = delivered.Entry;
-        if (entry.IsErased)
-        {
-            Erase(entry);
-            return;
-        }
-
-        var (payloads, log) = (entry.Payloads, EventId.LogOf(entry.Header.Log));
         var changed = new HashSet<LiveEntity<TEvent, TState>>();
-        for (var i = 0; i < payloads.Length; i++)
+        var isIncomplete = _live.Count > 0 && IsIncomplete;
+        foreach (var (id, next) in changes)
         {
-            if (EntityPayload.Read(_host.Type, entry, log, payloads[i], i) is not var (id, change))
-            {
-                continue;
-            }
-
-            var isNext = _index.Add(id, delivered.Position, change) && !delivered.IsLate;
-            if (delivered.IsLate)
-            {
-                _index.RemoveSnapshot(id);
-            }
-
             if (_live.TryGetValue(id, out var live))
             {
                 changed.Add(live);
-                if (!isNext || live.History?.TryAdd(change.Kept()) is false)
+                if (next is null || isIncomplete || live.History?.TryAdd(next) is false)
                 {
                     Forget(live);
                 }
@@ -206,18 +211,6 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         foreach (var live in changed.Where(live => live.History is not null))
         {
             Show(live);
-        }
-    }
-
-    private void Erase(Entry entry)
-    {
-        var (log, seq) = entry.Dot;
-        foreach (var id in _index.Erase(entry.Id.Hash.Prefix, EventId.LogOf(log), seq))
-        {
-            if (_live.TryGetValue(id, out var live))
-            {
-                Forget(live);
-            }
         }
     }
 
@@ -256,34 +249,30 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
 
     private EntityFold<TEvent, TState> Now(LiveEntity<TEvent, TState> live)
     {
+        ThrowIfIncomplete();
         if (live.History is null)
         {
-            live.History = Restore(live) ?? new(_rules, _index.Read(live.Id), _index.FindErased);
+            (live.History, live.SavedCount) = _replica.Load(live.Id);
             Show(live);
         }
 
         return live.History.Current;
     }
 
-    /// <summary>
-    /// Goes on from a snapshot; null when there is none, or a change belongs before it.
-    /// </summary>
-    private EntityHistory<TEvent, TState>? Restore(LiveEntity<TEvent, TState> live)
+    private void ShowAnew(LiveEntity<TEvent, TState> live)
     {
-        if (_index.FindSnapshot(live.Id, _rules.Code) is not var (position, data)
-            || EntityJson.Read<HistorySnapshot<TState>>(data) is not { } saved)
+        try
         {
-            return null;
+            Now(live);
         }
-
-        var history = new EntityHistory<TEvent, TState>(_rules, saved, _index.FindErased);
-        if (!_index.Read(live.Id, position).All(history.TryAdd))
+        catch (GossipException e) when (e.Code == "entity-incomplete")
         {
-            return null;
+            Forget(live); // Watchers wait for the checkpoint.
         }
-
-        live.SavedCount = saved.Fold.Count;
-        return history;
+        catch (GossipException e)
+        {
+            live.Watchers.ForEach(watcher => watcher.TryComplete(e));
+        }
     }
 
     /// <summary>Saves a snapshot, if that spares reading many changes.</summary>
@@ -293,10 +282,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             && history.Current.Count - live.SavedCount >= EntityHistory<TEvent, TState>.KeptMin)
         {
             live.SavedCount = history.Current.Count;
-            if (EntityJson.TryWrite(history.Save()) is { } data)
-            {
-                _index.Save(live.Id, _rules.Code, data);
-            }
+            _replica.SaveSnapshot(live.Id, history);
         }
     }
 
@@ -320,6 +306,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
     {
         var (time, idle) = (_host.Node.Time, _host.Node.Options.Times.EntityIdle);
         Passivate(_live.Values.Where(live => time.GetElapsedTime(live.UsedAt) > idle));
+        Settle();
     }
 
     private void Passivate(IEnumerable<LiveEntity<TEvent, TState>> entities)

@@ -10,7 +10,7 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
     /// <summary>Replies that are kept for callers that ask again.</summary>
     private const int RepliesMax = 256;
 
-    private readonly Dictionary<string, object> _replies = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, EntityReply> _replies = new(StringComparer.Ordinal);
     private readonly Queue<string> _replied = [];
 
     public string Id => id;
@@ -27,11 +27,7 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
     /// The command whose events are being stored, and its reply; the next one is decided when they
     /// are in their place.
     /// </summary>
-    public (AskedCommand Command, Func<TState, object> Answer, Exception? Fault)? Storing
-    {
-        get;
-        set;
-    }
+    public (AskedCommand Command, Func<TState, object> Answer)? Storing { get; set; }
 
     public List<ChannelWriter<object>> Watchers { get; } = [];
 
@@ -43,13 +39,13 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
 
     public bool IsIdle => Storing is null && Waiting.Count == 0 && Watchers.Count == 0;
 
-    public bool TryRepeat(string? commandId, out object? reply)
+    public bool TryRepeat(string? commandId, out EntityReply? reply)
     {
         reply = null;
         return commandId is not null && _replies.TryGetValue(commandId, out reply);
     }
 
-    public void Remember(string? commandId, object reply)
+    public void Remember(string? commandId, EntityReply reply)
     {
         if (commandId is not null && _replies.TryAdd(commandId, reply))
         {
@@ -63,9 +59,13 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
 }
 
 /// <summary>A command, and who asked it.</summary>
-internal sealed record AskedCommand(EntityCommand Command, IActorRef Sender)
+internal sealed class AskedCommand(EntityCommand command, IActorRef sender)
 {
-    public void Reply(object answer) => Sender.Tell(answer);
+    public EntityCommand Command => command;
 
-    public void Fail(Exception fault) => Reply(new Status.Failure(fault));
+    public IActorRef Sender => sender;
+
+    public void Reply(EntityReply reply) => Sender.Tell(Command.WithPosition ? reply : reply.Value);
+
+    public void Fail(Exception fault) => Sender.Tell(new Status.Failure(fault));
 }

@@ -79,8 +79,7 @@ internal sealed class Permissions
 
     public PolicyTerms? Terms { get; private set; }
 
-    /// <summary>Invitation under which the owner writes: the policy log's first entry.</summary>
-    public InvitationId OwnersAdmission => new(1, new(_topic.Id.Hash));
+    public InvitationId OwnersAdmission => InvitationId.OfOwner(_topic.Id);
 
     /// <summary>Most entries in each of the owner's logs; 0: no limit.</summary>
     public long OwnersEntriesMax { get; }

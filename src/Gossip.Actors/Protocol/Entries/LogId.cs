@@ -7,6 +7,9 @@ public readonly record struct InvitationId(long Seq, EntryId Id) : IComparable<I
 {
     public static readonly InvitationId None;
 
+    /// <summary>Invitation under which a topic's owner writes: the policy's first entry.</summary>
+    internal static InvitationId OfOwner(TopicId topic) => new(1, new(topic.Hash));
+
     public int CompareTo(InvitationId other) => (Seq, Id).CompareTo((other.Seq, other.Id));
 }
 

@@ -35,7 +35,26 @@ internal static class EntityRows
             return puts.Select(put => put.Exception?.InnerException).OfType<GossipException>()
                 .FirstOrDefault()?.Code ?? "all stored";
         })),
+        new("retention.entity-settle", "100 ms", "a checkpoint", SettleAsync),
     ];
+
+    private static async Task<string> SettleAsync(Settings s)
+    {
+        await using var node = await GossipNode.StartAsync(
+            s.Options, NullLoggerFactory.Instance, TimeProvider.System, default);
+        var (_, topic) = await node.Policies.CreateAsync("keys", new() { KeepBytes = 1 }, default);
+        await node.AttachEntitiesAsync(topic, new KeyValue(), default);
+        for (var i = 0; i < 1024; i++)
+        {
+            await node.PublishAsync(topic, new byte[1], default);
+        }
+
+        var isShort = s.Options.Retention.EntitySettle < TimeSpan.FromSeconds(1);
+        await Cluster.UntilAsync(async () => !isShort || await HasMoreAsync(), () => "none came");
+        return await HasMoreAsync() ? "a checkpoint" : "none";
+
+        async Task<bool> HasMoreAsync() => await node.CountAsync(topic, 1024, default) > 0;
+    }
 
     private static async Task<string> WithKeysAsync(
         Settings s, Func<IReplicatedEntities<KeyValue>, Task<string>> observe)

@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using Gossip.Actors.Entities.History;
+
+namespace Gossip.Actors.Entities.Checkpoints;
+
+/// <summary>
+/// The states of all entities of a class after the events of a frontier. The topic's owner writes
+/// this manifest, then a <see cref="CheckpointPart"/> for each entity; it counts on a node once all
+/// of them are there. Every other event comes after it, however old it is.
+/// </summary>
+/// <param name="Id">Its parts name it; a later one of the same frontier has a greater one.</param>
+/// <param name="Previous">Id of the checkpoint that its states were computed from.</param>
+/// <param name="Frontier">The entries whose events it contains.</param>
+/// <param name="StateVersion">Of the class that computed it.</param>
+/// <param name="Parts">Number of entities.</param>
+/// <param name="Bytes">Size of all parts.</param>
+internal sealed record Checkpoint(
+    long Id, long Previous, Frontier Frontier, int StateVersion, long Parts, long Bytes)
+{
+    /// <summary>Header of the manifest: the class's name, a slash, and the id.</summary>
+    public const string Header = "checkpoint";
+
+    /// <summary>Header that a part has beside that one: the entity's id.</summary>
+    public const string PartHeader = "checkpoint-of";
+
+    public static readonly Checkpoint None = new(0, 0, Frontier.Empty, 0, 0, 0);
+
+    /// <summary>
+    /// Whether this one counts rather than the other. The one that contains more does, not the
+    /// later one: the owner may run from an old backup.
+    /// </summary>
+    public bool Outranks(Checkpoint other) =>
+        (Frontier.CountEntries(), Id).CompareTo((other.Frontier.CountEntries(), other.Id)) > 0;
+}
+
+/// <summary>One entity in a checkpoint; see <see cref="FoldSnapshot{TState}"/>.</summary>
+internal sealed record CheckpointPart(
+    JsonElement State, long Count, UInt128 Digest, ImmutableArray<NewestChange> Newest,
+    ImmutableArray<AuthorCommand> CommandIds);

@@ -1,0 +1,128 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Event;
+using Gossip.Actors.Entities.History;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+/// <summary>When checkpoints are written, and what retention may remove. Not in public topics.
+/// </summary>
+internal sealed partial class EntityRegion<TCommand, TEvent, TState>
+{
+    private IEnumerator<ImmutableArray<Payload>>? _writing;
+    private long? _heldAt;
+    private Task _holding = Task.CompletedTask;
+
+    /// <summary>
+    /// Whether events were removed that no checkpoint here contains. A closed log does not count:
+    /// so revoking a member ends a gap that it made up.
+    /// </summary>
+    private bool IsIncomplete => !_host.Topic.IsPublic
+        && _index.Checkpoints.Slots.TrimmedBeyond(_replica.Settled)
+            .Any(log => !_host.Node.ClosedLogsOf(_host.Topic).Select(EventId.LogOf).Contains(log));
+
+    private bool IsCheckpointer =>
+        _host.Node.PolicyOf(_host.Topic) is { WritesAsOwner: true, Terms: { } terms }
+        && (terms.Keep > TimeSpan.Zero || terms.KeepBytes > 0);
+
+    private void ThrowIfIncomplete()
+    {
+        if (IsIncomplete)
+        {
+            throw new GossipException(
+                "entity-incomplete",
+                $"Old entries of '{_host.Topic}' were removed, and no checkpoint of {_host.Type} "
+                + "has come in their place: try again, with a peer that runs these entities.");
+        }
+    }
+
+    /// <summary>Ends the settling period if it is over.</summary>
+    private void Settle()
+    {
+        if (_host.Topic.IsPublic)
+        {
+            return;
+        }
+
+        var (checkpoints, period) = (_index.Checkpoints, _index.Checkpoints.Period);
+        var now = _host.Node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var settle = _host.Node.Options.Retention.EntitySettle.TotalMilliseconds;
+        var isOver = Math.Abs(now - period.Began) >= settle
+            && !(_effects?.Position < period.Position);
+        if (isOver)
+        {
+            checkpoints.BeginPeriod(now, _index.Position);
+            _index.Trim(checkpoints.Released);
+        }
+
+        if (_index.EntitiesAfter("", 1).Length > 0)
+        {
+            Hold();
+        }
+
+        Release(checkpoints.Released);
+        WarnOfDispute();
+        var isDue = isOver && checkpoints.IsWorthwhile(period.Held);
+        if ((isDue || checkpoints.IsErased) && _writing is null && IsCheckpointer && !IsIncomplete)
+        {
+            var bytesMax = _host.Node.Options.Sizes.PayloadBytesMax;
+            _writing = _replica.WriteCheckpoint(isDue ? period.Held : Frontier.Empty, now, bytesMax)
+                .GetEnumerator();
+            WriteCheckpoint(fault: null);
+        }
+    }
+
+    /// <summary>Publishes the next page, unless the last one failed.</summary>
+    private void WriteCheckpoint(Exception? fault)
+    {
+        try
+        {
+            if (fault is null && _writing!.MoveNext())
+            {
+                Task.WhenAll(_writing.Current.Select(async part => await _host.Node
+                        .PublishAsync(_host.Topic, [part], _stopped.Token).ConfigureAwait(false)))
+                    .PipeTo(
+                        Self, success: _ => new EntityMessage.PagePublished(null),
+                        failure: e => new EntityMessage.PagePublished(e));
+                return;
+            }
+        }
+        catch (GossipException e)
+        {
+            fault = e;
+        }
+
+        _writing = null;
+        if (fault is not null)
+        {
+            Context.GetLogger().Warning(
+                "{0} gets no checkpoint now, so '{1}' keeps its events: {2}",
+                _host.Type, _host.Topic, fault.Message);
+        }
+    }
+
+    private void WarnOfDispute()
+    {
+        if (_index.Checkpoints.Disputed is { } id)
+        {
+            Context.GetLogger().Error(
+                "{0}/{1} has another state in a checkpoint than its events give here, so they are "
+                + "kept: Apply is no pure function, or changed without a new StateVersion",
+                _host.Type, id);
+        }
+    }
+
+    /// <summary>Keeps retention from the topic, also while this class does not run.</summary>
+    private void Hold()
+    {
+        if (!_host.Topic.IsPublic && (_heldAt != _index.Position || _holding.IsFaulted))
+        {
+            _heldAt = _index.Position;
+            _holding = _host.Node.HoldAsync(_host.Topic, _host.Type, _index.Position);
+        }
+    }
+
+    private void Release(Frontier released) =>
+        _host.Node.Release(_host.Topic, _host.Type, log => released.HeadOf(EventId.LogOf(log)));
+}

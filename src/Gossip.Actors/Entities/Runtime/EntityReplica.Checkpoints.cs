@@ -1,0 +1,171 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text.Json;
+using Gossip.Actors.Entities.Checkpoints;
+using Gossip.Actors.Entities.History;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+/// <summary>Writes, checks and reads a <see cref="Checkpoint"/>.</summary>
+internal sealed partial class EntityReplica<TCommand, TEvent, TState>
+{
+    /// <summary>Entities that are computed at once, while commands wait.</summary>
+    private const int PageEntities = 64;
+
+    private long _erasures;
+
+    /// <summary>
+    /// Returns the payloads of a checkpoint, a few at a time; entries may be added between two
+    /// pages. The first pages are empty: nothing is published before every entity is known to fit.
+    /// </summary>
+    /// <param name="frontier">What it contains, beside all that the last one does.</param>
+    /// <param name="now">Unix milliseconds.</param>
+    /// <param name="bytesMax">Largest payload.</param>
+    /// <exception cref="GossipException">entity-checkpoint, entity-newer.</exception>
+    public IEnumerable<ImmutableArray<Payload>> WriteCheckpoint(
+        Frontier frontier, long now, int bytesMax)
+    {
+        var (last, erasures) = (index.Checkpoints.Current, _erasures);
+        var next = new Checkpoint(
+            Math.Max(now, last.Id + 1), last.Id, frontier.Union(Settled), entity.StateVersion,
+            Parts: 0, Bytes: 0);
+        var name = KeyValuePair.Create(Checkpoint.Header, $"{_type}/{next.Id}");
+        foreach (var page in Pages())
+        {
+            var bytes = page.Sum(part => (long)part.Data.Length);
+            next = next with { Parts = next.Parts + page.Length, Bytes = next.Bytes + bytes };
+            yield return [];
+        }
+
+        yield return [new(EntityJson.Write(next), [name])];
+        using var pages = Pages().GetEnumerator();
+        for (var left = next.Parts; left > 0 && pages.MoveNext(); left -= pages.Current.Length)
+        {
+            yield return pages.Current;
+        }
+
+        IEnumerable<ImmutableArray<Payload>> Pages()
+        {
+            string[] ids = [""];
+            while ((ids = index.EntitiesAfter(ids[^1], PageEntities)).Length > 0)
+            {
+                yield return (last.Id, erasures) != (index.Checkpoints.Current.Id, _erasures)
+                    ? throw Unfit("events were erased meanwhile, or another checkpoint came")
+                    : [
+                        .. from id in ids
+                           let part = WritePart(id, next.Frontier, bytesMax)
+                           where part is not null
+                           select new Payload(part, [name, new(Checkpoint.PartHeader, id)]),
+                    ];
+            }
+        }
+    }
+
+    /// <summary>Null for an entity without events up to there.</summary>
+    private byte[]? WritePart(string id, Frontier frontier, int bytesMax)
+    {
+        var fold = FoldUpTo(id, frontier);
+        if (fold.Failed is not null || !fold.UnknownIn.IsEmpty)
+        {
+            throw Unfit($"'{id}' has an event that fails or is unknown here: mend or upgrade the "
+                + "class, or erase the event");
+        }
+
+        if (EntityJson.TryWrite(fold.State) is not { } state || !EntityJson.IsStable<TState>(state))
+        {
+            throw Unfit($"the state of '{id}' is not written as JSON and read again");
+        }
+
+        var part = EntityJson.Write(new CheckpointPart(
+            JsonElement.Parse(state), fold.Count, fold.Digest, fold.Newest, fold.CommandIds));
+        return fold.Count == 0 ? null
+            : part.Length <= bytesMax ? part
+            : throw Unfit($"'{id}' takes {part.Length} bytes, more than sizes.payload-bytes-max");
+    }
+
+    /// <summary>Only the owner's logs count: the header says which they are.</summary>
+    private void TakeCheckpoint(Entry entry, Payload payload)
+    {
+        if (entry.Header.Log.Invitation != InvitationId.OfOwner(topic.Id) || !long.TryParse(
+            EntityPayload.NameIn(payload, Checkpoint.Header, _type), NumberStyles.None,
+            CultureInfo.InvariantCulture, out var id))
+        {
+            return;
+        }
+
+        var (checkpoints, before) = (index.Checkpoints, Settled);
+        if (EntityPayload.HeaderOf(payload, Checkpoint.PartHeader) is { } of)
+        {
+            checkpoints.Disputed ??= Contradicts(id, of, payload) ? of : null;
+            checkpoints.AddPart(id, of, payload.Data, entry.Id);
+        }
+        else if (EntityJson.Read<Checkpoint>(payload.Data.ToArray()) is { } manifest)
+        {
+            checkpoints.AddManifest(manifest, entry.Id);
+        }
+
+        if (!ReferenceEquals(before, Settled))
+        {
+            index.RemoveSnapshots();
+        }
+    }
+
+    /// <summary>Whether the same events, applied by the same version, give another state here.
+    /// </summary>
+    private bool Contradicts(long checkpoint, string id, Payload payload)
+    {
+        if (index.Checkpoints.FindManifest(checkpoint) is not { } manifest
+            || manifest.Previous != index.Checkpoints.Current.Id
+            || manifest.StateVersion != entity.StateVersion)
+        {
+            return false;
+        }
+
+        try
+        {
+            var own = FoldUpTo(id, manifest.Frontier);
+            return EntityJson.Read<CheckpointPart>(payload.Data.ToArray()) is not { } part
+                || (part.Digest == own.Digest && (EntityJson.TryWrite(own.State) is not { } state
+                    || !JsonElement.DeepEquals(part.State, JsonElement.Parse(state))));
+        }
+        catch (GossipException)
+        {
+            return false; // The checkpoint before cannot be read here: there is nothing to compare.
+        }
+    }
+
+    private FoldSnapshot<TState> FoldUpTo(string id, Frontier frontier) =>
+        new EntityHistory<TEvent, TState>(
+            Rules, [.. index.Read(id).Where(change => frontier.Contains(change.Log, change.Seq))],
+            index.FindErased, Settled, CheckpointOf(id)).Current.Save();
+
+    private FoldSnapshot<TState>? CheckpointOf(string id)
+    {
+        if (index.Checkpoints.FindPart(id) is not { } bytes)
+        {
+            return null;
+        }
+
+        var (version, own) = (index.Checkpoints.Current.StateVersion, entity.StateVersion);
+        try
+        {
+            var part = JsonSerializer.Deserialize<CheckpointPart>(bytes, EntityJson.Options)!;
+            var state = version > own ? throw new NotSupportedException("Upgrade this node.")
+                : version < own ? entity.Upgrade(version, part.State)
+                : EntityJson.Read<TState>(part.State);
+            return new(
+                state, null, part.Count, part.Digest, part.Newest, part.CommandIds, [], null);
+        }
+        catch (Exception e)
+        {
+            throw new GossipException(
+                "entity-newer",
+                $"State version {own} of {_type} cannot read '{id}' from a checkpoint of version "
+                + $"{version}. {e.Message}",
+                e);
+        }
+    }
+
+    private static GossipException Unfit(string reason) => new("entity-checkpoint", reason);
+}

@@ -1,0 +1,97 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Entities.History;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+/// <summary>
+/// The entities of one class on one node, without an actor or a clock: takes the topic's entries,
+/// gives histories, and turns events into payloads. The simulator runs it too.
+/// </summary>
+internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
+    ReplicatedEntity<TCommand, TEvent, TState> entity, TopicRef topic, EntityIndex index)
+    where TCommand : notnull
+    where TEvent : notnull
+    where TState : notnull
+{
+    private readonly string _type = entity.TypeName;
+
+    public EntityRules<TCommand, TEvent, TState> Rules { get; } = new(entity, index);
+
+    /// <summary>What the newest checkpoint contains. When it changes, all histories do.</summary>
+    public Frontier Settled => index.Checkpoints.Current.Frontier;
+
+    /// <summary>
+    /// Takes the next entry. Returns the entities that it changes, each with the change to add to
+    /// its history; without one, the history must be loaded anew.
+    /// </summary>
+    public List<(string Id, EntityChange? Next)> Add(DeliveredEntry delivered)
+    {
+        var (entry, log) = (delivered.Entry, EventId.LogOf(delivered.Entry.Header.Log));
+        index.Checkpoints.NoteRead(log, entry);
+        var changed = entry.IsErased ? Erase(entry) : [];
+        foreach (var (i, payload) in entry.Payloads.Index())
+        {
+            if (EntityPayload.Read(_type, entry, log, payload, i) is not var (id, change))
+            {
+                TakeCheckpoint(entry, payload);
+                continue;
+            }
+
+            var isNext = index.Add(id, delivered.Position, change)
+                && !delivered.IsLate && !Settled.Contains(log, change.Seq);
+            if (!isNext)
+            {
+                index.RemoveSnapshot(id);
+            }
+
+            changed.Add((id, isNext ? change.Kept() : null));
+        }
+
+        index.Position = delivered.Position;
+        return changed;
+    }
+
+    /// <summary>Removes the events of an erased entry; returns as <see cref="Add"/> does.</summary>
+    public List<(string Id, EntityChange? Next)> Erase(Entry entry)
+    {
+        index.Checkpoints.NoteErased(entry.Id);
+        var (log, seq) = entry.Dot;
+        var changed = index.Erase(entry.Id.Hash.Prefix, EventId.LogOf(log), seq);
+        _erasures += changed.Length;
+        return [.. changed.Select(id => (id, (EntityChange?)null))];
+    }
+
+    /// <summary>Reads a history, and how many of its changes a snapshot has.</summary>
+    /// <exception cref="GossipException">entity-newer: the checkpoint cannot be read.</exception>
+    public (EntityHistory<TEvent, TState> History, long Saved) Load(string id)
+    {
+        if (index.FindSnapshot(id, Rules.Code) is var (position, data)
+            && EntityJson.Read<HistorySnapshot<TState>>(data) is { } saved)
+        {
+            var since = new EntityHistory<TEvent, TState>(Rules, saved, index.FindErased, Settled);
+            if (index.Read(id, position).All(since.TryAdd))
+            {
+                return (since, saved.Fold.Count);
+            }
+        }
+
+        return (new(Rules, index.Read(id), index.FindErased, Settled, CheckpointOf(id)), 0);
+    }
+
+    public void SaveSnapshot(string id, EntityHistory<TEvent, TState> history)
+    {
+        if (EntityJson.TryWrite(history.Save()) is { } data)
+        {
+            index.Save(id, Rules.Code, data);
+        }
+    }
+
+    /// <summary>The payload of events that were decided on this state.</summary>
+    public Payload Write(
+        EntityCommand command, EntityFold<TEvent, TState> now, ImmutableArray<TEvent> events) =>
+        EntityPayload.Write(
+            _type, command.Id, command.CommandId, now.Newest, Rules.Write(events),
+            namesSlots: !topic.Name.IsPublic);
+}

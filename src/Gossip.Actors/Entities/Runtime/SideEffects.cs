@@ -1,0 +1,102 @@
+using System.Text;
+using Akka.Actor;
+using Akka.Event;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+/// <summary>
+/// Calls <c>OnStoredAsync</c> for the events that this node stored. The topic is the outbox, and
+/// the named subscription <c>effects/TYPE</c> the durable position in it.
+/// </summary>
+internal sealed class SideEffects<TCommand, TEvent, TState>(
+    ReplicatedEntity<TCommand, TEvent, TState> entity, EntityHost host, IActorRef region)
+    where TCommand : notnull
+    where TEvent : notnull
+    where TState : notnull
+{
+    /// <summary>Entries without effects that a restart may read again.</summary>
+    private const int UnsavedMax = 1024;
+
+    private readonly EntityRules<TCommand, TEvent, TState> _rules = new(entity);
+    private readonly string _name = $"effects/{host.Type}";
+    private long _position;
+
+    /// <summary>Position of the topic up to which all effects are done.</summary>
+    public long Position => Volatile.Read(ref _position);
+
+    public async Task RunAsync(ILoggingAdapter log, CancellationToken stop)
+    {
+        for (long? failedAt = null; !stop.IsCancellationRequested;)
+        {
+            try
+            {
+                await FollowAsync(stop).ConfigureAwait(false);
+            }
+            catch (Exception e)
+                when (!stop.IsCancellationRequested && e is not GossipException { Code: "stopped" })
+            {
+                if (failedAt != Position)
+                {
+                    failedAt = Position;
+                    log.Error(e, "{0} fails after position {1}; it is retried", _name, failedAt);
+                }
+
+                await Task.Delay(host.Node.Options.Times.ActorRetry, host.Node.Time, stop)
+                    .ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Reads the position anew: a person may have moved it past what fails.</summary>
+    private async Task FollowAsync(CancellationToken stop)
+    {
+        var (node, topic) = (host.Node, host.Topic);
+        var saved = (await node.SubscribeAsync(topic, _name, stop).ConfigureAwait(false)).Position;
+        Volatile.Write(ref _position, saved);
+        await foreach (var (position, entry) in
+            node.SubscribeAsync(topic, saved, stop).ConfigureAwait(false))
+        {
+            var due = (entry.Header.Log.Author.Equals(node.Did) ? entry.Payloads : []).Index()
+                .Where(p => EntityPayload.HeaderOf(p.Item, EntityPayload.Origin) == host.Origin)
+                .ToArray();
+            foreach (var (index, payload) in due)
+            {
+                await PerformAsync(entry, payload, index, stop).ConfigureAwait(false);
+            }
+
+            if (due.Length > 0 || position - saved >= UnsavedMax)
+            {
+                await node.SavePositionAsync(topic, _name, saved = position).ConfigureAwait(false);
+            }
+
+            Volatile.Write(ref _position, position);
+        }
+    }
+
+    private async Task PerformAsync(Entry entry, Payload payload, int index, CancellationToken stop)
+    {
+        var at = new EventId(EventId.LogOf(entry.Header.Log), entry.Header.Seq, index, 0);
+        if (EntityPayload.Read(host.Type, entry, at.Log, payload, index) is not var (id, change))
+        {
+            return;
+        }
+
+        if (!_rules.TryRead(payload.Data, out var events))
+        {
+            throw new GossipException("entity-newer", $"A newer program stored {at}.");
+        }
+
+        var read = new EntityCommand(id, new EntityMessage.ReadState()) { After = at };
+        var state = await ReplicatedEntities.AskAsync<TState>(host.Node, region, read, stop)
+            .ConfigureAwait(false);
+        foreach (var (number, stored) in events.Value.Index())
+        {
+            var cause = change.CommandId ?? $"{at}";
+            var key = Hash.Of("gossip/effect/1", Encoding.UTF8.GetBytes(
+                $"{host.Topic} {host.Type} {number} {id.Length} {id} {cause}"));
+            await entity.OnStoredAsync(new(id, stored, state, $"{key.Prefix:x32}"), stop)
+                .ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors;
+
+/// <summary>What replicated entities need of their node, beside its public operations.</summary>
+public sealed partial class GossipNode
+{
+    /// <summary>A topic with an owner is not found by its name: it must be carried.</summary>
+    internal Task JoinIfPublicAsync(TopicName topic, CancellationToken stop) =>
+        JoinAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
+
+    internal Task<DeliveryHistory> HistoryAsync(TopicName topic, CancellationToken stop) =>
+        _node.AskAsync(store => store.HistoryAsync(IdOf(topic), stop));
+
+    /// <summary>
+    /// Whether old entries of a topic were removed by retention, here or before it came here.
+    /// </summary>
+    internal async Task<bool> HasForgottenAsync(TopicName topic, CancellationToken stop) =>
+        (await HistoryAsync(topic, stop).ConfigureAwait(false)).Forgotten > 0
+        || RowsOf(topic).Any(row => row.Holdings.Floor > 1);
+
+    internal IEnumerable<LogId> ClosedLogsOf(TopicName topic) =>
+        RowsOf(topic).Where(row => row.ClosedAt is not null).Select(row => row.Log);
+
+    internal PolicyView? PolicyOf(TopicName topic) =>
+        _node.Outputs.Status.Latest<StatusView.Policy>(IdOf(topic))?.Said;
+
+    internal Task SavePositionAsync(TopicName topic, string subscription, long position) =>
+        _node.DoAsync(store => store.WriteReaderAsync(
+            IdOf(topic), new(subscription, position), CancellationToken.None));
+
+    /// <summary>See <see cref="RetentionHolds"/>.</summary>
+    internal Task HoldAsync(TopicName topic, string type, long position) =>
+        SavePositionAsync(topic, RetentionHolds.Prefix + type, position);
+
+    /// <inheritdoc cref="RetentionHolds.Release"/>
+    internal void Release(TopicName topic, string type, Func<LogId, long> headOf) =>
+        _node.Outputs.Holds.Release(IdOf(topic), type, headOf);
+
+    private IEnumerable<LogDigest> RowsOf(TopicName topic) =>
+        _node.Outputs.Status.Latest<StatusView.Topic>(IdOf(topic))?.Rows.Values ?? [];
+}

@@ -1,0 +1,36 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Keeps retention from entries that entities need. A hold is the named subscription
+/// <c>entities/TYPE</c>: it is in every backup, people see it, and can remove it with the class.
+/// Nothing goes but what each holder has released since this node started.
+/// </summary>
+internal sealed class RetentionHolds
+{
+    public const string Prefix = "entities/";
+
+    private readonly ConcurrentDictionary<(TopicId, string), Func<LogId, long>> _released = new();
+
+    /// <summary>Sets the last slot of each log that a class does not need.</summary>
+    public void Release(TopicId topic, string type, Func<LogId, long> headOf) =>
+        _released[(topic, Prefix + type)] = headOf;
+
+    /// <summary>Marks the segments that are held as staying.</summary>
+    public async Task<Signal> ApplyAsync(
+        Signal.StorageMeasured measured, IEntryStore store, CancellationToken stop)
+    {
+        var (topic, segments) = measured;
+        var holds = (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
+            .Where(reader => reader.Name.StartsWith(Prefix, StringComparison.Ordinal))
+            .Select(reader => _released.GetValueOrDefault((topic, reader.Name), _ => 0))
+            .ToArray();
+        return new Signal.StorageMeasured(topic, [.. segments.Select(segment => segment with
+        {
+            CanGo = segment.CanGo && holds.All(headOf => segment.FloorAbove <= headOf(segment.Log)),
+        })]);
+    }
+}

@@ -1,0 +1,145 @@
+using System.Threading.Channels;
+using Gossip.Actors;
+using Gossip.Actors.Entities;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Transport;
+using Gossip.Simulation.Scenarios;
+
+namespace Gossip.Tests.Nodes;
+
+/// <summary>Checkpoints, side effects and reading one's writes, on whole nodes.</summary>
+[Row("G16")]
+public sealed class EntityLifeTests
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+
+    [Fact]
+    public async Task Retention_removes_only_what_a_checkpoint_contains()
+    {
+        await using var nodes = NewCluster();
+        var owner = await nodes.StartAsync("owner", Sweeping(settle: TimeSpan.FromDays(1)));
+        var topic = await owner.Policies.CreateAsync("notes", new() { KeepBytes = 1 }, default);
+        var plain = await owner.Policies.CreateAsync("plain", new() { KeepBytes = 1 }, default);
+        await WriteAsync(await AttachAsync(owner, topic), "a");
+
+        // Held also while the class does not run: a topic that is filled later is trimmed.
+        await nodes.StopAsync(owner);
+        owner = await nodes.StartAsync("owner", Sweeping(Moment));
+        await FillAsync(owner, topic);
+        await FillAsync(owner, plain);
+        await TrimmedAsync(owner, plain);
+        Assert.False(await owner.HasForgottenAsync(topic.Name, default));
+
+        // What was trimmed before any class ran there is not begun from half its past.
+        var halves = await AttachAsync(owner, plain);
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => WriteAsync(halves, "a"));
+        Assert.Equal("entity-incomplete", refusal.Code);
+
+        await AttachAsync(owner, topic);
+        await TrimmedAsync(owner, topic);
+        await nodes.StopAsync(owner);
+        Array.ForEach(Directory.GetFiles(nodes.DirectoryOf("owner"), "entities-*"), File.Delete);
+        owner = await nodes.StartAsync("owner", Sweeping(Moment));
+        var written = await WriteAsync(await AttachAsync(owner, topic), "b");
+        Assert.Equal("ab", ((Notes)written.Value).Order);
+
+        var late = await nodes.StartAsync("late", o => o with { Topics = [topic] }, owner);
+        await owner.Policies.InviteAsync(topic.Name, late.Did, new(), default);
+        written = await WriteAsync(await AttachAsync(late, topic), "c", written.Position);
+        Assert.Equal("abc", ((Notes)written.Value).Order);
+    }
+
+    [Fact]
+    public async Task A_command_waits_for_the_write_that_it_names()
+    {
+        var network = new MemoryNetwork();
+        await using var nodes = NewCluster(network);
+        network.Cut("ann", "ben");
+        var ann = await nodes.StartAsync("ann", null);
+        var bens = await AttachAsync(await nodes.StartAsync("ben", null, ann), Cluster.Topic);
+        var written = await WriteAsync(await AttachAsync(ann, Cluster.Topic), "a");
+
+        var waiting = WriteAsync(bens, "b", written.Position);
+        Assert.Equal(0, (await bens.InspectAsync("17", default)).Changes);
+        network.Heal("ann", "ben");
+        Assert.Equal("ab", ((Notes)(await waiting).Value).Order);
+    }
+
+    [Fact]
+    public async Task An_effect_is_repeated_until_it_is_done_and_only_where_it_was_stored()
+    {
+        await using var nodes = NewCluster();
+        var (anns, bens) = (new Mailing { Failing = "b" }, new Mailing());
+        var ann = await nodes.StartAsync("ann", null);
+        var notes = await AttachAsync(ann, Cluster.Topic, anns);
+        await WriteAsync(notes, "a");
+        var written = await WriteAsync(notes, "b");
+        var (done, failed) = (await anns.NextAsync(), await anns.NextAsync());
+        Assert.Equal(("ab", failed.Key), (failed.State.Order, (await anns.NextAsync()).Key));
+        Assert.NotEqual(done.Key, failed.Key);
+
+        await nodes.KillAsync(ann);
+        Array.ForEach(Directory.GetFiles(nodes.DirectoryOf("ann"), "entities-*"), File.Delete);
+        ann = await nodes.StartAsync("ann", null);
+        await AttachAsync(ann, Cluster.Topic, anns = new());
+        Assert.Equal(failed.Key, (await anns.NextAsync()).Key);
+
+        // Alone, Ben takes a command that Ann took too.
+        var ben = await nodes.StartAsync("ben", null);
+        await WriteAsync(await AttachAsync(ben, Cluster.Topic, bens), "a");
+        Assert.Equal(done.Key, (await bens.NextAsync()).Key);
+
+        var cleo = await nodes.StartAsync("cleo", null, ann);
+        await WriteAsync(await AttachAsync(cleo, Cluster.Topic, bens), "c", written.Position);
+        Assert.Equal("c", (await bens.NextAsync()).Event.Word);
+    }
+
+    private static Cluster NewCluster(MemoryNetwork? network = null) => new(network ?? new())
+    {
+        Tune = (_, o) => o with { Times = o.Times with { AcksTimeout = Deadline } },
+    };
+
+    private static Func<GossipOptions, GossipOptions> Sweeping(TimeSpan settle) => o => o with
+    {
+        Retention = new() { Grace = TimeSpan.Zero, SweepInterval = Moment, EntitySettle = settle },
+    };
+
+    private static Task<IReplicatedEntities<Notebook>> AttachAsync(
+        GossipNode node, TopicRef topic, Notebook? notebook = null) =>
+        node.AttachEntitiesAsync(topic.Name, notebook ?? new(), default);
+
+    private static Task<EntityReply> WriteAsync(
+        IReplicatedEntities<Notebook> notes, string word, EventId? after = null) =>
+        notes.AskAsync<EntityReply>(
+            new("17", new Note(word)) { CommandId = word, WithPosition = true, After = after },
+            default);
+
+    private static async Task FillAsync(GossipNode node, TopicRef topic)
+    {
+        for (var i = 0; i < Header.FullClockEvery; i++)
+        {
+            await node.PublishAsync(topic.Name, new byte[1], default);
+        }
+    }
+
+    private static Task TrimmedAsync(GossipNode node, TopicRef topic) => Cluster.UntilAsync(
+        () => node.HasForgottenAsync(topic.Name, default), () => $"{topic.Name} is not trimmed");
+
+    private sealed class Mailing : Notebook
+    {
+        private readonly Channel<StoredEvent<Note, Notes>> _tried =
+            Channel.CreateBounded<StoredEvent<Note, Notes>>(100);
+
+        public string? Failing { get; init; }
+
+        public Task<StoredEvent<Note, Notes>> NextAsync() =>
+            _tried.Reader.ReadAsync().AsTask().WaitAsync(Deadline);
+
+        protected internal override Task OnStoredAsync(
+            StoredEvent<Note, Notes> stored, CancellationToken stop) =>
+            _tried.Writer.TryWrite(stored) && stored.Event.Word != Failing
+                ? Task.CompletedTask
+                : throw new IOException("The mail server is down.");
+    }
+}
