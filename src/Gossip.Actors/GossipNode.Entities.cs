@@ -21,8 +21,15 @@ public sealed partial class GossipNode
         (await HistoryAsync(topic, stop).ConfigureAwait(false)).Forgotten > 0
         || RowsOf(topic).Any(row => row.Holdings.Floor > 1);
 
-    internal IEnumerable<LogId> ClosedLogsOf(TopicName topic) =>
-        RowsOf(topic).Where(row => row.ClosedAt is not null).Select(row => row.Log);
+    internal IEnumerable<LogId> RevokedLogsOf(TopicName topic) =>
+        from row in RowsOf(topic)
+        where row.ClosedAt is not null && row.Log.Invitation != InvitationId.OfOwner(IdOf(topic))
+            && PolicyOf(topic)?.Invitations.Contains(row.Log.Invitation) is false
+        select row.Log;
+
+    /// <summary>Whether others are invited to a topic, and none of them is connected.</summary>
+    internal bool IsCutOff(TopicName topic) => PolicyOf(topic) is { Invitations.IsEmpty: false }
+        && _node.Outputs.Status.Latest<StatusView.Topic>(IdOf(topic))?.Lags is not [_, ..];
 
     internal PolicyView? PolicyOf(TopicName topic) =>
         _node.Outputs.Status.Latest<StatusView.Policy>(IdOf(topic))?.Said;

@@ -48,6 +48,15 @@ public sealed partial class GossipNode
                 $"This node does not carry the topic of {id} any more: join it, then erase.");
         }
 
+        if (await _node.AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, store, stop))
+            .ConfigureAwait(false))
+        {
+            throw new GossipException(
+                "erase-refused",
+                $"{entry.Dot} has part of a checkpoint of entities: erase it when a later one has "
+                + "settled.");
+        }
+
         await _node.Publisher
             .AskAsync(topic, call => new Signal.Erase(topic, call, entry.Dot, entry.Id), stop)
             .ConfigureAwait(false);

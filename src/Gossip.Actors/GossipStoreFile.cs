@@ -15,6 +15,9 @@ public static class GossipStoreFile
 {
     private const int EntriesPerReport = 10_000;
 
+    /// <summary>Tables whose rows peers bring back, or that are counted anew.</summary>
+    private static readonly string[] Replaceable = ["entries", "segments", "late", "meta"];
+
     /// <summary>What each topic holds; the node may run meanwhile.</summary>
     public static ImmutableArray<(TopicName Topic, StoreStatistics Statistics)> Count(
         string dataDirectory) => With(dataDirectory, file =>
@@ -49,7 +52,9 @@ public static class GossipStoreFile
                     }
                 }
 
-                var verdict = (string)session.Scalar("PRAGMA integrity_check(1)")!;
+                var verdict = SqliteRecount.DamagedPolicies(session).Count > 0
+                    ? "a topic's policy is not what was stored"
+                    : (string)session.Scalar("PRAGMA integrity_check(1)")!;
                 return new StoreCheck(intact, claimed - intact, verdict == "ok" ? null : verdict);
             }
             catch (SqliteException e)
@@ -63,9 +68,15 @@ public static class GossipStoreFile
     /// Writes the store anew with all that is intact, and keeps the old file beside it. The node
     /// must be stopped; it then fetches the rest from its peers, and writes in new logs.
     /// </summary>
-    /// <exception cref="GossipException">directory-in-use, file-exists.</exception>
+    /// <param name="dataDirectory">The node's data directory.</param>
+    /// <param name="force">
+    /// Also where more than entries is lost: revocations, blocks or positions may then be gone.
+    /// </param>
+    /// <param name="progress">Takes lines for people.</param>
+    /// <param name="stop">Ends it, and leaves the store as it was.</param>
+    /// <exception cref="GossipException">directory-in-use, file-exists, store-corrupt.</exception>
     public static StoreRepair Repair(
-        string dataDirectory, IProgress<string>? progress, CancellationToken stop) =>
+        string dataDirectory, bool force, IProgress<string>? progress, CancellationToken stop) =>
         With(dataDirectory, file =>
         {
             using var held = DataDirectory.Open(dataDirectory);
@@ -79,7 +90,7 @@ public static class GossipStoreFile
             try
             {
                 File.Delete(unfinished);
-                var (entries, missing) = Salvage(file, unfinished, progress, stop);
+                var (entries, missing) = Salvage(file, unfinished, force, progress, stop);
                 if (File.Exists(file + "-wal"))
                 {
                     File.Move(file + "-wal", kept + "-wal", overwrite: true);
@@ -105,7 +116,7 @@ public static class GossipStoreFile
             + "the directory and use pg_dump, gossip topics and gossip verify.");
 
     private static (long Entries, long Missing) Salvage(
-        string file, string target, IProgress<string>? progress, CancellationToken stop)
+        string file, string target, bool force, IProgress<string>? progress, CancellationToken stop)
     {
         using var from = SqliteSession.OpenDamaged(file);
         using var to = SqliteSession.OpenWriter(target);
@@ -114,8 +125,19 @@ public static class GossipStoreFile
         to.Execute("PRAGMA journal_mode=memory");
         var version = SqliteSchema.VersionOf(from, file, SqliteSchema.Migrations.Count);
         SqliteSchema.Migrate(to, target, [.. SqliteSchema.Migrations.Take(version)]);
-        to.Transact(new SqliteSalvage(from, to, progress, stop).Copy);
+        var salvage = new SqliteSalvage(from, to, progress, stop);
+        to.Transact(salvage.Copy);
         SqliteSchema.Migrate(to, target, SqliteSchema.Migrations);
+        salvage.Damaged.UnionWith(SqliteRecount.DamagedPolicies(to).Select(_ => "policies"));
+        if (!force && salvage.Damaged.Except(Replaceable).ToArray() is [_, ..] tables)
+        {
+            throw new GossipException(
+                "store-corrupt",
+                $"More than entries is lost: rows of {string.Join(", ", tables)}. A revoked or "
+                + "blocked peer may be served again, and subscribers begin anew. Restore a backup, "
+                + "or repair with --force and check those.");
+        }
+
         progress?.Report("checking every entry");
         to.Begin(writes: true);
         var missing = new SqliteRecount(to).Run(stop);

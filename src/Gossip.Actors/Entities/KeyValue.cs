@@ -12,6 +12,8 @@ public sealed class KeyValue
 
     protected internal override string TypeName => Name;
 
+    internal override bool IsAttachedByReaders => true;
+
     protected internal override MultiValueRegister<string> Empty =>
         MultiValueRegister.Empty<string>();
 

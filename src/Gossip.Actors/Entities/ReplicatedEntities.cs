@@ -46,6 +46,11 @@ public static class ReplicatedEntities
         var actor = await node
             .AttachAsync(topic, host.Type, entity.ActorIn(host), stop)
             .ConfigureAwait(false);
+        if (!topic.IsPublic && !entity.IsAttachedByReaders)
+        {
+            await node.HoldAsync(topic, host.Type, position: 0).ConfigureAwait(false);
+        }
+
         var entities = new ReplicatedEntities<T>(host, actor);
         AttachedEntities.In(node.System).Add(host, entities);
         return entities;

@@ -23,6 +23,11 @@ public abstract class ReplicatedEntity
     /// </summary>
     protected internal virtual int StateVersion => 1;
 
+    /// <summary>
+    /// Whether a mere read attaches it to any topic. Then retention goes on until it has events.
+    /// </summary>
+    internal virtual bool IsAttachedByReaders => false;
+
     /// <summary>Returns what creates the actor that runs all entities of this class in a topic.
     /// </summary>
     internal abstract Func<TopicActor> ActorIn(EntityHost host);

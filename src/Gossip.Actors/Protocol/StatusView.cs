@@ -94,10 +94,14 @@ public sealed record PolicyView(
     /// <summary>Whether this node has the founder's key, or one that replaced it.</summary>
     internal bool WritesAsOwner { get; init; }
 
+    /// <summary>Those that are in force.</summary>
+    internal ImmutableArray<InvitationId> Invitations { get; init; } = [];
+
     internal static PolicyView Of(Permissions permissions, Did self) =>
         Of(permissions, self, permissions.SeatOf(self)) with
         {
             WritesAsOwner = permissions.WritesUnder(self) == permissions.OwnersAdmission,
+            Invitations = [.. permissions.Admitted.Select(invitation => invitation.Under)],
         };
 
     private static PolicyView Of(Permissions permissions, Did self, PolicyDelegation? ours) => new(

@@ -24,13 +24,31 @@ internal sealed class RetentionHolds
         Signal.StorageMeasured measured, IEntryStore store, CancellationToken stop)
     {
         var (topic, segments) = measured;
-        var holds = (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
-            .Where(reader => reader.Name.StartsWith(Prefix, StringComparison.Ordinal))
-            .Select(reader => _released.GetValueOrDefault((topic, reader.Name), _ => 0))
-            .ToArray();
+        var holds = await HoldsAsync(topic, store, stop).ConfigureAwait(false);
         return new Signal.StorageMeasured(topic, [.. segments.Select(segment => segment with
         {
             CanGo = segment.CanGo && holds.All(headOf => segment.FloorAbove <= headOf(segment.Log)),
         })]);
     }
+
+    /// <summary>
+    /// Whether an entry has part of a checkpoint that no settled one has replaced: it may be all
+    /// that is left of some events.
+    /// </summary>
+    public async Task<bool> IsNeededAsync(Entry entry, IEntryStore store, CancellationToken stop)
+    {
+        var (topic, (log, seq)) = (entry.SignedHeader.Topic, entry.Dot);
+        return log.Invitation == InvitationId.OfOwner(topic)
+            && entry.Payloads.Any(p => p.Headers.Any(header => header.Key == "checkpoint"))
+            && (await HoldsAsync(topic, store, stop).ConfigureAwait(false))
+                .Any(headOf => headOf(log) < seq);
+    }
+
+    private async Task<Func<LogId, long>[]> HoldsAsync(
+        TopicId topic, IEntryStore store, CancellationToken stop) =>
+    [
+        .. from reader in await store.ReadersAsync(topic, stop).ConfigureAwait(false)
+           where reader.Name.StartsWith(Prefix, StringComparison.Ordinal)
+           select _released.GetValueOrDefault((topic, reader.Name), _ => 0),
+    ];
 }

@@ -33,6 +33,7 @@ internal static class StoreCommand
     {
         var to = Argument("FILE", "The new file.");
         var from = Argument("FILE", "The backup.");
+        var force = Flag("--force", "Also where policies, blocks or subscriptions are lost.");
         return new("store",
             "Backups, checks, repair and space of a data directory.\n\n"
             + ExitCode.Explanation)
@@ -52,8 +53,10 @@ internal static class StoreCommand
             new Command("compact", CompactHelp).Handles(
                 time, (_, data, _, stop) => CompactAsync(data, stop)),
             new Command("verify", VerifyHelp).Shows(time, GossipStoreFile.Verify, Text, IsIntact),
-            new Command("repair", RepairHelp).Shows(
-                time, GossipStoreFile.Repair,
+            new Command("repair", RepairHelp) { force }.Runs(
+                time,
+                (result, data, progress, stop) => Task.FromResult(
+                    GossipStoreFile.Repair(data, result.GetValue(force), progress, stop)),
                 done => $"entries {done.Entries}, {done.Missing} to be fetched from peers; the "
                     + $"file as it was: {done.Kept}"),
             new Command("stats", "Shows what each topic holds, whether the node runs or not.")
@@ -105,7 +108,7 @@ internal static class StoreCommand
                 var file = await action(result, data, progress, stop);
                 return new StoreFileShape(file.FullName, file.Length);
             },
-            written => $"{written.File}  {written.Bytes} bytes", isGood: null);
+            written => $"{written.File}  {written.Bytes} bytes");
 
     /// <summary>As above, for an action without arguments that prints what it found.</summary>
     private static Command Shows<T>(
@@ -118,7 +121,7 @@ internal static class StoreCommand
     private static Command Runs<T>(
         this Command command, TimeProvider time,
         Func<ParseResult, string, IProgress<string>, CancellationToken, Task<T>> action,
-        Func<T, string> text, Func<T, bool>? isGood)
+        Func<T, string> text, Func<T, bool>? isGood = null)
     {
         var data = Option(
             "--data", "DIR", "The data directory.", NodeRole.Member.Options.DataDirectory!);

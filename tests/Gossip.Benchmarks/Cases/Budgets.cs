@@ -11,15 +11,19 @@ internal sealed class Budgets : ICase
 {
     public const int NodesUnlessSaid = 50;
 
-    /// <summary>Payloads a second, each an entry: 500 deliveries a second fit two cores.</summary>
+    /// <summary>Payloads a second, each an entry of its own.</summary>
     public const int RateUnlessSaid = 10;
+
+    /// <summary>Each process compiles for some seconds, and all share the machine.</summary>
+    private const double JitSeconds = 240;
 
     /// <summary>A hundredth of a link of 10 Mbit/s.</summary>
     private const double IdleBytesPerSecondMax = 12_500;
 
     public async Task RunAsync(Settings settings, Report report)
     {
-        var p99 = await FigureAsync(new Latency("disseminate", "w3"), settings, "p99_ms");
+        var warm = settings with { WarmUp = settings.WarmUp ?? JitSeconds };
+        var p99 = await FigureAsync(new Latency("disseminate", "w3"), warm, "p99_ms");
         Add($"p99_ms of {settings.Nodes} processes at {settings.Rate}/s", p99, 1000);
 
         var pair = settings with { Nodes = 2, WarmUp = 0 };

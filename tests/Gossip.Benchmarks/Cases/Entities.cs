@@ -39,12 +39,12 @@ internal sealed class Entities : ICase
 
             var persistent = Enumerable.Range(0, Count).Select(i => nodes[0].System.ActorOf(
                 Props.Create(() => new Persistent($"{i}")))).ToArray();
-            for (var i = 0; i < settings.Repetitions; i++)
+            foreach (var count in Enumerable.Repeat(Count, settings.Repetitions).Append(1))
             {
-                await MeasureAsync(settings, report, "entities", (id, value) => keys[0]
+                await MeasureAsync(settings, report, "entities", count, (id, value) => keys[0]
                     .AskAsync<MultiValueRegister<string>>(
                         $"{id}", new KeyValueCommand.Put(value), default));
-                await MeasureAsync(settings, report, "akka-persistence", (id, value) =>
+                await MeasureAsync(settings, report, "akka-persistence", count, (id, value) =>
                     persistent[id].Ask<string>(value, TimeSpan.FromMinutes(1)));
             }
 
@@ -79,7 +79,7 @@ internal sealed class Entities : ICase
 
     /// <summary>Callers that each wait for an answer before they ask again.</summary>
     private static async Task MeasureAsync(
-        Settings settings, Report report, string what, Func<int, string, Task> ask)
+        Settings settings, Report report, string what, int count, Func<int, string, Task> ask)
     {
         var (next, value) = (0, new string('x', settings.Size));
         await RunAsync(settings.WarmUp ?? 3);
@@ -89,7 +89,7 @@ internal sealed class Entities : ICase
             ["case"] = "entities",
             ["of"] = what,
             ["nodes"] = what == "entities" ? settings.Nodes : 1,
-            ["entities"] = Count,
+            ["entities"] = count,
             ["commands_per_second"] = Math.Round(sorted.Length / seconds),
             ["p50_ms"] = Math.Round(sorted[sorted.Length / 2], 2),
             ["p99_ms"] = Math.Round(sorted[(int)(sorted.Length * 0.99)], 2),
@@ -98,13 +98,14 @@ internal sealed class Entities : ICase
         async Task<(double Seconds, double[] Sorted)> RunAsync(double length)
         {
             var begun = Stopwatch.GetTimestamp();
-            var took = await Task.WhenAll(Enumerable.Range(0, Concurrency).Select(async _ =>
+            var callers = Math.Min(count, Concurrency);
+            var took = await Task.WhenAll(Enumerable.Range(0, callers).Select(async _ =>
             {
                 var mine = new List<double>();
                 while (Stopwatch.GetElapsedTime(begun).TotalSeconds < length)
                 {
                     var asked = Stopwatch.GetTimestamp();
-                    await ask(Interlocked.Increment(ref next) % Count, value);
+                    await ask(Interlocked.Increment(ref next) % count, value);
                     mine.Add(Stopwatch.GetElapsedTime(asked).TotalMilliseconds);
                 }
 

@@ -36,11 +36,13 @@ public sealed class StoreCommandTests
 
             foreach (var (command, code, says) in new[]
             {
-                ("verify", 1, "store repair"), ("repair", 0, "gossip.db.damaged"),
+                ("verify", 1, "store repair"), ("repair", 1, "rows of subscriptions"),
+                ("repair --force", 0, "gossip.db.damaged"),
                 ("verify", 0, "all intact"), ("stats", 0, "news +0"),
             })
             {
-                var run = await InProcess.RunAsync("store", command, "--data", Path("new"));
+                var run = await InProcess.RunAsync(
+                    ["store", .. command.Split(' '), "--data", Path("new")]);
                 Assert.Matches($"(?s)^{code} .*{says}", $"{run.Code} {run.Output}{run.Error}");
             }
         }

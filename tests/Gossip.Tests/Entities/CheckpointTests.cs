@@ -41,12 +41,12 @@ public sealed class CheckpointTests : IDisposable
         Write(_member, new("a"));
         _member.Checkpoint(5);
         _owner.Receive(_member.Delivered);
-        Assert.Empty(_owner.Entities.Replica.Settled.Heads);
+        Assert.Empty(_owner.Entities.Replica.Settled.Logs);
 
         Enumerable.Range(0, 150).ToList().ForEach(i => Write(_owner, new("b"), id: $"other-{i}"));
         _owner.Checkpoint(6);
         _member.Receive(_owner.Delivered.SkipLast(1));
-        Assert.Empty(_member.Entities.Replica.Settled.Heads);
+        Assert.Empty(_member.Entities.Replica.Settled.Logs);
         _member.Receive(_owner.Delivered);
         Assert.Equal(151, _member.Entities.Index.Checkpoints.Current.Parts);
     }
@@ -78,7 +78,7 @@ public sealed class CheckpointTests : IDisposable
         _member.Receive(impure.Delivered);
         var checkpoints = _member.Entities.Index.Checkpoints;
         Array.ForEach([6, 7], now => checkpoints.BeginPeriod(now, 0));
-        Assert.Equal(("17", 0), (checkpoints.Disputed, checkpoints.Released.Heads.Count));
+        Assert.Equal(("17", 0), (checkpoints.Disputed?.Entity, checkpoints.Released.Logs.Count));
     }
 
     [Theory]
@@ -96,12 +96,26 @@ public sealed class CheckpointTests : IDisposable
     [Fact]
     public void A_log_that_begins_at_a_floor_needs_a_checkpoint_that_reaches_it()
     {
-        var (slots, log) = (_late.Entities.Index.Checkpoints.Slots, (UInt128)7);
         var none = _late.Entities.Replica.Settled;
-        slots.Add(log, Header.FullClockEvery);
-        Assert.Equal(0, slots.Extend(none).HeadOf(log));
-        Assert.Equal([log], slots.TrimmedBeyond(new(none.Heads.Add(log, 1022))));
-        Assert.Empty(slots.TrimmedBeyond(new(none.Heads.Add(log, 1023))));
+        var read = none.Add(7, Header.FullClockEvery);
+        Assert.Single(read.TrimmedBeyond(none.Add(7, 1022)));
+        Assert.Empty(read.TrimmedBeyond(none.Add(7, 1023)));
+    }
+
+    [Fact]
+    public void A_skipped_slot_alone_comes_after_the_checkpoint_and_is_not_released()
+    {
+        Write(_member, new("a"));
+        Write(_member, new("b"));
+        _owner.Receive(_member.Delivered.Skip(1));
+        Write(_owner, new("c"));
+        _owner.Checkpoint(5);
+        Assert.Equal("bc", StateOf(_owner).Order);
+        Assert.Equal(0, _owner.Entities.Replica.Settled.HeadOf(EventId.LogOf(_member.Log)));
+
+        _member.Receive(_owner.Delivered);
+        _owner.Receive(_member.Delivered);
+        Assert.All([_owner, _member], node => Assert.Equal("bcA", StateOf(node).Order));
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class StoreRepairTests
 
         Damage(GossipStoreFile.In(data), damage);
         Assert.False(GossipStoreFile.Verify(data, null, default) is (_, 0, null));
-        var repair = GossipStoreFile.Repair(data, null, default);
+        var repair = GossipStoreFile.Repair(data, force: false, null, default);
         Assert.InRange(repair.Missing, 1, 15);
         Assert.Equal(
             new(Entries - repair.Missing, 0, null), GossipStoreFile.Verify(data, null, default));

@@ -44,8 +44,15 @@ public sealed class EntityLifeTests
         var written = await WriteAsync(await AttachAsync(owner, topic), "b");
         Assert.Equal("ab", ((Notes)written.Value).Order);
 
+        var part = (await owner.ReadAsync(topic.Name, 0, 100, default))[^2].Entry;
+        refusal = await Assert.ThrowsAsync<GossipException>(
+            () => owner.EraseAsync(part.Id, default));
+        Assert.Equal("erase-refused", refusal.Code);
+
         var late = await nodes.StartAsync("late", o => o with { Topics = [topic] }, owner);
         await owner.Policies.InviteAsync(topic.Name, late.Did, new(), default);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(late.PolicyOf(topic.Name)?.MayWrite is true), () => "no member");
         written = await WriteAsync(await AttachAsync(late, topic), "c", written.Position);
         Assert.Equal("abc", ((Notes)written.Value).Order);
     }

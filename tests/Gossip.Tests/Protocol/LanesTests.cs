@@ -35,6 +35,36 @@ public sealed class LanesTests
     }
 
     [Fact]
+    [Row("B14")]
+    public void A_field_of_a_later_version_is_relayed_byte_for_byte()
+    {
+        byte[] bytes = [.. First.SignedHeader.HeaderBytes.Span, 0xa0, 0x06, 42]; // Field 100.
+        Assert.True(EntryFormat.TryDecodeHeader(bytes, out var header));
+        var id = EntryId.Of(bytes);
+        Push(2, First with { SignedHeader = new(header, id, bytes, Author.Sign(id)) });
+        Assert.Equal(bytes, Relayed().Single().SignedHeader.HeaderBytes.ToArray());
+    }
+
+    [Fact]
+    public void Of_many_entries_that_are_verified_together_a_forged_one_alone_is_dropped()
+    {
+        Push(2, First);
+        _rig.Told.Clear();
+        List<Entry> many = [Second];
+        while (many.Count < 20)
+        {
+            many.Add(ReplicaRig.Write(Author, many.Count + 2, many[^1], "more"));
+        }
+
+        var forged = many[7] = many[7] with
+        {
+            SignedHeader = many[7].SignedHeader with { Signature = First.SignedHeader.Signature },
+        };
+        Choose(2, new GossipMessage.Announcement(Topic, [.. many], []));
+        Assert.Equal(many.Except([forged]), Relayed());
+    }
+
+    [Fact]
     public void The_first_entry_of_a_log_goes_to_the_nearest_and_to_one_more()
     {
         for (var link = 5; link <= 9; link++)
@@ -234,6 +264,10 @@ public sealed class LanesTests
         {
             RoundTrip = TimeSpan.FromMilliseconds(milliseconds),
         });
+
+    private IEnumerable<Entry> Relayed() => _rig.Told.OfType<Signal.Send>()
+        .Select(send => send.Message).OfType<GossipMessage.Announcement>()
+        .SelectMany(said => said.Entries).Distinct();
 
     private void Push(int link, Entry entry) =>
         Choose(link, new GossipMessage.Announcement(Topic, [entry], []));

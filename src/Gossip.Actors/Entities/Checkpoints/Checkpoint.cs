@@ -38,3 +38,6 @@ internal sealed record Checkpoint(
 internal sealed record CheckpointPart(
     JsonElement State, long Count, UInt128 Digest, ImmutableArray<NewestChange> Newest,
     ImmutableArray<AuthorCommand> CommandIds);
+
+/// <summary>An entity of which a checkpoint and its events give different states.</summary>
+internal sealed record Dispute(string Entity, int StateVersion);

@@ -32,12 +32,16 @@ internal sealed class CheckpointIndex
         _progress = session.Scalar("SELECT data FROM progress") is byte[] saved
             ? EntityJson.Read<Progress>(saved)!
             : new();
-        Slots = new(_progress.Slots);
     }
 
     public Checkpoint Current => _progress.Current;
 
-    public ReadSlots Slots { get; }
+    /// <summary>The slots whose events the index has.</summary>
+    public Frontier Read
+    {
+        get => _progress.Read;
+        set => _progress.Read = value;
+    }
 
     public SettlingPeriod Period => _progress.Period;
 
@@ -45,9 +49,10 @@ internal sealed class CheckpointIndex
     public bool IsErased => _progress.Erased.Contains(Current.Id);
 
     /// <summary>
-    /// An entity whose state in a checkpoint was not what its events give here; null: none.
+    /// An entity whose state in a checkpoint was not what its events give here, and the
+    /// state version of that; null: none. A checkpoint of a higher version ends it.
     /// </summary>
-    public string? Disputed
+    public Dispute? Disputed
     {
         get => _progress.Disputed;
         set => _progress.Disputed = value;
@@ -60,17 +65,17 @@ internal sealed class CheckpointIndex
 
     public void NoteRead(UInt128 log, Entry entry)
     {
-        Slots.Add(log, entry.Header.Seq);
+        Read = Read.Add(log, entry.Header.Seq);
         _progress.BytesSince += entry.Size;
     }
 
     /// <summary>Whether a checkpoint would let retention remove twice what it takes.</summary>
     public bool IsWorthwhile(Frontier next) => _progress.BytesSince >= 2 * Current.Bytes
-        && next.Heads.Any(log =>
-            Segment.FloorAt(log.Value) > Segment.FloorAt(Current.Frontier.HeadOf(log.Key)));
+        && next.Logs.Keys.Any(log =>
+            Segment.FloorAt(next.HeadOf(log)) > Segment.FloorAt(Current.Frontier.HeadOf(log)));
 
     public void BeginPeriod(long now, long position) => _progress.Period = new(
-        now, position, Slots.Extend(Current.Frontier), Current.Frontier, Period.Checkpointed);
+        now, position, Read.Union(Current.Frontier), Current.Frontier, Period.Checkpointed);
 
     public Checkpoint? FindManifest(long id) => _progress.Manifests.GetValueOrDefault(id);
 
@@ -93,11 +98,8 @@ internal sealed class CheckpointIndex
         .Rows("SELECT checkpoint FROM source WHERE entry = ?1", entry.Hash.ToArray())
         .Select(row => row.GetInt64(0)));
 
-    public void Save()
-    {
-        _progress.Slots = Slots.Save();
+    public void Save() =>
         _session.Run("INSERT OR REPLACE INTO progress VALUES (1, ?1)", EntityJson.Write(_progress));
-    }
 
     private void Arrive(long id, int parts, EntryId entry)
     {
@@ -105,6 +107,7 @@ internal sealed class CheckpointIndex
         var arrived = _progress.Arrived[id] = _progress.Arrived.GetValueOrDefault(id) + parts;
         if (FindManifest(id) is { } whole && whole.Parts == arrived && whole.Outranks(Current))
         {
+            Disputed = whole.StateVersion > Disputed?.StateVersion ? null : Disputed;
             (_progress.Current, _progress.BytesSince) = (whole, 0);
             _progress.Arrived.Keys
                 .Where(old => FindManifest(old) is { } known ? whole.Outranks(known) : old < id)
@@ -138,8 +141,8 @@ internal sealed class CheckpointIndex
 
         public SettlingPeriod Period { get; set; } = SettlingPeriod.None;
 
-        public string? Disputed { get; set; }
+        public Dispute? Disputed { get; set; }
 
-        public Dictionary<UInt128, long[][]> Slots { get; set; } = [];
+        public Frontier Read { get; set; } = Frontier.Empty;
     }
 }

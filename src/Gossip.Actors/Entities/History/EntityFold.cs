@@ -135,7 +135,11 @@ internal sealed class EntityFold<TEvent, TState>
     private void Remember(PlacedChange placed)
     {
         var change = placed.Change;
-        _newest[change.Log] = new(change.Entry, change.Log, change.Seq, placed.Place.Stamp);
+
+        // One that a checkpoint skipped comes after later ones of its log.
+        _newest[change.Log] = _newest.TryGetValue(change.Log, out var last) && last.Seq > change.Seq
+            ? last with { Stamp = placed.Place.Stamp }
+            : new(change.Entry, change.Log, change.Seq, placed.Place.Stamp);
         Count++;
         Digest += Protocol.Hash.Of(
             "gossip/event/1",

@@ -1,22 +1,41 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Entities.History;
 
-/// <summary>A beginning of each log: all its entries up to a sequence number.</summary>
-/// <param name="Heads">By the digest of the log, as in <see cref="EventId"/>.</param>
-internal sealed record Frontier(ImmutableSortedDictionary<UInt128, long> Heads)
+/// <summary>A beginning of each log, without the slots that delivery skipped.</summary>
+/// <param name="Logs">By the digest of the log, as in <see cref="EventId"/>.</param>
+internal sealed record Frontier(ImmutableSortedDictionary<UInt128, IntervalSet> Logs)
 {
-    public static readonly Frontier Empty = new(ImmutableSortedDictionary<UInt128, long>.Empty);
+    public static readonly Frontier Empty =
+        new(ImmutableSortedDictionary<UInt128, IntervalSet>.Empty);
 
-    public long HeadOf(UInt128 log) => Heads.GetValueOrDefault(log);
+    /// <summary>The last slot before the first one that it lacks.</summary>
+    public long HeadOf(UInt128 log) => Of(log).NextOutside(1) - 1;
 
-    public bool Contains(UInt128 log, long seq) => seq >= 1 && seq <= HeadOf(log);
+    public bool Contains(UInt128 log, long seq) => Of(log).Contains(seq);
 
-    public Int128 CountEntries() => Heads.Values.Aggregate(Int128.Zero, (sum, head) => sum + head);
+    public Int128 CountEntries() => Logs.Values.Aggregate(Int128.Zero, (n, log) => n + log.Slots);
 
-    public Frontier Intersect(Frontier other) => new(Heads.ToImmutableSortedDictionary(
-        log => log.Key, log => Math.Min(log.Value, other.HeadOf(log.Key))));
+    public Frontier Add(UInt128 log, long seq) =>
+        new(Logs.SetItem(log, Of(log).Add(new(seq, seq))));
 
-    public Frontier Union(Frontier other) =>
-        new(Heads.SetItems(other.Heads.Where(log => log.Value > HeadOf(log.Key))));
+    /// <summary>Without the slots of a log below a floor.</summary>
+    public Frontier From(UInt128 log, long floor) =>
+        new(Logs.SetItem(log, Of(log).Within(floor, Dot.SeqMax)));
+
+    public Frontier Intersect(Frontier other) => new(Logs.ToImmutableSortedDictionary(
+        log => log.Key, log => log.Value.Intersect(other.Of(log.Key))));
+
+    public Frontier Union(Frontier other) => new(Logs.SetItems(other.Logs.Select(
+        log => KeyValuePair.Create(log.Key, log.Value.Union(Of(log.Key))))));
+
+    /// <summary>Logs that begin at a floor of retention, which the other does not reach.</summary>
+    public IEnumerable<UInt128> TrimmedBeyond(Frontier other) =>
+        from log in Logs
+        where log.Value.Any(range => range.First == Segment.FloorAt(range.First)
+            && !other.Contains(log.Key, range.First - 1))
+        select log.Key;
+
+    private IntervalSet Of(UInt128 log) => Logs.GetValueOrDefault(log, IntervalSet.Empty);
 }

@@ -182,10 +182,12 @@ internal sealed class EntityIndex : IDisposable
     /// <summary>Removes the changes that retention may remove from the topic.</summary>
     public void Trim(Frontier released)
     {
-        foreach (var (log, head) in released.Heads)
+        foreach (var log in released.Logs.Keys)
         {
-            var floor = Segment.FloorAt(head);
-            if (Checkpoints.Slots.Trim(log, floor) && _numbers.TryGetValue(log, out var number))
+            var floor = Math.Max(1, Segment.FloorAt(released.HeadOf(log)));
+            var isNew = Checkpoints.Read.Contains(log, floor - 1);
+            Checkpoints.Read = Checkpoints.Read.From(log, floor);
+            if (isNew && _numbers.TryGetValue(log, out var number))
             {
                 _session.Run("DELETE FROM change WHERE log = ?1 AND seq < ?2", number, floor);
                 _session.Run("DELETE FROM erased WHERE log = ?1 AND seq < ?2", Bytes(log), floor);

@@ -13,7 +13,10 @@ internal static class EntityJson
 {
     public static JsonSerializerOptions Options { get; } = new()
     {
-        Converters = { new SortedCollections(), new DidText(), new JsonStringEnumConverter() },
+        Converters =
+        {
+            new SortedCollections(), new DidText(), new Ranges(), new JsonStringEnumConverter(),
+        },
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
@@ -84,6 +87,24 @@ internal static class EntityJson
         public override void Write(
             Utf8JsonWriter writer, Did value, JsonSerializerOptions options) =>
             writer.WriteStringValue(value.ToString());
+    }
+
+    /// <summary>Slots as <c>[[first, last], …]</c>.</summary>
+    private sealed class Ranges : JsonConverter<IntervalSet>
+    {
+        public override bool HandleNull => true;
+
+        public override IntervalSet Read(
+            ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            IntervalSet.Of(
+                from range in JsonSerializer.Deserialize<long[][]>(ref reader, options) ?? []
+                select range is [>= 1 and var first, <= Dot.SeqMax and var last] && first <= last
+                    ? new SeqRange(first, last)
+                    : throw new JsonException("It is no range of slots."));
+
+        public override void Write(
+            Utf8JsonWriter writer, IntervalSet value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value.Select(r => new[] { r.First, r.Last }), options);
     }
 
     private sealed class SortedCollections : JsonConverterFactory

@@ -15,16 +15,20 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private Task _holding = Task.CompletedTask;
 
     /// <summary>
-    /// Whether events were removed that no checkpoint here contains. A closed log does not count:
-    /// so revoking a member ends a gap that it made up.
+    /// Whether events were removed that no checkpoint here contains. A revoked log does not count:
+    /// so the owner can end a gap that a member made up.
     /// </summary>
     private bool IsIncomplete => !_host.Topic.IsPublic
-        && _index.Checkpoints.Slots.TrimmedBeyond(_replica.Settled)
-            .Any(log => !_host.Node.ClosedLogsOf(_host.Topic).Select(EventId.LogOf).Contains(log));
+        && _index.Checkpoints.Read.TrimmedBeyond(_replica.Settled)
+            .Any(log => !_host.Node.RevokedLogsOf(_host.Topic).Select(EventId.LogOf).Contains(log));
 
+    /// <summary>
+    /// Not while the owner is cut off: it may run from a backup, and lack its last checkpoint.
+    /// </summary>
     private bool IsCheckpointer =>
         _host.Node.PolicyOf(_host.Topic) is { WritesAsOwner: true, Terms: { } terms }
-        && (terms.Keep > TimeSpan.Zero || terms.KeepBytes > 0);
+        && (terms.Keep > TimeSpan.Zero || terms.KeepBytes > 0)
+        && !_host.Node.IsCutOff(_host.Topic);
 
     private void ThrowIfIncomplete()
     {
@@ -56,7 +60,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             _index.Trim(checkpoints.Released);
         }
 
-        if (_index.EntitiesAfter("", 1).Length > 0)
+        if (!_entity.IsAttachedByReaders || _index.EntitiesAfter("", 1).Length > 0)
         {
             Hold();
         }
@@ -104,7 +108,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
 
     private void WarnOfDispute()
     {
-        if (_index.Checkpoints.Disputed is { } id)
+        if (_index.Checkpoints.Disputed is var (id, _))
         {
             Context.GetLogger().Error(
                 "{0}/{1} has another state in a checkpoint than its events give here, so they are "

@@ -73,8 +73,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         }
     }
 
-    private bool IsBehind(AskedCommand asked) => asked.Command.After is { } after
-        && (_index.Checkpoints.Slots.LastOf(after.Log) < after.Seq || IsIncomplete);
+    private bool IsBehind(AskedCommand asked) => asked.Command.After is var (log, seq, _, _)
+        && (!(_index.Checkpoints.Read.Contains(log, seq) || _replica.Settled.Contains(log, seq))
+            || IsIncomplete);
 
     private void TakeCaughtUp()
     {
@@ -251,6 +252,10 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
                 live.Remember(asked.Command.CommandId, reply);
                 asked.Reply(reply);
             }
+        }
+        catch (GossipException e)
+        {
+            asked.Fail(new GossipException("command-known", $"It is stored, but: {e.Message}", e));
         }
 #pragma warning disable CA1031 // Not swallowed: the caller gets it.
         catch (Exception e)

@@ -97,7 +97,8 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
         var (checkpoints, before) = (index.Checkpoints, Settled);
         if (EntityPayload.HeaderOf(payload, Checkpoint.PartHeader) is { } of)
         {
-            checkpoints.Disputed ??= Contradicts(id, of, payload) ? of : null;
+            checkpoints.Disputed ??=
+                Contradicts(id, of, payload) ? new(of, entity.StateVersion) : null;
             checkpoints.AddPart(id, of, payload.Data, entry.Id);
         }
         else if (EntityJson.Read<Checkpoint>(payload.Data.ToArray()) is { } manifest)

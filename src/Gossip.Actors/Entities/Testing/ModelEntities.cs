@@ -23,7 +23,7 @@ internal sealed class ModelEntities<TCommand, TEvent, TState> : IDisposable
     public EntityReplica<TCommand, TEvent, TState> Replica { get; }
 
     /// <summary>All that a checkpoint could contain now.</summary>
-    public Frontier Held => Index.Checkpoints.Slots.Extend(Replica.Settled);
+    public Frontier Held => Index.Checkpoints.Read;
 
     public void Add(DeliveredEntry entry)
     {

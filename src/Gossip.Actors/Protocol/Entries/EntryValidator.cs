@@ -87,7 +87,8 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
         }
 
         var signed = new bool?[entries.Length];
-        var expected = entries.Index().Where(e => !e.Item.IsErased && isExpected(e.Item)).ToArray();
+        var expected = entries.Index().Where(e => !e.Item.IsErased && isExpected(e.Item))
+            .DistinctBy(e => e.Item.Dot).ToArray();
         signer.VerifyEach(expected, entry => signed[entry.Index] = IsSigned(entry.Item));
         return signed;
     }

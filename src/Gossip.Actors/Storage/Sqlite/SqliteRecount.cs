@@ -21,9 +21,19 @@ internal sealed class SqliteRecount(SqliteSession session)
         """;
 
     /// <summary>Reads every row of entries; null for one that is not what was stored.</summary>
-    public static IEnumerable<(long Number, Entry? Entry)> Scan(SqliteSession session)
+    public static IEnumerable<(long Number, Entry? Entry)> Scan(SqliteSession session) =>
+        Scan(session, $"SELECT seq, {SqlRowMapper.EntryColumns} FROM entries");
+
+    /// <summary>Numbers of the rows of policies that are not what was stored.</summary>
+    public static List<long> DamagedPolicies(SqliteSession session) =>
+    [
+        .. Scan(session, $"SELECT NULL, {SqlRowMapper.HeaderColumns}, payloads, NULL FROM policies")
+            .Where(row => row.Entry is null).Select(row => row.Number),
+    ];
+
+    private static IEnumerable<(long Number, Entry? Entry)> Scan(SqliteSession session, string sql)
     {
-        foreach (var row in session.Rows($"SELECT seq, {SqlRowMapper.EntryColumns} FROM entries"))
+        foreach (var row in session.Rows(sql))
         {
             Entry? entry;
             try
@@ -35,7 +45,8 @@ internal sealed class SqliteRecount(SqliteSession session)
                 entry = null;
             }
 
-            yield return (row.GetInt64(4), entry?.Header.Seq == row.GetInt64(0) ? entry : null);
+            var isInPlace = row.IsDBNull(0) || entry?.Header.Seq == row.GetInt64(0);
+            yield return (row.GetInt64(4), isInPlace ? entry : null);
         }
     }
 
@@ -43,6 +54,12 @@ internal sealed class SqliteRecount(SqliteSession session)
     public long Run(CancellationToken stop)
     {
         session.Execute("DELETE FROM logs WHERE topic NOT IN (SELECT number FROM topics)");
+        DamagedPolicies(session)
+            .ForEach(number => session.Run("DELETE FROM policies WHERE number = ?1", number));
+
+        // Disputed entries whose log has lost its closure would count again.
+        session.Execute(
+            "DELETE FROM entries WHERE position < 0 AND log NOT IN (SELECT number FROM logs)");
         var dropped = Scan(session)
             .Where(row => !stop.IsCancellationRequested && !Keep(row.Number, row.Entry))
             .Select(row => row.Number).ToList();

@@ -17,6 +17,9 @@ internal sealed class SqliteSalvage(
 
     private long _rows;
 
+    /// <summary>Tables of which rows may be missing.</summary>
+    public SortedSet<string> Damaged { get; } = new(StringComparer.Ordinal);
+
     /// <summary>Copies all tables that the new file has; its schema is the old one's.</summary>
     public void Copy()
     {
@@ -75,6 +78,7 @@ internal sealed class SqliteSalvage(
             }
         }
 
+        Damaged.UnionWith(hasRow is null ? [table] : []);
         return (hasRow is false, last);
     }
 
