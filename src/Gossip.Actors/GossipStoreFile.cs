@@ -8,8 +8,8 @@ namespace Gossip.Actors;
 
 /// <summary>
 /// Counts, checks and repairs the SQLite file of a data directory without a node. Each call throws
-/// a <see cref="GossipException"/>, store-missing, where there is none, and an
-/// <see cref="IOException"/> when it cannot be read at all.
+/// a <see cref="GossipException"/>, store-missing or store-corrupt, where there is none, and an
+/// <see cref="IOException"/> when it cannot be read.
 /// </summary>
 public static class GossipStoreFile
 {
@@ -22,7 +22,7 @@ public static class GossipStoreFile
     public static ImmutableArray<(TopicName Topic, StoreStatistics Statistics)> Count(
         string dataDirectory) => With(dataDirectory, file =>
         {
-            using var session = SqliteSession.OpenReader(file);
+            using var session = SqliteSession.OpenReadOnly(file);
             return SqlQueries.Topics(session)
                 .Select(topic => (topic.Name, SqlQueries.Statistics(session, topic.Id)))
                 .ToImmutableArray();
@@ -39,7 +39,7 @@ public static class GossipStoreFile
             var (intact, claimed) = (0L, 0L);
             try
             {
-                using var session = SqliteSession.OpenReader(file);
+                using var session = SqliteSession.OpenReadOnly(file);
                 session.Begin(writes: false);
                 SqliteSchema.RequireCurrent(session, file);
                 claimed = (long)session.Scalar("SELECT coalesce(sum(entries), 0) FROM segments")!;
@@ -52,13 +52,9 @@ public static class GossipStoreFile
                     }
                 }
 
-                var verdict = SqliteRecount.DamagedPolicies(session).Count > 0
-                    ? "a topic's policy is not what was stored"
-                    : (string)session.Scalar("PRAGMA integrity_check(1)")!;
-                return new StoreCheck(intact, claimed - intact, verdict == "ok" ? null : verdict);
+                return new StoreCheck(intact, claimed - intact, ProblemOf(session, file));
             }
-            catch (SqliteException e)
-                when (e.SqliteErrorCode is raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB)
+            catch (SqliteException e) when (e.SqliteErrorCode is raw.SQLITE_CORRUPT)
             {
                 return new(intact, Math.Max(0, claimed - intact), e.Message);
             }
@@ -118,7 +114,8 @@ public static class GossipStoreFile
     private static (long Entries, long Missing) Salvage(
         string file, string target, bool force, IProgress<string>? progress, CancellationToken stop)
     {
-        using var from = SqliteSession.OpenDamaged(file);
+        using var from = SqliteSession.OpenReadOnly(file);
+        from.Execute("PRAGMA writable_schema=1"); // Else a file that is cut short is not read.
         using var to = SqliteSession.OpenWriter(target);
 
         // No write-ahead log, which would hold it all once more: each commit is in the file.
@@ -129,13 +126,14 @@ public static class GossipStoreFile
         to.Transact(salvage.Copy);
         SqliteSchema.Migrate(to, target, SqliteSchema.Migrations);
         salvage.Damaged.UnionWith(SqliteRecount.DamagedPolicies(to).Select(_ => "policies"));
+        salvage.Damaged.UnionWith(SqliteRecount.DamagedTopics(to).Select(_ => "topics"));
         if (!force && salvage.Damaged.Except(Replaceable).ToArray() is [_, ..] tables)
         {
             throw new GossipException(
                 "store-corrupt",
                 $"More than entries is lost: rows of {string.Join(", ", tables)}. A revoked or "
-                + "blocked peer may be served again, and subscribers begin anew. Restore a backup, "
-                + "or repair with --force and check those.");
+                + "blocked peer may be served again, subscribers begin anew, and topics have to be "
+                + "joined again. Restore a backup, or repair with --force.");
         }
 
         progress?.Report("checking every entry");
@@ -145,12 +143,34 @@ public static class GossipStoreFile
         return ((long)to.Scalar("SELECT count(*) FROM entries")!, missing);
     }
 
+    private static string? ProblemOf(SqliteSession session, string file) =>
+        WriteAheadLog.HasLostCommits(file) ? "its write-ahead log has lost commits"
+        : SqliteRecount.DamagedPolicies(session).Count > 0 ? "a policy is not what was stored"
+        : SqliteRecount.DamagedTopics(session).Count > 0 ? "the name of a topic has changed"
+        : session.Scalar("PRAGMA integrity_check(1)") is string defect and not "ok" ? defect
+        : null;
+
+    private static GossipException Hopeless(string file, string why) => new(
+        "store-corrupt",
+        $"'{file}' {why}, and cannot be repaired. Restore a backup; or move it away with its -wal "
+        + "and -shm files, and join the topics again: peers bring the entries back.");
+
     private static T With<T>(string dataDirectory, Func<string, T> work)
     {
         var file = In(dataDirectory);
+        if (new FileInfo(file).Length == 0)
+        {
+            // SQLite would delete its write-ahead log.
+            throw Hopeless(file, "is empty");
+        }
+
         try
         {
             return work(file);
+        }
+        catch (SqliteException e) when (e.SqliteErrorCode is raw.SQLITE_NOTADB)
+        {
+            throw Hopeless(file, "has lost its first page, or is no store");
         }
         catch (Exception e) when (e is SqliteException or FormatException)
         {

@@ -24,7 +24,9 @@ internal sealed class RetentionHolds
         Signal.StorageMeasured measured, IEntryStore store, CancellationToken stop)
     {
         var (topic, segments) = measured;
-        var holds = await HoldsAsync(topic, store, stop).ConfigureAwait(false);
+        var holds = segments.Any(segment => segment.CanGo)
+            ? await HoldsAsync(topic, store, stop).ConfigureAwait(false)
+            : [];
         return new Signal.StorageMeasured(topic, [.. segments.Select(segment => segment with
         {
             CanGo = segment.CanGo && holds.All(headOf => segment.FloorAbove <= headOf(segment.Log)),

@@ -23,10 +23,10 @@ internal sealed class EntityRoutes(
     {
         const string one = "/topics/{name}/keys/{key}";
         routes.MapGet(one, Json(context => AskAsync(context, new KeyValueCommand.Get())))
-            .Needs(Scope.Read);
-        routes.MapPut(one, Json(PutAsync)).ReadsBody().Needs(Scope.Publish);
+            .ReadsQuery("after").Needs(Scope.Read);
+        routes.MapPut(one, Json(PutAsync)).ReadsQuery("after").ReadsBody().Needs(Scope.Publish);
         routes.MapDelete(one, Json(context => AskAsync(context, new KeyValueCommand.Delete())))
-            .Needs(Scope.Publish);
+            .ReadsQuery("after").Needs(Scope.Publish);
         routes.MapGet("/topics/{name}/watch/{key}", WatchAsync).Needs(Scope.Read);
         routes.MapGet("/topics/{name}/entities/{type}/{id}", Json(InspectAsync))
             .Needs(Scope.Read);

@@ -22,7 +22,8 @@ internal static class NodeProcess
         TopicActorRegistration[] actors = [.. settings.Actors.Select(source =>
             new TopicActorRegistration(source.Topic, source.Name, classes.Find(source)))];
         using var logs = NodeLogs.Create(settings.IsJson, settings.LogLevel);
-        using var telemetry = TelemetryExport.Start(settings.Collector);
+        using var telemetry = TelemetryExport.Start(
+            settings.Collector, settings.Options.Times.StopTimeout);
         while (true)
         {
             var (code, api) = await RunAsync(

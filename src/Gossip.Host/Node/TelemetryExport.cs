@@ -17,13 +17,14 @@ internal sealed class TelemetryExport : IDisposable
     private const string EndpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
     /// <summary>Time that a stop waits for each of the last messages to a dead collector.</summary>
-    private const int LastMilliseconds = 1000;
+    private readonly int _lastMilliseconds;
 
     private readonly TracerProvider _traces;
     private readonly MeterProvider _metrics;
 
-    private TelemetryExport(Uri? collector)
+    private TelemetryExport(Uri? collector, TimeSpan stopTimeout)
     {
+        _lastMilliseconds = (int)(stopTimeout.TotalMilliseconds / 10);
         var resource = ResourceBuilder.CreateEmpty()
             .AddService("gossip", serviceVersion: NodeRoutes.Version)
             .AddTelemetrySdk()
@@ -51,20 +52,20 @@ internal sealed class TelemetryExport : IDisposable
     }
 
     /// <summary>Null when neither the setting nor the environment names a collector.</summary>
-    public static TelemetryExport? Start(string? collector) =>
+    public static TelemetryExport? Start(string? collector, TimeSpan stopTimeout) =>
         collector is null && Environment.GetEnvironmentVariable(EndpointVariable) is null or ""
             ? null
-            : new(collector is null ? null : new(collector));
+            : new(collector is null ? null : new(collector), stopTimeout);
 
     /// <summary>Sends the metrics as they are now: those of a node that has stopped are gone.
     /// </summary>
-    public void SendMetrics() => _metrics.ForceFlush(LastMilliseconds);
+    public void SendMetrics() => _metrics.ForceFlush(_lastMilliseconds);
 
     /// <summary>Sends what is left first.</summary>
     public void Dispose()
     {
-        _traces.Shutdown(LastMilliseconds);
-        _metrics.Shutdown(LastMilliseconds);
+        _traces.Shutdown(_lastMilliseconds);
+        _metrics.Shutdown(_lastMilliseconds);
         _traces.Dispose();
         _metrics.Dispose();
     }

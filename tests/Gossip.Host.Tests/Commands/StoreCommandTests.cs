@@ -29,11 +29,7 @@ public sealed class StoreCommandTests
             await ExpectFileAsync("gossip.db", "restore", Path("backup.zip"), Path("new"));
             await ExpectFileAsync("gossip.db", "compact", null, Path("new"));
 
-            using (var file = File.OpenWrite(Path("new/gossip.db")))
-            {
-                file.SetLength(file.Length - 4096);
-            }
-
+            ClearTable(Path("new/gossip.db"), "subscriptions");
             foreach (var (command, code, says) in new[]
             {
                 ("verify", 1, "store repair"), ("repair", 1, "rows of subscriptions"),
@@ -50,6 +46,18 @@ public sealed class StoreCommandTests
         {
             folder.Delete(recursive: true);
         }
+    }
+
+    private static void ClearTable(string file, string table)
+    {
+        var bytes = File.ReadAllBytes(file);
+        using (var session = Actors.Storage.SqliteSession.OpenReader(file))
+        {
+            var page = session.Scalar("SELECT rootpage FROM sqlite_schema WHERE name = ?1", table);
+            Array.Clear(bytes, ((int)(long)page! - 1) * 4096, 4096);
+        }
+
+        File.WriteAllBytes(file, bytes);
     }
 
     private static async Task ExpectFileAsync(

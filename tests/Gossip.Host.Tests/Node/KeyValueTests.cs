@@ -43,7 +43,7 @@ public sealed class KeyValueTests : IDisposable
             "entity", "shop", "kv", "a/b", "--diff", node.Api, "--data", data);
         Assert.Equal((0, "equal: 2 changes\n"), (same.Code, same.Output));
         using var garbled = await http.GetAsync(new Uri($"{key}?after=7"));
-        Assert.Equal(HttpStatusCode.BadRequest, garbled.StatusCode);
+        Assert.Matches("after-invalid", await garbled.Content.ReadAsStringAsync());
         var none = await InProcess.RunAsync(
             "kv", "get", "shop", "a/b", "--data", data,
             "--after", answer.RootElement.GetProperty("position").GetString()!);

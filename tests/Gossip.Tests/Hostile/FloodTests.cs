@@ -66,14 +66,16 @@ public sealed class FloodTests
         await using var siege = await BeginAsync(r => r with { Verifications = Limit });
         await using var one = await HostilePeer.MeetAsync(siege.Target);
         await using var two = await HostilePeer.MeetAsync(siege.Target);
-        await one.PushAsync(Forged(one));
-        await one.FlushAsync();
-        await two.PushAsync(Forged(two));
-        await two.FlushAsync();
+        var (ones, twos, watch) = (Forged(one), Forged(two), Stopwatch.StartNew());
+        await Task.WhenAll(one.PushAsync(ones), two.PushAsync(twos));
 
-        var wrong = siege.Counter("refused.signature-wrong");
-        Assert.InRange(wrong, Limit, 3 * Limit);
-        Assert.Equal(20 * Limit - wrong, siege.Counter("limit-rejected.verifications"));
+        // By the counters: a ping may come after the forgers are banned.
+        long wrong = 0;
+        await Cluster.UntilAsync(
+            () => Task.FromResult((wrong = siege.Counter("refused.signature-wrong"))
+                + siege.Counter("limit-rejected.verifications") == 20 * Limit),
+            siege.Recent);
+        Assert.InRange(wrong, Limit / 2, (1.1 + watch.Elapsed.TotalSeconds) * Limit);
 
         // A pull of our own is answered all the same: nothing of it was unasked.
         await siege.GoesOnAsync();

@@ -37,7 +37,9 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         var acknowledged = await FillAsync(small);
         Assert.NotEmpty(acknowledged);
 
-        Assert.Contains(await TryPutAsync(keys, "too much"), new[] { "store-full", "topic-busy" });
+        // Larger than what failed: a small one fits the room that this left in the log.
+        var tooMuch = new string('z', 200_000);
+        Assert.Contains(await TryPutAsync(keys, tooMuch), new[] { "store-full", "topic-busy" });
         Assert.Contains(small.Status().NotReady, r => r.Contains("No room is left"));
         Assert.NotEmpty(await Cluster.ReadAllAsync(small));
         await Siege.HoldsAsync(peer, acknowledged[^1]);

@@ -55,6 +55,23 @@ public sealed class StoreRepairTests
             () => "not all are delivered");
     }
 
+    [Fact]
+    public async Task An_invitation_whose_entry_is_lost_still_counts()
+    {
+        await using var nodes = new Cluster(new());
+        var (node, data) = (await nodes.StartAsync("node", null), nodes.DirectoryOf("node"));
+        var (_, topic) = await node.Policies.CreateAsync("plans", new(), default);
+        await node.Policies.InviteAsync(topic, Protocol.Some.Author(5), new(), default);
+        await nodes.StopAsync(node);
+        using (var session = SqliteSession.OpenWriter(GossipStoreFile.In(data)))
+        {
+            session.Execute("DELETE FROM entries WHERE seq = 2");
+        }
+
+        Assert.Equal(0, GossipStoreFile.Repair(data, force: false, null, default).Missing);
+        Assert.Single((await nodes.StartAsync("node", null)).PolicyOf(topic)!.Members);
+    }
+
     private static void Damage(string file, string how)
     {
         var bytes = File.ReadAllBytes(file);

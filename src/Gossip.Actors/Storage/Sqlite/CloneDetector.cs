@@ -21,11 +21,12 @@ internal sealed class CloneDetector(SqlSession session, string file)
     private readonly EpochFile _epochs = new(Path.GetDirectoryName(file)!);
 
     /// <summary>State of the store's files before the first connection opens them.</summary>
-    public sealed record Traces(bool HasWriteAheadLog, string Change);
+    public sealed record Traces(bool HasWriteAheadLog, bool HasLostCommits, string Change);
 
     /// <summary>Reads the traces. Call it before the first connection makes the file.</summary>
     public static Traces Look(string file) => new(
         new FileInfo(file + "-wal") is { Exists: true, Length: > 0 },
+        WriteAheadLog.HasLostCommits(file),
         FileIdentity.ChangeOf(file));
 
     /// <summary>Records this opening. Returns why the store moved; null when it did not.</summary>
@@ -91,7 +92,8 @@ internal sealed class CloneDetector(SqlSession session, string file)
         var recorded = new FileIdentity(Get("device")!, Get("inode")!, Get("machine")!);
         var seen = _epochs.Read();
         var why = identity.DiffersFrom(recorded)
-            ?? (seen is null ? "the file gossip.epoch beside it is gone"
+            ?? (found.HasLostCommits ? "its write-ahead log is damaged, and commits are lost"
+            : seen is null ? "the file gossip.epoch beside it is gone"
             : seen != epoch && seen != Get("epoch_before") ? "it was restored from an older copy"
             : Get("closed") == "no" && !found.HasWriteAheadLog
                 ? "its write-ahead log is gone: it was restored or repaired"

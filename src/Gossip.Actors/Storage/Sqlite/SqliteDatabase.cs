@@ -57,9 +57,9 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
 
     public StoreException Corrupt(string what, Exception? inner = null) => new(
         StoreFault.Corrupt,
-        $"'{file}' is damaged or is no gossip store: {what}. Stop the node and run 'gossip store "
-        + "repair'. If that fails too, restore a backup, or move the file away with its -wal and "
-        + "-shm files: peers bring the entries back.",
+        $"'{file}' is damaged or is no gossip store: {what.TrimEnd('.')}. Stop the node and run "
+        + "'gossip store repair'. If that fails too, restore a backup, or move the file away with "
+        + "its -wal and -shm files: peers bring the entries back.",
         inner: inner);
 
     private StoreException ToStoreException(SqliteException e)

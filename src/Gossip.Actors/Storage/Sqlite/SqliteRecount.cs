@@ -8,6 +8,9 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class SqliteRecount(SqliteSession session)
 {
+    private const string Policies =
+        $"SELECT NULL, {SqlRowMapper.HeaderColumns}, payloads, NULL FROM policies";
+
     private const string Tallies = """
         UPDATE logs SET (entries, payloads, bytes, oldest, newest) = (
             SELECT count(*), coalesce(sum(payload_count), 0), coalesce(sum(size), 0),
@@ -26,9 +29,16 @@ internal sealed class SqliteRecount(SqliteSession session)
 
     /// <summary>Numbers of the rows of policies that are not what was stored.</summary>
     public static List<long> DamagedPolicies(SqliteSession session) =>
+        [.. Scan(session, Policies).Where(row => row.Entry is null).Select(row => row.Number)];
+
+    /// <summary>Numbers of the topics whose names are none, or not those of their ids.</summary>
+    public static List<long> DamagedTopics(SqliteSession session) =>
     [
-        .. Scan(session, $"SELECT NULL, {SqlRowMapper.HeaderColumns}, payloads, NULL FROM policies")
-            .Where(row => row.Entry is null).Select(row => row.Number),
+        .. from row in session.Rows("SELECT number, name, id FROM topics")
+           let name = row.GetString(1)
+           where TopicName.Refusal(name) is not null || (new TopicName(name).IsPublic
+               && TopicId.OfPublic(new(name)).Hash != SqlRowMapper.Id(row, 2).Hash)
+           select row.GetInt64(0),
     ];
 
     private static IEnumerable<(long Number, Entry? Entry)> Scan(SqliteSession session, string sql)
@@ -53,6 +63,8 @@ internal sealed class SqliteRecount(SqliteSession session)
     /// <summary>Returns how many entries the store had claimed and lacks.</summary>
     public long Run(CancellationToken stop)
     {
+        DamagedTopics(session)
+            .ForEach(number => session.Run("DELETE FROM topics WHERE number = ?1", number));
         session.Execute("DELETE FROM logs WHERE topic NOT IN (SELECT number FROM topics)");
         DamagedPolicies(session)
             .ForEach(number => session.Run("DELETE FROM policies WHERE number = ?1", number));
@@ -65,6 +77,8 @@ internal sealed class SqliteRecount(SqliteSession session)
             .Select(row => row.Number).ToList();
         stop.ThrowIfCancellationRequested();
         dropped.ForEach(number => session.Run("DELETE FROM entries WHERE number = ?1", number));
+        Scan(session, Policies).Select(row => row.Entry!).Where(entry => entry.Header.IsPolicy)
+            .ToList().ForEach(Restore);
         var missing = session.Rows($"SELECT number, {SqlRowMapper.RecordColumns} FROM logs")
             .Select(row => (Number: row.GetInt64(0), Record: SqlRowMapper.Record(row, 1)))
             .ToList().Sum(log => Lower(log.Number, log.Record));
@@ -103,6 +117,25 @@ internal sealed class SqliteRecount(SqliteSession session)
             $"SELECT 1 FROM logs WHERE (number, topic) = (SELECT log, topic {Placed}) "
             + $"AND ({SqlRowMapper.LogColumns}) = (?3, ?4, ?5, ?6)",
             key) is not null;
+    }
+
+    /// <summary>
+    /// Puts a policy back into its log. No peer could: without it they are no members here.
+    /// </summary>
+    private void Restore(Entry policy)
+    {
+        var (header, id, bytes, signature) = policy.SignedHeader;
+        session.Run(
+            "INSERT OR IGNORE INTO entries(topic, log, seq, id, prev, size, payload_count, time, "
+            + "arrival, header, signature, payloads) "
+            + "SELECT topic, number, ?6, ?7, ?8, ?9, ?10, ?11, ?11, ?12, ?13, ?14 FROM logs "
+            + $"WHERE topic = {SqlQueries.TopicNumber} AND head >= ?6 "
+            + $"AND ({SqlRowMapper.LogColumns}) = (?2, ?3, ?4, ?5)",
+            [
+                policy.SignedHeader.Topic.Hash.ToArray(), .. SqlRowMapper.Key(header.Log),
+                header.Seq, id.Hash.ToArray(), header.Prev.Hash.ToArray(), policy.Size,
+                policy.PayloadCount, header.Time, bytes, signature, policy.PayloadList,
+            ]);
     }
 
     /// <summary>Lowers a log's record to what is there; returns how many slots it lacks.</summary>

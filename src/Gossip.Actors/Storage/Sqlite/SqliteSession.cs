@@ -45,11 +45,11 @@ internal sealed class SqliteSession : SqlSession
         Open(file, SqliteOpenMode.ReadWrite, "PRAGMA query_only=1; PRAGMA cache_size=-4000;");
 
     /// <summary>
-    /// As <see cref="OpenReader"/>, also for a file that is shorter than its header says: SQLite
-    /// reads such a one only with writable_schema.
+    /// Opens a file that may be damaged, and leaves it as it is: the last reader would else move
+    /// the write-ahead log into it.
     /// </summary>
-    public static SqliteSession OpenDamaged(string file) =>
-        Open(file, SqliteOpenMode.ReadWrite, "PRAGMA writable_schema=1; PRAGMA query_only=1;");
+    public static SqliteSession OpenReadOnly(string file) =>
+        Open(file, SqliteOpenMode.ReadOnly, "");
 
     public override void Execute(string sql)
     {

@@ -98,7 +98,7 @@ internal static class NodeRows
         }),
         new("collector", "\"http://127.0.0.1:1\"", "exports", s =>
         {
-            using var export = TelemetryExport.Start(s.Collector);
+            using var export = TelemetryExport.Start(s.Collector, TimeSpan.Zero);
             return export is null ? "keeps all" : "exports";
         }),
         new("data-directory", $"\"{Folder}\"", "on disk", DataDirectoryAsync),

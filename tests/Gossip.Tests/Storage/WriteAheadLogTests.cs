@@ -1,0 +1,35 @@
+using Gossip.Actors;
+
+namespace Gossip.Tests.Storage;
+
+/// <summary>SQLite 3.53 drops all commits behind a damaged frame, and reports nothing.</summary>
+[Row("E2")]
+public sealed class WriteAheadLogTests : SqliteTestBase
+{
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(30 * 4096, true)]
+    public async Task Damage_before_the_last_commit_is_reported_and_ends_the_incarnation(
+        int fromEnd, bool isLoss)
+    {
+        Dictionary<string, byte[]> crashed;
+        await using (var store = await OpenAsync())
+        {
+            for (var seq = 1; seq <= 20; seq++)
+            {
+                await store.CommitAsync(Log.Append(seq, seq, seq), 1, Go);
+            }
+
+            crashed = new[] { DbFile, DbFile + "-wal", InDirectory("gossip.epoch") }
+                .ToDictionary(file => file, File.ReadAllBytes);
+        }
+
+        crashed[DbFile + "-wal"][^fromEnd] ^= 1;
+        crashed.ToList().ForEach(file => File.WriteAllBytes(file.Key, file.Value));
+
+        Assert.Equal(isLoss, GossipStoreFile.Verify(Directory, null, Go).Problem is not null);
+        Assert.All(crashed, file => Assert.Equal(file.Value, File.ReadAllBytes(file.Key)));
+        await using var again = await OpenAsync();
+        Assert.Equal(isLoss, again.MovedReason is not null);
+    }
+}
