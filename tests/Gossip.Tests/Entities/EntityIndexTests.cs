@@ -15,7 +15,7 @@ public sealed class EntityIndexTests
         index.Save("17", "code", [1]);
         Assert.True(index.Add("18", 2, Change(7)));
         Assert.NotNull(index.FindSnapshot("17", "code"));
-        Assert.False(index.Add("17", 3, Change(7)));
+        Assert.False(index.Add("17", 2, Change(7) with { Payload = 1 }));
         Assert.Null(index.FindSnapshot("17", "code"));
 
         // An erased entry still stood somewhere, which those that name it must learn.

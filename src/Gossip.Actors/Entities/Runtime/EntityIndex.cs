@@ -19,16 +19,20 @@ internal sealed class EntityIndex : IDisposable
 {
     private const int Version = 2;
 
+    /// <summary>
+    /// A change's number is its entry's position, then 12 bits for the payload: rows are appended,
+    /// and those of an entry are a range.
+    /// </summary>
     private const string Schema = """
         CREATE TABLE reader(id TEXT NOT NULL, position INTEGER NOT NULL);
         CREATE TABLE log(
           number INTEGER PRIMARY KEY, digest BLOB NOT NULL, author BLOB NOT NULL);
         CREATE TABLE change(
-          entity TEXT NOT NULL, position INTEGER NOT NULL, payload INTEGER NOT NULL,
+          entity TEXT NOT NULL, number INTEGER PRIMARY KEY,
           entry BLOB NOT NULL, log INTEGER NOT NULL, seq INTEGER NOT NULL, time INTEGER NOT NULL,
-          seen BLOB NOT NULL, command TEXT, seen_at BLOB NOT NULL, events BLOB NOT NULL,
-          PRIMARY KEY(entity, position, payload)) WITHOUT ROWID;
-        CREATE INDEX change_entry ON change(entry);
+          seen BLOB NOT NULL, command TEXT, seen_at BLOB NOT NULL, events BLOB NOT NULL);
+        CREATE INDEX change_entity ON change(entity);
+        CREATE TABLE entry(id BLOB PRIMARY KEY, first INTEGER NOT NULL) WITHOUT ROWID;
         CREATE TABLE missing(
           entry BLOB NOT NULL, entity TEXT NOT NULL, PRIMARY KEY(entry, entity)) WITHOUT ROWID;
         CREATE TABLE snapshot(
@@ -38,8 +42,14 @@ internal sealed class EntityIndex : IDisposable
           entry BLOB PRIMARY KEY, log BLOB NOT NULL, seq INTEGER NOT NULL) WITHOUT ROWID;
         """;
 
+    private const string First = "(SELECT first FROM entry WHERE id = ?1)";
+    private const string OfEntry = $"FROM change WHERE number BETWEEN {First} AND {First} + 4095";
+
     private static readonly string[] Tables =
-        ["reader", "log", "change", "missing", "snapshot", "erased", .. CheckpointIndex.Tables];
+    [
+        "reader", "log", "change", "entry", "missing", "snapshot", "erased",
+        .. CheckpointIndex.Tables,
+    ];
 
     private readonly SqliteSession _session;
     private readonly Dictionary<UInt128, long> _numbers = [];
@@ -127,8 +137,9 @@ internal sealed class EntityIndex : IDisposable
     public bool Add(string entity, long position, EntityChange change)
     {
         var entry = Bytes(change.Entry);
+        _session.Run("INSERT OR IGNORE INTO entry VALUES (?1, ?2 << 12)", entry, position);
         _session.Run(
-            "INSERT INTO change VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)",
+            "INSERT INTO change VALUES (?1, (?2 << 12) + ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)",
             entity, position, change.Payload, entry, NumberOf(change), change.Seq,
             change.Time, MemoryMarshal.AsBytes(change.Seen.AsSpan()).ToArray(), change.CommandId,
             MemoryMarshal.AsBytes(change.SeenAt.AsSpan()).ToArray(), change.Events!.Value);
@@ -136,7 +147,7 @@ internal sealed class EntityIndex : IDisposable
         {
             _session.Run(
                 "INSERT OR IGNORE INTO missing SELECT ?1, ?2 "
-                + "WHERE NOT EXISTS (SELECT 1 FROM change WHERE entry = ?1 AND entity = ?2) "
+                + $"WHERE NOT EXISTS (SELECT 1 {OfEntry} AND entity = ?2) "
                 + "AND NOT EXISTS (SELECT 1 FROM erased WHERE entry = ?1)",
                 Bytes(seen), entity);
         }
@@ -194,6 +205,9 @@ internal sealed class EntityIndex : IDisposable
             }
         }
 
+        _session.Run(
+            "DELETE FROM entry WHERE NOT EXISTS "
+            + "(SELECT 1 FROM change WHERE number BETWEEN first AND first + 4095)");
         _session.Run("DELETE FROM missing WHERE entity NOT IN (SELECT entity FROM change)");
     }
 
@@ -203,10 +217,10 @@ internal sealed class EntityIndex : IDisposable
     public IReadOnlyCollection<EntityChange> Read(string entity, long after = 0) =>
     [
         .. _session.Rows(
-            "SELECT payload, entry, log, seq, time, seen, command, "
+            "SELECT number & 4095, entry, log, seq, time, seen, command, "
             + $"CASE WHEN length(events) <= {EntityChange.EventsKeptMax} THEN events END, "
             + "seen_at FROM change "
-            + "WHERE entity = ?1 AND position > ?2 ORDER BY position, payload",
+            + "WHERE entity = ?1 AND number >= (?2 + 1) << 12 ORDER BY number",
             entity, after).Select(row => new EntityChange
             {
                 Payload = row.GetInt32(0),
@@ -229,7 +243,7 @@ internal sealed class EntityIndex : IDisposable
 
     /// <summary>The events of a change that is not erased.</summary>
     public byte[] ReadEvents(EntityChange change) => (byte[])_session.Scalar(
-        "SELECT events FROM change WHERE entry = ?1 AND payload = ?2",
+        $"SELECT events FROM change WHERE number = {First} + ?2",
         Bytes(change.Entry), change.Payload)!;
 
     /// <summary>
@@ -246,12 +260,11 @@ internal sealed class EntityIndex : IDisposable
         ImmutableArray<string> changed =
         [
             .. _session.Rows(
-                "SELECT entity FROM change WHERE entry = ?1 "
-                + "UNION SELECT entity FROM missing WHERE entry = ?1",
+                $"SELECT entity {OfEntry} UNION SELECT entity FROM missing WHERE entry = ?1",
                 Bytes(entry)).Select(row => row.GetString(0)),
         ];
         changed.ToList().ForEach(RemoveSnapshot);
-        _session.Run("DELETE FROM change WHERE entry = ?1", Bytes(entry));
+        _session.Run($"DELETE {OfEntry}", Bytes(entry));
         _session.Run("DELETE FROM missing WHERE entry = ?1", Bytes(entry));
         _session.Run("INSERT INTO erased VALUES (?1, ?2, ?3)", Bytes(entry), Bytes(log), seq);
         return changed;
