@@ -174,6 +174,7 @@ public sealed class LanesTests
 
         var request = ((GossipMessage.PullRequest)second.Message).Request;
         Choose(4, new GossipMessage.PullResponse(Topic, request, [First], [], []));
+        Assert.Equal([First], Relayed()); // The nodes below lack it too.
         Assert.Equal([4], Receivers<GossipMessage.Unchoke>());
     }
 

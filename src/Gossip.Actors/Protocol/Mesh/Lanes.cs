@@ -103,14 +103,20 @@ internal sealed class Lanes(
     }
 
     /// <summary>
-    /// Takes new entries that came as an answer. They are not pushed on, for a backlog is long; but
+    /// Takes new entries that came as an answer. Few are pushed on, for a backlog is long; but
     /// if a push brings one after all, others wait for it. Who brings what a push should have
     /// brought pushes this log from now on: the peer that only named it may bring nothing.
     /// </summary>
     public void Take(
         Link from, IReadOnlyCollection<Entry> answer, ClockReading now, Outbox outbox)
     {
+        // Only the newest entry whose push failed goes on: else each node below would wait and ask.
+        Entry[] missed = [.. answer.Where(entry => entry.Dot is var (log, seq)
+            && _sources.GetValueOrDefault(log).Missed == seq
+            && topic.Logs[log].Holdings.Last == seq)];
+        Remember(missed, arePushed: true);
         Remember(answer, arePushed: false);
+        Push(missed, from, outbox);
         if (answer.Count == 0 || mesh.Find(from) is not { } link)
         {
             return;
