@@ -8,7 +8,7 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>A topic with an owner is not found by its name: it must be carried.</summary>
-    internal Task JoinIfPublicAsync(TopicName topic, CancellationToken stop) =>
+    internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
         JoinAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
 
     internal Task<DeliveryHistory> HistoryAsync(TopicName topic, CancellationToken stop) =>

@@ -156,7 +156,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     public async Task<IActorRef> AttachAsync(
         TopicName topic, string name, Func<TopicActor> create, CancellationToken stop)
     {
-        await JoinIfPublicAsync(topic, stop).ConfigureAwait(false);
+        await JoinByNameAsync(topic, stop).ConfigureAwait(false);
         return await _node.Actors.AttachAsync(new(topic, name, create), stop)
             .ConfigureAwait(false);
     }

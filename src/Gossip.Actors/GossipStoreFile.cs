@@ -127,6 +127,8 @@ public static class GossipStoreFile
         SqliteSchema.Migrate(to, target, SqliteSchema.Migrations);
         salvage.Damaged.UnionWith(SqliteRecount.DamagedPolicies(to).Select(_ => "policies"));
         salvage.Damaged.UnionWith(SqliteRecount.DamagedTopics(to).Select(_ => "topics"));
+        salvage.Damaged.UnionWith(
+            WriteAheadLog.HasLostCommits(file) ? ["any table, in the write-ahead log"] : []);
         if (!force && salvage.Damaged.Except(Replaceable).ToArray() is [_, ..] tables)
         {
             throw new GossipException(
@@ -150,7 +152,7 @@ public static class GossipStoreFile
         : session.Scalar("PRAGMA integrity_check(1)") is string defect and not "ok" ? defect
         : null;
 
-    private static GossipException Hopeless(string file, string why) => new(
+    private static GossipException Unrepairable(string file, string why) => new(
         "store-corrupt",
         $"'{file}' {why}, and cannot be repaired. Restore a backup; or move it away with its -wal "
         + "and -shm files, and join the topics again: peers bring the entries back.");
@@ -161,7 +163,7 @@ public static class GossipStoreFile
         if (new FileInfo(file).Length == 0)
         {
             // SQLite would delete its write-ahead log.
-            throw Hopeless(file, "is empty");
+            throw Unrepairable(file, "is empty");
         }
 
         try
@@ -170,7 +172,7 @@ public static class GossipStoreFile
         }
         catch (SqliteException e) when (e.SqliteErrorCode is raw.SQLITE_NOTADB)
         {
-            throw Hopeless(file, "has lost its first page, or is no store");
+            throw Unrepairable(file, "has lost its first page, or is no store");
         }
         catch (Exception e) when (e is SqliteException or FormatException)
         {

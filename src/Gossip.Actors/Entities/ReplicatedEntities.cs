@@ -32,7 +32,7 @@ public static class ReplicatedEntities
         ArgumentNullException.ThrowIfNull(entity);
         entity.Check();
         Check(node.Options.Retention, topic);
-        await node.JoinIfPublicAsync(topic, stop).ConfigureAwait(false);
+        await node.JoinByNameAsync(topic, stop).ConfigureAwait(false);
         if (topic.IsPublic && await node.HasForgottenAsync(topic, stop).ConfigureAwait(false))
         {
             throw new GossipException(

@@ -42,12 +42,19 @@ public sealed class KeyValueTests : IDisposable
         var same = await InProcess.RunAsync(
             "entity", "shop", "kv", "a/b", "--diff", node.Api, "--data", data);
         Assert.Equal((0, "equal: 2 changes\n"), (same.Code, same.Output));
+        using var apart = await GossipProcess.StartNodeAsync(
+            Path.Combine(data, "apart"), "--config", config);
+        await InProcess.RunAsync("kv", "put", "shop", "a/b", "red", "--api", apart.Api);
+        var other = await InProcess.RunAsync(
+            "entity", "shop", "kv", "a/b", "--diff", apart.Api, "--data", data);
+        Assert.Equal(
+            (1, "not exchanged yet: 2 changes here, 1 there\n"), (other.Code, other.Output));
         using var garbled = await http.GetAsync(new Uri($"{key}?after=7"));
         Assert.Matches("after-invalid", await garbled.Content.ReadAsStringAsync());
         var none = await InProcess.RunAsync(
             "kv", "get", "shop", "a/b", "--data", data,
             "--after", answer.RootElement.GetProperty("position").GetString()!);
         Assert.Equal((1, ""), (none.Code, none.Output));
-        await node.TerminateAsync();
+        await Task.WhenAll(node.TerminateAsync(), apart.TerminateAsync());
     }
 }

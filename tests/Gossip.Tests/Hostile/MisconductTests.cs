@@ -29,7 +29,6 @@ public sealed class MisconductTests
         await using var again = await HostilePeer.ConnectAsync(siege.Target, peer.Keys);
         await again.TrySendAsync(MessageCodec.Encode(again.Hello(), null));
         again.Listen();
-        await again.SayAsync(again.Hello());
         Assert.Equal(GoodbyeCode.Banned, await again.EndAsync());
         Assert.DoesNotContain(again.Heard, m => m is GossipMessage.Hello);
         Assert.Equal(1, siege.Counter("refused.peer-banned"));

@@ -28,6 +28,14 @@ public sealed class WriteAheadLogTests : SqliteTestBase
         crashed.ToList().ForEach(file => File.WriteAllBytes(file.Key, file.Value));
 
         Assert.Equal(isLoss, GossipStoreFile.Verify(Directory, null, Go).Problem is not null);
+        if (isLoss)
+        {
+            // Any of those commits may have been a revocation.
+            var refusal = Assert.Throws<GossipException>(
+                () => GossipStoreFile.Repair(Directory, force: false, null, Go));
+            Assert.Matches("write-ahead log.*--force", refusal.Message);
+        }
+
         Assert.All(crashed, file => Assert.Equal(file.Value, File.ReadAllBytes(file.Key)));
         await using var again = await OpenAsync();
         Assert.Equal(isLoss, again.MovedReason is not null);

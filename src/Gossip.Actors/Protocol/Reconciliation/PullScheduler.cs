@@ -251,7 +251,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         var late = overdue.Length == 0
             ? 0
             : wants.Max(want => overdue.Count(o => o.Running!.Overlaps([want])));
-        late = Math.Max(0, late - (topic.EntryBytes <= CheapBytesMax ? CheapLateMax : 0));
+        late = Math.Max(0, late - (topic.RecentEntryBytes <= CheapBytesMax ? CheapLateMax : 0));
         var patience = offers.Patience * (1 << Math.Min(2 * late, PatienceShiftMax));
         return patience < options.Times.PullTimeout ? patience : options.Times.PullTimeout;
     }

@@ -64,7 +64,7 @@ internal sealed class EntryIngest(
         var state = topic.LogOf(header.Log);
         var isLate = state.IsMissed(header.Seq);
         state.Add(header, entry.Id);
-        topic.EntryBytes = Math.Max(entry.Size, (topic.EntryBytes ?? 0) * 7 / 8);
+        topic.RecentEntryBytes = Math.Max(entry.Size, (topic.RecentEntryBytes ?? 0) * 7 / 8);
         topic.Next.Entries.Add(entry);
         topic.Next.Touched.Add(header.Log);
         if (header.IsPolicy || header.Statement is not null)

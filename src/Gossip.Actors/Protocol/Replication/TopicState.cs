@@ -45,7 +45,7 @@ internal sealed class TopicState
 
     /// <summary>Bytes of the largest recent entry, fading by an eighth an entry; null: none yet.
     /// </summary>
-    public int? EntryBytes { get; set; }
+    public int? RecentEntryBytes { get; set; }
 
     /// <summary>
     /// Whether sessions know with whom the topic is shared: in a topic with an owner, once a policy
