@@ -30,10 +30,13 @@ internal static class CompressedFrame
     /// <summary>Most bytes around the compressed ones: tags, lengths, original size.</summary>
     private const int OverheadBytes = 16;
 
+    /// <summary>Bytes of a large frame that are tried first: enough for a dozen headers.</summary>
+    private const int SampleBytes = 8 * 1024;
+
     /// <summary>Compresses a frame; returns it as it is where that gains nothing.</summary>
     public static byte[] Of(byte[] frame)
     {
-        if (frame.Length < BytesMin)
+        if (frame.Length < BytesMin || (frame.Length > 8 * SampleBytes && !SampleShrinks(frame)))
         {
             return frame;
         }
@@ -111,6 +114,14 @@ internal static class CompressedFrame
             ArrayPool<byte>.Shared.Return(buffer);
         }
     }
+
+    /// <summary>
+    /// Whether the middle of a frame shrinks by a sixteenth. What is encrypted or compressed
+    /// already would cost both sides more time than storing it.
+    /// </summary>
+    private static bool SampleShrinks(byte[] frame) => BrotliEncoder.TryCompress(
+        frame.AsSpan(frame.Length / 2, SampleBytes),
+        stackalloc byte[SampleBytes - SampleBytes / 16], out _, Quality, Window);
 
     /// <summary>Decompresses until the output is full: the rest of a bomb is never made.</summary>
     private static void Decompress(ReadOnlySpan<byte> compressed, Span<byte> whole)

@@ -21,7 +21,7 @@ internal static class PayloadCodec
     private static readonly byte NameTag = Tag(Proto.PayloadHeader.NameFieldNumber);
     private static readonly byte ValueTag = Tag(Proto.PayloadHeader.ValueFieldNumber);
 
-    public static byte[] Encode(IReadOnlyCollection<Payload> payloads)
+    public static byte[] Encode(Payload[] payloads)
     {
         var size = payloads.Sum(p => SizeOfBytes(SizeOf(p)));
         var bytes = GC.AllocateUninitializedArray<byte>(size);
@@ -41,24 +41,21 @@ internal static class PayloadCodec
         return bytes;
     }
 
+    /// <param name="bytes">A payload list.</param>
+    /// <param name="expected">How many payloads to make room for.</param>
     /// <exception cref="FormatException">The bytes are no payload list.</exception>
-    public static ImmutableArray<Payload> Decode(ReadOnlyMemory<byte> bytes)
+    public static ImmutableArray<Payload> Decode(ReadOnlyMemory<byte> bytes, int expected)
     {
-        var payloads = ImmutableArray.CreateBuilder<Payload>(Count(bytes));
-        var list = new ProtobufReader(bytes);
-        while (list.Next())
-        {
-            if (list.Field == Proto.PayloadList.PayloadsFieldNumber)
-            {
-                payloads.Add(ReadPayload(list.Bytes));
-            }
-        }
-
-        return payloads.MoveToImmutable();
+        var payloads = ImmutableArray.CreateBuilder<Payload>(
+            Math.Min(expected, ProtocolLimits.PayloadsPerEntryMax));
+        Read(bytes, payloads);
+        return payloads.DrainToImmutable();
     }
 
     /// <exception cref="FormatException">The bytes are no payload list.</exception>
-    public static int Count(ReadOnlyMemory<byte> bytes)
+    public static int Count(ReadOnlyMemory<byte> bytes) => Read(bytes, null);
+
+    private static int Read(ReadOnlyMemory<byte> bytes, ImmutableArray<Payload>.Builder? payloads)
     {
         var (count, fields) = (0, 0);
         var list = new ProtobufReader(bytes);
@@ -66,32 +63,39 @@ internal static class PayloadCodec
         {
             if (list.Field == Proto.PayloadList.PayloadsFieldNumber)
             {
-                Check(list.Bytes, ref fields);
+                var (data, headers) = Check(list.Bytes, ref fields);
                 if (++count > ProtocolLimits.PayloadsPerEntryMax)
                 {
                     throw new FormatException("The payload list has too many payloads.");
                 }
+
+                payloads?.Add(new(data, headers == 0 ? [] : ReadHeaders(list.Bytes, headers)));
             }
         }
 
         return count;
     }
 
-    /// <summary>Finds all errors that <see cref="ReadPayload"/> would; keeps nothing.</summary>
-    private static void Check(ReadOnlyMemory<byte> bytes, ref int fields)
+    /// <summary>Checks one payload; returns its data, and how many headers it has.</summary>
+    private static (ReadOnlyMemory<byte> Data, int Headers) Check(
+        ReadOnlyMemory<byte> bytes, ref int fields)
     {
+        var (data, headers) = (ReadOnlyMemory<byte>.Empty, 0);
         var reader = new ProtobufReader(bytes);
         while (Next(ref reader, ref fields))
         {
             if (reader.Field == Proto.Payload.HeadersFieldNumber)
             {
                 CheckHeader(reader.Bytes, ref fields);
+                headers++;
             }
             else if (reader.Field == Proto.Payload.DataFieldNumber)
             {
-                _ = reader.Bytes;
+                data = reader.Bytes;
             }
         }
+
+        return (data, headers);
     }
 
     private static void CheckHeader(ReadOnlyMemory<byte> bytes, ref int fields)
@@ -108,26 +112,20 @@ internal static class PayloadCodec
         }
     }
 
-    private static Payload ReadPayload(ReadOnlyMemory<byte> bytes)
+    private static ImmutableArray<KeyValuePair<string, string>> ReadHeaders(
+        ReadOnlyMemory<byte> payload, int count)
     {
-        ReadOnlyMemory<byte> data = default;
-        var reader = new ProtobufReader(bytes);
-        var count = reader.Count(Proto.Payload.HeadersFieldNumber);
-        var headers = count == 0 ? [] : new KeyValuePair<string, string>[count];
+        var headers = new KeyValuePair<string, string>[count];
+        var reader = new ProtobufReader(payload);
         while (reader.Next())
         {
-            switch (reader.Field)
+            if (reader.Field == Proto.Payload.HeadersFieldNumber)
             {
-                case Proto.Payload.DataFieldNumber:
-                    data = reader.Bytes;
-                    break;
-                case Proto.Payload.HeadersFieldNumber:
-                    headers[^count--] = ReadHeader(reader.Bytes);
-                    break;
+                headers[^count--] = ReadHeader(reader.Bytes);
             }
         }
 
-        return new(data, ImmutableCollectionsMarshal.AsImmutableArray(headers));
+        return ImmutableCollectionsMarshal.AsImmutableArray(headers);
     }
 
     private static KeyValuePair<string, string> ReadHeader(ReadOnlyMemory<byte> bytes)

@@ -18,6 +18,7 @@ internal static class NodeProcess
     public static async Task<int> RunAsync(
         Settings settings, Terminal terminal, TimeProvider time, CancellationToken stop)
     {
+        StartupProfile.Begin(settings.Options.DataDirectory);
         var classes = new TopicActorLoader();
         TopicActorRegistration[] actors = [.. settings.Actors.Select(source =>
             new TopicActorRegistration(source.Topic, source.Name, classes.Find(source)))];
@@ -48,6 +49,7 @@ internal static class NodeProcess
         await using var api = await StartApiAsync(starting, settings, logs, time, abandon);
         await using var node = await starting;
         api.Serve(node, settings.Options, time);
+        StartupProfile.End();
         var addressFile = settings.Options.DataDirectory is { } directory
             ? Path.Combine(directory, Settings.ApiAddressFile)
             : null;

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Host.Node;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Benchmarks.Worker;
@@ -63,6 +64,7 @@ internal sealed class NodeWorker : WorkerLoop
             };
         }
 
+        StartupProfile.Begin(options.DataDirectory);
         _node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, _stop.Token);
         _hops = new(_node);
@@ -72,6 +74,7 @@ internal sealed class NodeWorker : WorkerLoop
         var after = question["after"]?.GetValue<long>() ?? topic.Position;
         Receiver.Arm(question["phase"]!.GetValue<int>());
         Receiver.Following = Task.Run(() => FollowAsync(after, _stop.Token));
+        StartupProfile.End();
         return _node.Address!;
     }
 

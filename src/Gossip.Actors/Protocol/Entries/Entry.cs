@@ -126,7 +126,7 @@ public sealed record Entry(SignedHeader SignedHeader, ReadOnlyMemory<byte> Paylo
 
     /// <summary>The payloads for readers; decoded at each call.</summary>
     public ImmutableArray<Payload> Payloads =>
-        PayloadCount == 0 ? [] : EntryFormat.DecodePayloads(PayloadList);
+        PayloadCount == 0 ? [] : Wire.PayloadCodec.Decode(PayloadList, PayloadCount);
 
     /// <summary>Number of payloads that a reader gets.</summary>
     public int PayloadCount => IsErased || Header.Erases ? 0 : Header.PayloadCount;

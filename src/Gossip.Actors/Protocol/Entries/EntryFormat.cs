@@ -74,7 +74,7 @@ public static class EntryFormat
     /// <summary>The payloads are slices of these bytes, which must not change any more.</summary>
     /// <exception cref="FormatException">The bytes are no payload list.</exception>
     public static ImmutableArray<Payload> DecodePayloads(ReadOnlyMemory<byte> bytes) =>
-        PayloadCodec.Decode(bytes);
+        PayloadCodec.Decode(bytes, PayloadCodec.Count(bytes));
 
     internal static Proto.Log Encode(LogId log) => new()
     {
