@@ -171,6 +171,15 @@ public abstract record GossipMessage
         long From, long Through, ImmutableArray<PeerRecord> Peers) : GossipMessage;
 
     /// <summary>
+    /// The newest policy entries and key rotations of a topic, at least one and oldest first, for a
+    /// reader that has not subscribed: its policy may be too old to name the sender.
+    /// </summary>
+    public sealed record PolicyOffer(ImmutableArray<Entry> Entries) : GossipMessage
+    {
+        public TopicId Topic => Entries[0].SignedHeader.Topic;
+    }
+
+    /// <summary>
     /// Asks what became of an entry, named by its id, its slot, or both. With
     /// <paramref name="Node"/> the receiver asks this peer of its own, and passes on the answer.
     /// </summary>

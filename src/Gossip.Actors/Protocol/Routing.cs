@@ -101,6 +101,7 @@ public static class Routing
         GossipMessage.PullRequest(var topic, _, _) => new MachineId.Topic(topic),
         GossipMessage.PullResponse(var topic, _, _, _, _) => new MachineId.Topic(topic),
         GossipMessage.MeshControl(var topic) => new MachineId.Topic(topic),
+        GossipMessage.PolicyOffer offer => new MachineId.Topic(offer.Topic),
         GossipMessage.Heads => new MachineId.VersionVectors(),
         GossipMessage.AntiEntropy => new MachineId.AntiEntropy(),
         GossipMessage.PeersRequest or GossipMessage.PeersResponse => new MachineId.PeerExchange(),

@@ -230,6 +230,10 @@ public abstract record Signal
 
         /// <summary>The links on which it is shared with them.</summary>
         public TopicScope Scope { get; init; }
+
+        /// <summary>Policy entries and key rotations, in no order; none in a public topic.
+        /// </summary>
+        internal ImmutableArray<Entry> Policy { get; init; } = [];
     }
 
     /// <summary>

@@ -80,6 +80,7 @@ public static class MessageCodec
         GossipMessage.PeersResponse => "PeersResponse",
         GossipMessage.EntryQuery => "EntryQuery",
         GossipMessage.EntryReport => "EntryReport",
+        GossipMessage.PolicyOffer => "PolicyOffer",
         _ => throw new System.Diagnostics.UnreachableException(
             $"BUG! {message.GetType().Name} has no name on the wire."),
     };
@@ -88,7 +89,7 @@ public static class MessageCodec
     public static SendPriority ClassOf(GossipMessage message) => message switch
     {
         GossipMessage.Announcement { IsRelayed: false } => SendPriority.Own,
-        GossipMessage.Announcement => SendPriority.Relayed,
+        GossipMessage.Announcement or GossipMessage.PolicyOffer => SendPriority.Relayed,
         GossipMessage.PullResponse or GossipMessage.Heads or GossipMessage.PeersResponse
             or GossipMessage.EntryQuery or GossipMessage.EntryReport => SendPriority.Relayed,
         _ => SendPriority.Control,

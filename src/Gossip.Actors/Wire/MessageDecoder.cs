@@ -63,7 +63,7 @@ internal sealed class MessageDecoder(
         {
             if (reader.Field is not ((>= (int)Field.Hello and <= (int)Field.AntiEntropy)
                 or (int)Field.PeersRequest or (int)Field.PeersResponse
-                or (>= (int)Field.Graft and <= (int)Field.EntryReport)))
+                or (>= (int)Field.Graft and <= (int)Field.PolicyOffer)))
             {
                 continue;
             }
@@ -104,6 +104,7 @@ internal sealed class MessageDecoder(
             Field.PeersResponse => PeersResponse(body),
             Field.EntryQuery => EntryTraceFormat.Query(Resolve(body), body),
             Field.EntryReport => EntryTraceFormat.Report(Resolve(body), body),
+            Field.PolicyOffer => PolicyOffer(body),
             _ => AntiEntropy(body),
         };
         return new(message, _items.Dropped);
@@ -129,6 +130,23 @@ internal sealed class MessageDecoder(
         }
 
         return new(topic, entries.DrainToImmutable(), proofs.DrainToImmutable());
+    }
+
+    private GossipMessage.PolicyOffer PolicyOffer(ReadOnlyMemory<byte> body)
+    {
+        var entries = ImmutableArray.CreateBuilder<Entry>();
+        var reader = new ProtobufReader(body);
+        while (reader.Next())
+        {
+            if (reader.Field == Proto.PolicyOffer.EntriesFieldNumber)
+            {
+                _items.TakeEntry(reader.Bytes, entries);
+            }
+        }
+
+        return entries.Count > 0
+            ? new(entries.DrainToImmutable())
+            : throw new FormatException("An offer of policy has no entry.");
     }
 
     private GossipMessage.PullRequest PullRequest(ReadOnlyMemory<byte> body)

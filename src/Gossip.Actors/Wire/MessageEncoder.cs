@@ -49,6 +49,10 @@ internal static class MessageEncoder
         {
             EntryReport = EntryTraceFormat.Encode(report, Token(report.Topic, names)),
         },
+        GossipMessage.PolicyOffer(var entries) => new Proto.Frame
+        {
+            PolicyOffer = new() { Entries = { entries.Select(Of) } },
+        },
         _ => throw new UnreachableException(),
     };
 

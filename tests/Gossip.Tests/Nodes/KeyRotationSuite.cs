@@ -78,6 +78,26 @@ public abstract class KeyRotationSuite
     }
 
     [Fact]
+    public async Task A_member_that_was_away_follows_an_owner_whose_new_key_it_never_heard_of()
+    {
+        await using var cluster = NewCluster();
+        var a = await cluster.StartAsync("a", null);
+        var b = await cluster.StartAsync("b", null, a);
+        var plans = await a.Policies.CreateAsync("plans", new(), CancellationToken.None);
+        await a.Policies.InviteAsync(plans.Name, b.Did, new(), CancellationToken.None);
+        await b.JoinAsync(plans, CancellationToken.None);
+        await CanWriteAsync(b, plans.Name, "before");
+        await cluster.StopAsync(b);
+
+        await a.PublishAsync(plans.Name, "meanwhile"u8.ToArray(), CancellationToken.None);
+        await a.RotateKeyAsync(CancellationToken.None);
+        await cluster.StopAsync(a);
+        a = await cluster.StartAsync(
+            "a", o => o with { Times = o.Times with { PingInterval = o.Times.RoundInterval } });
+        await PayloadsAsync(await cluster.StartAsync("b", null, a), plans.Name, 2);
+    }
+
+    [Fact]
     public async Task What_was_begun_is_finished_by_the_next_start()
     {
         await using var cluster = NewCluster();

@@ -242,6 +242,40 @@ public sealed class KeyRotationStatementTests
         Assert.Single(rig.Written);
     }
 
+    [Fact]
+    public void A_log_of_an_earlier_incarnation_is_not_ended_since_peers_may_hold_more()
+    {
+        var rig = new ReplicaRig(_owner.Topic, Ann);
+        rig.Announce(_founding, _invite, _anns[0]);
+        rig.Rotate(Cat);
+        rig.Announce(_anns[1]);
+        Assert.Contains(_anns[1].Dot, rig.Delivered);
+        Assert.True(rig.Readers.Allow(Cat.Self));
+    }
+
+    [Fact]
+    public void An_offer_brings_policy_in_any_order_and_no_content()
+    {
+        var rig = Rig(_founding);
+        rig.Say(new GossipMessage.PolicyOffer([End(Ann, Cat, _anns[^1]), .. _anns, _invite]));
+        rig.Restart();
+        Assert.True(rig.Readers.Allow(Cat.Self));
+        Assert.Empty(rig.Delivered);
+    }
+
+    [Fact]
+    public void An_offer_gives_a_replaced_key_no_way_back_and_a_forger_no_answer()
+    {
+        var (rig, thief) = (Rig(_founding, _invite, End(Ann, Cat, null)), new SimulatedKeys(6));
+        var forged = Invite(thief.Self, _invite);
+        rig.Told.Clear();
+        rig.Say(new GossipMessage.PolicyOffer([End(Ann, thief, null, incarnation: 2)]));
+        rig.Say(new GossipMessage.PolicyOffer(
+            [Entry.Sign(forged.Header, forged.PayloadList, thief)]));
+        Assert.False(rig.Readers.Allow(thief.Self));
+        Assert.Empty(rig.Told);
+    }
+
     private Entry Invite(Did who, Entry prev) =>
         _owner.Say(new PolicyChange.Invitation(who, true, 0, ""), prev);
 

@@ -164,7 +164,7 @@ public sealed class MessageCodecTests
 
         Assert.Equal(["Announcement"], classes[SendPriority.Own]);
         Assert.Equal(
-            ["PullResponse", "Heads", "PeersResponse", "EntryQuery", "EntryReport"],
+            ["PullResponse", "Heads", "PeersResponse", "EntryQuery", "EntryReport", "PolicyOffer"],
             classes[SendPriority.Relayed]);
         Assert.Equal(13, classes[SendPriority.Control].Count());
     }

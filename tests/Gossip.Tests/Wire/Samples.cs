@@ -47,6 +47,7 @@ internal sealed class Samples(int seed)
         new GossipMessage.EntryQuery(
             Topic, _random.Next(), new(AnyHash()), new(Log(), _random.Next(1, 9)), Did()),
         new GossipMessage.EntryReport(Topic, _random.Next(), Trace()),
+        new GossipMessage.PolicyOffer([Entry()]),
     ];
 
     public Entry Entry() => Entry(_random.Next(1, 50), _random.Next(0, 200));

@@ -49,6 +49,11 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         {
             Readers = topic.Permissions.Readers,
             Scope = topic.Scope,
+
+            // Every copy of the policy names the founder. No byte leaves before it is durable.
+            Policy = topic.Name.IsPublic || self.Did.Equals(topic.Name.Owner)
+                ? []
+                : [.. topic.Policy.All.Except(topic.Next.Policies)],
         });
         topic.IsScopeTold = topic.Permissions is { IsPublic: true } or { Terms: not null };
         TellTerms(outbox);

@@ -34,6 +34,8 @@ internal sealed class TopicPolicyLog
     /// <summary>Permissions as of the last <see cref="Settle"/>.</summary>
     public Permissions Permissions { get; private set; }
 
+    public IEnumerable<Entry> All => _held.Values.Select(e => e.Entry).Concat(_keySuccession.All);
+
     public bool Holds(EntryId id) => _held.ContainsKey(id) || _keySuccession.Holds(id);
 
     /// <summary>

@@ -45,14 +45,17 @@ internal sealed class KeyRotationWriter(TopicState topic, LocalAuthor author, Lo
         return ends;
     }
 
-    /// <summary>The logs to end, as they are before the first one ends.</summary>
+    /// <summary>
+    /// The logs to end, as they are before the first one ends. Not those of earlier incarnations:
+    /// after a restore peers may hold more of them, and an end here would be a fork.
+    /// </summary>
     private LogId[] Open() =>
     [
         .. topic.Permissions.RotatesUnder(author.Did).SelectMany(invitation =>
         {
             LogId[] open = [.. topic.Logs.Values
                 .Where(s => s.Log.Author.Equals(author.Did) && s.Log.Invitation == invitation
-                    && s.CanGoOn && s.Holdings.Last > 0)
+                    && s.Log.Incarnation == own.Incarnation && s.CanGoOn && s.Holdings.Last > 0)
                 .Select(s => s.Log)];
             return open.Length > 0 || topic.Policy.IsRotated(invitation, author.Did)
                 ? open

@@ -17,6 +17,8 @@ internal sealed class KeySuccession
 
     public bool IsEmpty => _held.Count == 0;
 
+    public IEnumerable<Entry> All => _byOld.Values.SelectMany(rotations => rotations);
+
     public bool Holds(EntryId id) => _held.Contains(id);
 
     /// <summary>Adds a rotation that is not held yet.</summary>

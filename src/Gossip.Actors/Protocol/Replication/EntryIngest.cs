@@ -41,6 +41,18 @@ internal sealed class EntryIngest(
         }
     }
 
+    /// <summary>Takes what counts of an offer; the policy is applied after each run.</summary>
+    public void Take(
+        Link link, GossipMessage.PolicyOffer offer, Action<Outbox> followPolicy, Outbox outbox)
+    {
+        foreach (var run in PolicyOffers.Accept(offer, topic, rules))
+        {
+            outbox.Count(
+                Counter.EntriesReceived, run.Count(e => Judge(link, e, isSigned: true, outbox)));
+            followPolicy(outbox);
+        }
+    }
+
     public void TakeHeaders(Link link, ImmutableArray<SignedHeader> headers, Outbox outbox)
     {
         foreach (var header in headers)

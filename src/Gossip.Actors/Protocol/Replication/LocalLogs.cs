@@ -28,6 +28,8 @@ internal sealed class LocalLogs(
 
     public bool IsIdle => Content.IsIdle && Policy.IsIdle;
 
+    public ulong Incarnation => _incarnation;
+
     public bool IsOurs(LogId log) => log == Content.Log || log == Policy.Log;
 
     /// <summary>

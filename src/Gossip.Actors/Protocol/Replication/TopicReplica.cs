@@ -177,6 +177,10 @@ public sealed class TopicReplica : IStateMachine
                 _ingest.Take(link, entries, said.Proofs, bytes, outbox);
                 _lanes.Relay(link, [.. _topic.Next.Entries.Skip(before)], outbox);
                 break;
+            case Signal.Received(var link, _, GossipMessage.PolicyOffer offer, var bytes):
+                _ingest.Take(link, offer, FollowPolicy, outbox);
+                outbox.Add(new Effect.Credit(link, bytes));
+                break;
             case Signal.Received or Signal.DigestsReceived or Signal.PullExpired or Signal.Refetch
                 or Signal.Subscribed or Signal.PeerDown or Signal.PeerRestrictions:
                 _lanes.Hear(signal, now, outbox);

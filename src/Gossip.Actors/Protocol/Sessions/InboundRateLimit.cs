@@ -37,6 +37,9 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
                 (entries, proofs) = Cut(said.Entries, said.Proofs, now, outbox);
                 var headers = First(said.Headers, Verify(said.Headers.Length, now, outbox));
                 return said with { Entries = entries, Headers = headers, Proofs = proofs };
+            case GossipMessage.PolicyOffer said:
+                entries = Cut(said.Entries, [], now, outbox).Entries;
+                return entries.IsEmpty ? null : said with { Entries = entries };
             case GossipMessage.Heads said:
                 var rows = First(
                     said.Rows, Take(LimitKind.PeerRows, said.Rows.Length, now, outbox));

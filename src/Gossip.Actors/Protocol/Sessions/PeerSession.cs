@@ -118,6 +118,9 @@ public sealed class PeerSession(
                 // The receiver of this signal returns the credit.
                 outbox.Tell(new Signal.Received(link, established.Peer.Did, message, bytes));
                 return;
+            case (State.Established, GossipMessage.PolicyOffer offer) when _topics.Takes(offer):
+                outbox.Tell(new Signal.Received(link, proven, offer, bytes));
+                return;
             case (State.Greeting, GossipMessage.Hello hello):
                 Meet(hello, outbox);
                 break;
@@ -148,7 +151,7 @@ public sealed class PeerSession(
             case (State.Established, GossipMessage.Ping(var token)):
                 Say(new GossipMessage.Pong(token), outbox);
                 break;
-            case (State.Established, GossipMessage.Pong) or (_, null):
+            case (State.Established, GossipMessage.Pong or GossipMessage.PolicyOffer) or (_, null):
                 break;
             case (State.Greeting, _):
                 // Nobody's fault: a hello can be lost while connections are replaced.
@@ -265,6 +268,7 @@ public sealed class PeerSession(
         if (_state is State.Established established)
         {
             ShareWaiting(established, now, outbox);
+            _topics.OfferPolicies(established.Names, outbox);
         }
 
         if (_state is not State.Closed)

@@ -8,6 +8,10 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 {
+    /// <summary>Offers of policy at a time: the largest ones fill a quarter of the default queue.
+    /// </summary>
+    private const int OffersMax = 4;
+
     private readonly SortedDictionary<TopicId, Signal.TopicCarried> _carried = [];
     private readonly SortedSet<TopicId> _subscribed = [];
     private readonly HashSet<Hash> _tokens = [];
@@ -17,6 +21,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     /// <summary>Topics of which the peer has forgotten that we carry them.</summary>
     private readonly HashSet<TopicId> _forgotten = [];
+
+    /// <summary>Topics whose policy the peer was not offered since it last changed.</summary>
+    private readonly SortedSet<TopicId> _unoffered = [];
 
     /// <summary>Whether the peer reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; set; }
@@ -43,7 +50,31 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         && carried.Readers.Allow(peer) && !Locality.IsWithin(carried.Scope);
 
     /// <summary>Records a carried topic; <see cref="Offer"/> tells the peer.</summary>
-    public void Carry(Signal.TopicCarried carried) => _carried[carried.Topic] = carried;
+    public void Carry(Signal.TopicCarried carried)
+    {
+        _carried[carried.Topic] = carried;
+        _ = carried.Policy.IsEmpty
+            ? _unoffered.Remove(carried.Topic)
+            : _unoffered.Add(carried.Topic);
+    }
+
+    /// <summary>For topics that the peer may read and has not named: see <see
+    /// cref="PolicyOffers"/>.</summary>
+    public void OfferPolicies(TopicTokens names, Outbox outbox)
+    {
+        foreach (var topic in _unoffered
+            .Where(topic => names.Knows(topic) && !_tokens.Contains(names.TokenOf(topic).Hash))
+            .Take(OffersMax).ToArray())
+        {
+            _unoffered.Remove(topic);
+            Say(PolicyOffers.Of(_carried[topic].Policy), names, outbox);
+        }
+    }
+
+    /// <summary>Whether its topic is carried, has an owner, and the link is in its scope.</summary>
+    public bool Takes(GossipMessage.PolicyOffer offer) =>
+        _carried.TryGetValue(offer.Topic, out var carried)
+        && !carried.Name.IsPublic && Locality.IsWithin(carried.Scope);
 
     /// <summary>Names every topic that is shared with this peer.</summary>
     public void Open(Did peer, TopicTokens names, Outbox outbox)

@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Brings a policy up to date that is too old to name the peer at hand: that of a node which was
+/// restored, or away during an invitation or a key rotation. Such a node must not even admit that
+/// it carries the topic, so the peer offers its policy unasked, and gets no answer.
+/// </summary>
+internal static class PolicyOffers
+{
+    /// <summary>The newest entries that fit one message: several hundred.</summary>
+    public static GossipMessage.PolicyOffer Of(ImmutableArray<Entry> policy) => new(
+    [
+        .. MessageCodec.Split(
+            policy.OrderByDescending(e => (e.Header.Time, e.Header.Seq, e.Id)),
+            e => e.Size + WireLimits.ItemOverheadBytes).First().Reverse(),
+    ]);
+
+    /// <summary>
+    /// Returns the new entries in runs of one author; apply each before the next is taken. Only
+    /// authors count that may read by then, and so could have brought the entry themselves: a key
+    /// that was replaced or revoked gains nothing. A bad entry ends it, and nobody is blamed, since
+    /// that would be an answer.
+    /// </summary>
+    public static IEnumerable<Entry[]> Accept(
+        GossipMessage.PolicyOffer offer, TopicState topic, EntryValidator rules)
+    {
+        var left = offer.Entries.Distinct()
+            .Where(e => e.Header.IsPolicy || e.Header.Statement is not null)
+            .Where(e => !topic.Policy.Holds(e.Id)).ToList();
+        while (left.FindIndex(e => topic.Permissions.Readers.Allow(AuthorOf(e))) is >= 0 and var at)
+        {
+            Entry[] run = [.. left.Skip(at).TakeWhile(e => AuthorOf(e).Equals(AuthorOf(left[at])))];
+            if (!run.All(e => rules.RefusalOf(e) is null && rules.IsSigned(e)))
+            {
+                yield break;
+            }
+
+            left.RemoveRange(at, run.Length);
+            yield return run;
+        }
+    }
+
+    private static Did AuthorOf(Entry entry) => entry.Header.Log.Author;
+}
