@@ -7,6 +7,10 @@ namespace Gossip.Actors;
 /// <summary>What replicated entities need of their node, beside its public operations.</summary>
 public sealed partial class GossipNode
 {
+    /// <summary>The last fault of an entity's class since the start; health is degraded then.
+    /// </summary>
+    internal string? EntityFault { get; set; }
+
     /// <summary>A topic with an owner is not found by its name: it must be carried.</summary>
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
         JoinAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
@@ -30,6 +34,32 @@ public sealed partial class GossipNode
     /// <summary>Whether others are invited to a topic, and none of them is connected.</summary>
     internal bool IsCutOff(TopicName topic) => PolicyOf(topic) is { Invitations.IsEmpty: false }
         && _node.Outputs.Status.Latest<StatusView.Topic>(IdOf(topic))?.Lags is not [_, ..];
+
+    /// <summary>The last position, if a round has found the topic equal with a connected peer's.
+    /// </summary>
+    internal long? PositionIfCompared(TopicName topic) =>
+        _node.Outputs.Status.Latest<StatusView.Topic>(IdOf(topic))?.Lags
+            .Any(lag => lag.ComparedAt > 0) is true
+            ? _node.Outputs.Watermarks.Of(IdOf(topic))
+            : null;
+
+    /// <summary>Completes when <see cref="PolicyOf"/> is as new as the entry at a position.
+    /// </summary>
+    internal Task PolicyReachesAsync(TopicName topic, long position, CancellationToken stop) =>
+        _node.Outputs.Watermarks.WaitBeyondAsync(IdOf(topic), position - 1, stop);
+
+    /// <summary>Whether a log is of this node's key, or was ended by a rotation that led to it.
+    /// </summary>
+    internal bool HasWritten(TopicName topic, LogId log)
+    {
+        var closures = _node.Outputs.Closures.GetValueOrDefault(IdOf(topic), []);
+        return log.Author.Equals(Did) || Successors(ended => ended == log).Any(next => KeySuccession
+            .Follow(next, key => Successors(ended => ended.Author.Equals(key))).Contains(Did));
+
+        IEnumerable<Did> Successors(Func<LogId, bool> isEnded) => closures
+            .Where(closure => isEnded(closure.Log))
+            .Select(closure => closure.Proof.Statement?.Successor).OfType<Did>();
+    }
 
     internal PolicyView? PolicyOf(TopicName topic) =>
         _node.Outputs.Status.Latest<StatusView.Policy>(IdOf(topic))?.Said;

@@ -48,7 +48,9 @@ public sealed partial class GossipNode
                 $"This node does not carry the topic of {id} any more: join it, then erase.");
         }
 
-        if (await _node.AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, store, stop))
+        var policy = _node.Outputs.Status.Latest<StatusView.Policy>(entry.SignedHeader.Topic)?.Said;
+        if (await _node
+            .AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))
             .ConfigureAwait(false))
         {
             throw new GossipException(

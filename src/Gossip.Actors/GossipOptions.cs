@@ -101,6 +101,8 @@ public sealed record GossipOptions
 
     public GossipRetentionOptions Retention { get; init; } = new();
 
+    public GossipEntityOptions Entities { get; init; } = new();
+
     public GossipAntiEntropyOptions AntiEntropy { get; init; } = new();
 
     public GossipMeshOptions Mesh { get; init; } = new();
@@ -160,6 +162,7 @@ public sealed record GossipOptions
         refusals.AddRange(Reputation.Refusals());
         refusals.AddRange(Rates.Refusals());
         refusals.AddRange(Retention.Refusals());
+        refusals.AddRange(Entities.Refusals());
         refusals.AddRange(AntiEntropy.Refusals());
         refusals.AddRange(Mesh.Refusals());
         refusals.AddRange(Discovery.Refusals());

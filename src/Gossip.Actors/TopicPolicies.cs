@@ -55,10 +55,17 @@ public sealed class TopicPolicies
                 "policy-terms", $"entries-max: 0 (no limit) to 2^53, not {terms.EntriesMax}.");
         }
 
+        if (terms is { Checkpoints: true } and not { Writes: true, EntriesMax: 0 })
+        {
+            throw new GossipException("policy-terms", "A checkpointer writes, without a limit.");
+        }
+
         return GovernAsync(
             topic,
-            new PolicyCommand.Invite(
-                who, terms.Writes, terms.EntriesMax, AddressOf(terms.Address)),
+            new PolicyCommand.Invite(who, terms.Writes, terms.EntriesMax, AddressOf(terms.Address))
+            {
+                Checkpoints = terms.Checkpoints,
+            },
             stop);
     }
 
@@ -164,6 +171,12 @@ public sealed class TopicPolicies
 public sealed record TopicInvitation
 {
     public bool Writes { get; init; } = true;
+
+    /// <summary>
+    /// Whether it writes the checkpoints of replicated entities from now on, in place of the
+    /// founder or of who did before. It can then set any state. Only the owner grants this.
+    /// </summary>
+    public bool Checkpoints { get; init; }
 
     /// <summary>Most entries in each of its logs, by sequence number; 0: no limit.</summary>
     public long EntriesMax { get; init; }

@@ -10,16 +10,17 @@ namespace Gossip.Actors.Entities;
 public sealed class EventContext
 {
     private readonly PlacedChange _placed;
+    private readonly EventId _id;
 
     internal EventContext(PlacedChange placed, int index, bool isConcurrent)
     {
         _placed = placed;
         IsConcurrent = isConcurrent;
         var change = placed.Change;
-        Id = new(change.Log, change.Seq, change.Payload, index);
+        _id = new(change.Log, change.Seq, change.Payload, index);
     }
 
-    public EventId Id { get; }
+    public EventId Id => Use(_id);
 
     /// <summary>The node that wrote the event, proven by its signature.</summary>
     public Did Author => _placed.Change.Author;
@@ -28,7 +29,7 @@ public sealed class EventContext
     /// The writer's clock, or the time of the newest event that it had applied if that is later.
     /// </summary>
     public DateTimeOffset Time => DateTimeOffset.FromUnixTimeMilliseconds(
-        Math.Min(ProtocolLimits.TimeMax, _placed.Place.Milliseconds));
+        Math.Min(ProtocolLimits.TimeMax, Use(_placed.Place.Milliseconds)));
 
     /// <summary>
     /// Whether an event that stands earlier in the order was unknown to this event's writer. Of two
@@ -36,8 +37,17 @@ public sealed class EventContext
     /// </summary>
     public bool IsConcurrent { get; }
 
+    /// <summary>Whether id or time were read, which an event has only once it is signed.</summary>
+    internal bool WasPlaceUsed { get; private set; }
+
     /// <summary>Whether the writer of this event had applied that event when it decided.</summary>
-    public bool Saw(EventId other) => other.Log == Id.Log
-        ? other.CompareTo(Id) < 0
+    public bool Saw(EventId other) => other.Log == _id.Log
+        ? other.CompareTo(_id) < 0
         : _placed.SeenOf(other.Log) >= other.Seq;
+
+    private T Use<T>(T value)
+    {
+        WasPlaceUsed = true;
+        return value;
+    }
 }

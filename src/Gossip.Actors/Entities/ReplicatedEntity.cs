@@ -19,7 +19,7 @@ public abstract class ReplicatedEntity
 
     /// <summary>
     /// Version of the state and of what events do to it, stored with each checkpoint. Raise it when
-    /// either changes, on the owner's node last: an older class cannot read its checkpoints.
+    /// either changes, on the checkpointer last: an older class cannot read its checkpoints.
     /// </summary>
     protected internal virtual int StateVersion => 1;
 
@@ -127,8 +127,8 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
         internal string? Refusal { get; }
 
         /// <summary>
-        /// Sets the reply, computed from the state that has the new events in their place. Without
-        /// it the reply is that state.
+        /// Sets the reply, computed from the state that has the new events, and none of a later
+        /// command on this node. Without it the reply is that state.
         /// </summary>
         public Decision ThenReply(Func<TState, object> answer) => new(Events, answer, Refusal);
     }

@@ -6,8 +6,9 @@ namespace Gossip.Actors.Hosting;
 
 /// <summary>
 /// Two health checks. <c>gossip</c>: whether the node accepts publishes, tested by a write to the
-/// store; degraded if peers cannot connect to it. <c>gossip-caught-up</c>: whether it has been
-/// equal with each connected peer since that connected; otherwise degraded. Healthy without peers.
+/// store; degraded if peers cannot connect to it, or an event of an entity failed.
+/// <c>gossip-caught-up</c>: whether it has been equal with each connected peer since that
+/// connected; otherwise degraded. Healthy without peers.
 /// </summary>
 internal static class GossipHealth
 {
@@ -62,7 +63,8 @@ internal static class GossipHealth
     {
         var reasons = await node.CheckAsync(stop).ConfigureAwait(false);
         return !reasons.IsEmpty ? HealthCheckResult.Unhealthy(string.Join("; ", reasons))
-            : node.Status().NotListening is { } fault ? HealthCheckResult.Degraded(fault)
+            : (node.Status().NotListening ?? node.EntityFault) is { } fault
+                ? HealthCheckResult.Degraded(fault)
             : HealthCheckResult.Healthy();
     }
 

@@ -103,7 +103,12 @@ public abstract record Signal
         : Signal;
 
     /// <summary>Stored segments of the topic, by which retention decides.</summary>
-    public sealed record StorageMeasured(TopicId Topic, ImmutableArray<Segment> Segments) : Signal;
+    public sealed record StorageMeasured(TopicId Topic, ImmutableArray<Segment> Segments) : Signal
+    {
+        /// <summary>Bytes of those that could go if replicated entities did not need them.
+        /// </summary>
+        public long HeldBytes { get; init; }
+    }
 
     /// <summary>The store has recorded the wall clock, which was set by this much.</summary>
     public sealed record ClockFollowed(TimeSpan Leap) : Signal;
@@ -244,6 +249,9 @@ public abstract record Signal
 
     /// <summary>To a topic: these entries are damaged on disk; ask a peer for them.</summary>
     public sealed record Refetch(TopicId Topic, ImmutableArray<Dot> Damaged) : Signal;
+
+    /// <summary>To a topic: whether what its entities need exceeds this node's quota.</summary>
+    public sealed record QuotaChecked(TopicId Topic, bool IsExceeded) : Signal;
 
     /// <summary>To a topic: delete the entries below these slots.</summary>
     public sealed record Trim(TopicId Topic, ImmutableArray<Dot> Floors) : Signal;

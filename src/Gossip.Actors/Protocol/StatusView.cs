@@ -91,8 +91,14 @@ public sealed record PolicyView(
     bool MayGovern,
     string? Problem)
 {
-    /// <summary>Whether this node has the founder's key, or one that replaced it.</summary>
-    internal bool WritesAsOwner { get; init; }
+    /// <summary>Whether this node is the one that writes checkpoints of entities.</summary>
+    internal bool IsCheckpointer { get; init; }
+
+    /// <inheritdoc cref="Permissions.Checkpointing"/>
+    internal ImmutableArray<InvitationId> Checkpointing { get; init; } = [];
+
+    /// <inheritdoc cref="TopicState.IsOverQuota"/>
+    internal bool IsOverQuota { get; init; }
 
     /// <summary>Those that are in force.</summary>
     internal ImmutableArray<InvitationId> Invitations { get; init; } = [];
@@ -100,7 +106,9 @@ public sealed record PolicyView(
     internal static PolicyView Of(Permissions permissions, Did self) =>
         Of(permissions, self, permissions.SeatOf(self)) with
         {
-            WritesAsOwner = permissions.WritesUnder(self) == permissions.OwnersAdmission,
+            IsCheckpointer = permissions.Checkpointer?.Equals(self)
+                ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
+            Checkpointing = [.. permissions.Checkpointing],
             Invitations = [.. permissions.Admitted.Select(invitation => invitation.Under)],
         };
 
@@ -111,7 +119,9 @@ public sealed record PolicyView(
             .. from i in permissions.Admitted
                orderby i.Said.Author
                select new MemberView(
-                   i.Said.Author, i.Said.Writes ? "writer" : "reader", i.Said.EntriesMax,
+                   i.Said.Author,
+                   i.Said.Checkpoints ? "checkpointer" : i.Said.Writes ? "writer" : "reader",
+                   i.Said.EntriesMax,
                    i.Said.Address)
                {
                    IsByTrust = i.Said.IsByTrust,
@@ -139,7 +149,8 @@ public sealed record PolicyView(
                 : null);
 }
 
-/// <summary>Right: reader, writer, delegate, successor or owner-by-succession.</summary>
+/// <summary>Right: reader, writer, checkpointer, delegate, successor or owner-by-succession.
+/// </summary>
 public sealed record MemberView(Did Did, string Right, long EntriesMax, string Address)
 {
     /// <summary>Whether the automatic inviter invited the member.</summary>

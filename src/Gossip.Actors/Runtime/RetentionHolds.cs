@@ -27,21 +27,26 @@ internal sealed class RetentionHolds
         var holds = segments.Any(segment => segment.CanGo)
             ? await HoldsAsync(topic, store, stop).ConfigureAwait(false)
             : [];
-        return new Signal.StorageMeasured(topic, [.. segments.Select(segment => segment with
+        return new Signal.StorageMeasured(
+            topic, [.. segments.Select(s => IsHeld(s) ? s with { CanGo = false } : s)])
         {
-            CanGo = segment.CanGo && holds.All(headOf => segment.FloorAbove <= headOf(segment.Log)),
-        })]);
+            HeldBytes = segments.Where(IsHeld).Sum(segment => segment.Bytes),
+        };
+
+        bool IsHeld(Segment segment) =>
+            segment.CanGo && holds.Any(headOf => segment.FloorAbove > headOf(segment.Log));
     }
 
     /// <summary>
     /// Whether an entry has part of a checkpoint that no settled one has replaced: it may be all
     /// that is left of some events.
     /// </summary>
-    public async Task<bool> IsNeededAsync(Entry entry, IEntryStore store, CancellationToken stop)
+    public async Task<bool> IsNeededAsync(
+        Entry entry, PolicyView? policy, IEntryStore store, CancellationToken stop)
     {
         var (topic, (log, seq)) = (entry.SignedHeader.Topic, entry.Dot);
-        return log.Invitation == InvitationId.OfOwner(topic)
-            && entry.Payloads.Any(p => p.Headers.Any(header => header.Key == "checkpoint"))
+        return policy?.Checkpointing.Contains(log.Invitation) is true
+            && entry.Payloads.Any(p => p.Headers.Any(h => h.Key == Payload.CheckpointHeader))
             && (await HoldsAsync(topic, store, stop).ConfigureAwait(false))
                 .Any(headOf => headOf(log) < seq);
     }

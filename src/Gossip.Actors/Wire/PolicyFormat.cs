@@ -46,6 +46,7 @@ public static class PolicyFormat
                     EntriesMax = (ulong)max,
                     Address = ByteString.CopyFromUtf8(address),
                     ByTrust = invited.IsByTrust,
+                    Checkpoints = invited.Checkpoints,
                 },
             },
             PolicyChange.Appointment(var author, var role) => new()
@@ -171,6 +172,7 @@ public static class PolicyFormat
                 StrictUtf8.GetString(message.Address.Span))
             {
                 IsByTrust = message.ByTrust,
+                Checkpoints = message.Checkpoints,
             }
             : throw new FormatException("An address is longer than any host and port.");
 

@@ -28,6 +28,7 @@ internal sealed class PolicyRoutes(GossipNode node)
                     Writes = asked.Writes ?? true,
                     EntriesMax = asked.EntriesMax ?? 0,
                     Address = asked.Address,
+                    Checkpoints = asked.Checkpoints ?? false,
                 },
                 CancellationToken.None));
         Change(

@@ -24,7 +24,7 @@ internal sealed record CreatedShape(string Topic, string Ref);
 
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record InviteShape(
-    string? Did, bool? Writes, long? EntriesMax, string? Address);
+    string? Did, bool? Writes, long? EntriesMax, string? Address, bool? Checkpoints);
 
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AppointShape(string? Did, string? Role);

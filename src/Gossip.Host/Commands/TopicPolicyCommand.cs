@@ -99,12 +99,13 @@ internal static class TopicPolicyCommand
             "--entries-max", null, "Entries of each log that it writes; 0: no limit.");
         var address = Option<string?>(
             "--address", null, "host:port where other members may dial it.");
+        var checkpoints = Flag("--checkpoints", "It writes the checkpoints of entities.");
         return new Command("invite", "Lets someone read a topic, and write it.")
         {
-            Name, Who, isReader, entriesMax, address,
+            Name, Who, isReader, entriesMax, address, checkpoints,
         }.Asks(HttpMethod.Post, "invite", result => ApiJson.Content(new InviteShape(
             result.GetValue(Who), !result.GetValue(isReader), result.GetValue(entriesMax),
-            result.GetValue(address))));
+            result.GetValue(address), result.GetValue(checkpoints))));
     }
 
     private static Command Appoint()

@@ -54,6 +54,9 @@ internal sealed class Entities : ICase
                 ["of"] = "read",
                 ["try_read_ns"] = Math.Round(TryReadNanoseconds(keys[0]), 1),
             });
+            await ContendedEntity.MeasureAsync(nodes, settings, report);
+            await SleepingEntities.MeasureAsync(
+                () => StartAsync(Path.Combine(folder.FullName, "sleeping"), []), settings, report);
         }
         finally
         {

@@ -57,7 +57,7 @@ internal sealed class PayloadsTarget : PayloadCountTarget
         + 32L * Math.Min(input.Length / 2, ProtocolLimits.PayloadFieldsMax);
 
     public override Func<object?> Decoding(byte[] input) =>
-        () => Typed(() => PayloadCodec.Decode(input));
+        () => Typed(() => EntryFormat.DecodePayloads(input));
 
     public override string Judge(byte[] input, object? result)
     {
@@ -69,7 +69,7 @@ internal sealed class PayloadsTarget : PayloadCountTarget
                 : throw new BrokenPromiseException("counted, and then refused");
         }
 
-        var again = PayloadCodec.Decode(PayloadCodec.Encode(payloads));
+        var again = EntryFormat.DecodePayloads(EntryFormat.EncodePayloads(payloads));
         return counted is int count && count == payloads.Length
             && again.Length == count
             && again.Zip(payloads).All(pair =>

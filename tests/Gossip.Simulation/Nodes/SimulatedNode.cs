@@ -166,6 +166,9 @@ public sealed partial class SimulatedNode
     public void Govern(TopicRef topic, PolicyCommand wish) =>
         Tell(new Signal.Govern(topic.Id, new(++_calls), wish));
 
+    public void Erase(Entry entry) =>
+        Tell(new Signal.Erase(entry.SignedHeader.Topic, new(++_calls), entry.Dot, entry.Id));
+
     public CallId Publish(TopicId id, PublishKey? key, params byte[][] payloads) =>
         Publish(id, key, Array.ConvertAll(payloads, bytes => new Payload(bytes)));
 

@@ -133,10 +133,42 @@ public sealed class CheckpointTests : IDisposable
         Assert.Equal("entity-newer", Assert.Throws<GossipException>(() => StateOf(_member)).Code);
     }
 
+    [Fact]
+    public void A_deleted_entity_is_forgotten_when_it_is_old_and_not_begun_anew_by_a_late_change()
+    {
+        using Model owner = new(0, _ => new Deletable()), away = new(1, _ => new Deletable());
+        owner.Entities.Replica.ForgetDeleted = TimeSpan.FromMilliseconds(100);
+        Write(owner, new("a"));
+        Write(owner, new("a"), id: "kept");
+        away.Receive(owner.Delivered);
+        Write(owner, new("x"), time: 10);
+        owner.Checkpoint(109);
+        Assert.Equal("ax", StateOf(owner).Order);
+        owner.Checkpoint(110);
+        Assert.Equal("", StateOf(owner).Order);
+
+        Array.ForEach(["17", "kept", "new"], id => Write(away, new("b"), id: id));
+        owner.Receive(away.Delivered);
+        for (var time = 200; time <= 202; owner.Checkpoint(time++))
+        {
+            away.Receive(owner.Delivered);
+            Assert.All([owner, away], node => Assert.Equal(
+                ("entity-incomplete", "ab", "b"),
+                (Assert.Throws<GossipException>(() => StateOf(node)).Code,
+                    node.Entities.FoldOf("kept").State.Order,
+                    node.Entities.FoldOf("new").State.Order)));
+        }
+    }
+
     private static Notes StateOf(Model node) => node.Entities.FoldOf("17").State;
 
     private static void Write(Model node, Note note, long time = 1, string id = "17") =>
         node.Publish(node.Entities.Decide(new EntityCommand(id, note))!, time);
+
+    private sealed class Deletable : Notebook
+    {
+        protected internal override bool IsDeleted(Notes state) => state.Order.EndsWith('x');
+    }
 
     private sealed class Second : Notebook
     {

@@ -26,7 +26,7 @@ public sealed partial class SamplesTests
             alone: no winner yet
             ben wins with 12
             """ },
-        { "entity-cart", "1 milk" },
+        { "entity-cart", "paid 1 cake\npaid already\n1 milk" },
         { "entity-post", """
             command-refused: There are 2 texts
             live: tea, and cakes

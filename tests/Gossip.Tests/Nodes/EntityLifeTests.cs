@@ -102,6 +102,69 @@ public sealed class EntityLifeTests
         Assert.Equal("c", (await bens.NextAsync()).Event.Word);
     }
 
+    [Fact]
+    public async Task An_effect_that_is_due_outlasts_a_rotation_of_the_key()
+    {
+        await using var nodes = new Cluster(null);
+        var (before, after) = (new Mailing { Failing = "a" }, new Mailing());
+        var node = await nodes.StartAsync("ann", null);
+        await WriteAsync(await AttachAsync(node, Cluster.Topic, before), "a");
+        var due = await before.NextAsync();
+        await node.RotateKeyAsync(default);
+        await nodes.StopAsync(node);
+        await AttachAsync(await nodes.StartAsync("ann", null), Cluster.Topic, after);
+        Assert.Equal(due.Key, (await after.NextAsync()).Key);
+    }
+
+    [Fact]
+    public async Task A_member_stops_at_its_quota_and_one_that_is_named_writes_checkpoints()
+    {
+        await using var nodes = NewCluster();
+        var owner = await nodes.StartAsync("owner", null);
+        var topic = await owner.Policies.CreateAsync("notes", new() { KeepBytes = 1 }, default);
+        var member = await nodes.StartAsync("member", o => o with
+        {
+            Topics = [topic],
+            Retention = new() { TopicBytesMax = 1000, SweepInterval = Moment },
+        }, owner);
+        await owner.Policies.InviteAsync(topic.Name, member.Did, new(), default);
+        var (owners, members) = (await AttachAsync(owner, topic), await AttachAsync(member, topic));
+        await WriteAsync(owners, "a");
+        await FillAsync(owner, topic);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(
+                member.PolicyOf(topic.Name)!.IsOverQuota && owner.IsCutOff(topic.Name)),
+            () => "it is still replicated");
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => WriteAsync(members, "b"));
+        Assert.Matches("entity-incomplete .*Raise the quota", $"{refusal.Code} {refusal.Message}");
+
+        // The owner, whose events settle for a week, writes none.
+        await nodes.StopAsync(member);
+        await owner.Policies.InviteAsync(
+            topic.Name, member.Did, new() { Checkpoints = true }, default);
+        Assert.False(owner.PolicyOf(topic.Name)!.IsCheckpointer);
+        member = await nodes.StartAsync("member", Sweeping(Moment), owner);
+        members = await AttachAsync(member, topic);
+        await TrimmedAsync(member, topic);
+        var written = await WriteAsync(members, "b");
+        Assert.Equal("abc", ((Notes)(await WriteAsync(owners, "c", written.Position)).Value).Order);
+    }
+
+    [Fact]
+    public async Task A_node_that_waits_for_peers_decides_on_what_they_have()
+    {
+        var network = new MemoryNetwork();
+        await using var nodes = NewCluster(network);
+        network.Cut("ann", "ben");
+        var ann = await nodes.StartAsync("ann", null);
+        var ben = await nodes.StartAsync(
+            "ben", o => o with { Entities = new() { WaitForPeers = true } }, ann);
+        var waiting = WriteAsync(await AttachAsync(ben, Cluster.Topic), "b");
+        await WriteAsync(await AttachAsync(ann, Cluster.Topic), "a");
+        network.Heal("ann", "ben");
+        Assert.Equal("ab", ((Notes)(await waiting).Value).Order);
+    }
+
     private static Cluster NewCluster(MemoryNetwork? network = null) => new(network ?? new())
     {
         Tune = (_, o) => o with { Times = o.Times with { AcksTimeout = Deadline } },

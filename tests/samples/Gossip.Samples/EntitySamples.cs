@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 
@@ -11,10 +12,18 @@ public static class EntitySamples
     public static async Task CartAsync(TextWriter output, CancellationToken stop)
     {
         await using var partition = await Partition.StartAsync(stop);
-        var (one, other) = await AttachAsync(partition, _ => new Cart(), stop);
+        var payments = new Payments();
+        var (one, other) = await AttachAsync(partition, _ => new Cart(payments), stop);
         await one.AskAsync<CartState>("17", new Add("tea", 2), stop);
         await one.AskAsync<CartState>("17", new Clear(), stop);
         await other.AskAsync<CartState>("17", new Add("milk", 1), stop);
+
+        foreach (var site in new[] { one, other })
+        {
+            await site.AskAsync<CartState>("18", new Add("cake", 1), stop);
+            await site.AskAsync<CartState>("18", new CheckOut(), stop);
+            await output.WriteLineAsync(await payments.Answers.Reader.ReadAsync(stop));
+        }
 
         partition.Heal();
         await output.WriteLineAsync(
@@ -94,5 +103,15 @@ public static class EntitySamples
         }
 
         throw new OperationCanceledException(stop);
+    }
+
+    private sealed class Payments : IPayments
+    {
+        private readonly HashSet<string> _keys = [];
+
+        public Channel<string> Answers { get; } = Channel.CreateBounded<string>(1);
+
+        public Task ChargeAsync(string key, string order, CancellationToken stop) => Answers.Writer
+            .WriteAsync(_keys.Add(key) ? $"paid {order}" : "paid already", stop).AsTask();
     }
 }

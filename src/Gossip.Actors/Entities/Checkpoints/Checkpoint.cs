@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Gossip.Actors.Entities.History;
 
 namespace Gossip.Actors.Entities.Checkpoints;
 
 /// <summary>
-/// The states of all entities of a class after the events of a frontier. The topic's owner writes
+/// The states of all entities of a class after the events of a frontier. The checkpointer writes
 /// this manifest, then a <see cref="CheckpointPart"/> for each entity; it counts on a node once all
 /// of them are there. Every other event comes after it, however old it is.
 /// </summary>
@@ -19,12 +20,15 @@ internal sealed record Checkpoint(
     long Id, long Previous, Frontier Frontier, int StateVersion, long Parts, long Bytes)
 {
     /// <summary>Header of the manifest: the class's name, a slash, and the id.</summary>
-    public const string Header = "checkpoint";
+    public const string Header = Protocol.Payload.CheckpointHeader;
 
     /// <summary>Header that a part has beside that one: the entity's id.</summary>
     public const string PartHeader = "checkpoint-of";
 
     public static readonly Checkpoint None = new(0, 0, Frontier.Empty, 0, 0, 0);
+
+    /// <summary>Whether this one, or an earlier one, may have left out deleted entities.</summary>
+    public bool Forgets { get; init; }
 
     /// <summary>
     /// Whether this one counts rather than the other. The one that contains more does, not the
@@ -37,7 +41,12 @@ internal sealed record Checkpoint(
 /// <summary>One entity in a checkpoint; see <see cref="FoldSnapshot{TState}"/>.</summary>
 internal sealed record CheckpointPart(
     JsonElement State, long Count, UInt128 Digest, ImmutableArray<NewestChange> Newest,
-    ImmutableArray<AuthorCommand> CommandIds);
+    ImmutableArray<AuthorCommand> CommandIds)
+{
+    /// <summary>Whether it was changed by a node that knew it before it was forgotten.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsIncomplete { get; init; }
+}
 
 /// <summary>An entity of which a checkpoint and its events give different states.</summary>
 internal sealed record Dispute(string Entity, int StateVersion);

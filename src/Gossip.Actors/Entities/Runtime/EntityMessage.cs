@@ -17,7 +17,7 @@ internal abstract record EntityMessage
     /// <summary>Answer with an <see cref="EntityReport"/>.</summary>
     public sealed record Inspect(string Id) : EntityMessage;
 
-    /// <summary>The events of a command were stored; null: they were not, or it is unknown.
+    /// <summary>A batch was stored, with its first receipt; null: it was not, or it is unknown.
     /// </summary>
     public sealed record Stored(string Id, Receipt? Receipt, Exception? Fault) : EntityMessage;
 
@@ -32,6 +32,12 @@ internal abstract record EntityMessage
 
     /// <summary>A command has waited long enough for the event that it comes after.</summary>
     public sealed record WaitOver(AskedCommand Asked) : EntityMessage;
+
+    /// <summary>Time to look whether the topic was compared with a peer's.</summary>
+    public sealed record PeersDue : EntityMessage;
+
+    /// <summary>Whether it was, and the index has all that this brought.</summary>
+    public sealed record PeersLooked(bool IsCaughtUp) : EntityMessage;
 
     /// <summary>A page of a checkpoint is published, or why it is not.</summary>
     public sealed record PagePublished(Exception? Fault) : EntityMessage;

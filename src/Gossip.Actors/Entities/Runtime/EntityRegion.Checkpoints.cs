@@ -23,15 +23,20 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             .Any(log => !_host.Node.RevokedLogsOf(_host.Topic).Select(EventId.LogOf).Contains(log));
 
     /// <summary>
-    /// Not while the owner is cut off: it may run from a backup, and lack its last checkpoint.
+    /// Not while this node is cut off: it may run from a backup, and lack its last checkpoint.
     /// </summary>
     private bool IsCheckpointer =>
-        _host.Node.PolicyOf(_host.Topic) is { WritesAsOwner: true, Terms: { } terms }
+        _host.Node.PolicyOf(_host.Topic) is { IsCheckpointer: true, Terms: { } terms }
         && (terms.Keep > TimeSpan.Zero || terms.KeepBytes > 0)
         && !_host.Node.IsCutOff(_host.Topic);
 
     private void ThrowIfIncomplete()
     {
+        if (_host.Node.PolicyOf(_host.Topic) is { IsOverQuota: true, Problem: var problem })
+        {
+            throw new GossipException("entity-incomplete", $"'{_host.Topic}': {problem}");
+        }
+
         if (IsIncomplete)
         {
             throw new GossipException(
@@ -67,6 +72,11 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
 
         Release(checkpoints.Released);
         WarnOfDispute();
+        if (_host.Node.PolicyOf(_host.Topic) is { IsOverQuota: true })
+        {
+            _live.Values.ToList().ForEach(Forget);
+        }
+
         var isDue = isOver && checkpoints.IsWorthwhile(period.Held);
         if ((isDue || checkpoints.IsErased) && _writing is null && IsCheckpointer && !IsIncomplete)
         {
@@ -110,10 +120,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     {
         if (_index.Checkpoints.Disputed is var (id, _))
         {
-            Context.GetLogger().Error(
-                "{0}/{1} has another state in a checkpoint than its events give here, so they are "
-                + "kept: Apply is no pure function, or changed without a new StateVersion",
-                _host.Type, id);
+            Alarm($"{_host.Type}/{id} has another state in a checkpoint than its events give here, "
+                + "so they are kept: Apply is no pure function, or changed without a new "
+                + "StateVersion");
         }
     }
 

@@ -37,11 +37,19 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
     public EntityRegion(ReplicatedEntity<TCommand, TEvent, TState> entity, EntityHost host)
     {
         (_entity, _host, _index) = (entity, host, EntityIndex.Open(host.IndexFile));
-        _replica = new(entity, host.Node.Find(host.Topic)!.Value, _index);
+        _replica = new(entity, host.Node.Find(host.Topic)!.Value, _index)
+        {
+            MayCheckpoint = under =>
+                host.Node.PolicyOf(host.Topic)?.Checkpointing.Contains(under) is true,
+            ForgetDeleted = host.Node.Options.Entities.ForgetDeleted,
+            Rules = { OnImpure = host.Node.Options.Entities.Verify ? Alarm : null },
+        };
         _effects = entity.HasSideEffects ? new(entity, host, StableSelf) : null;
         State(Save, Restore);
         Receive<EntityCommand>(command => Guard(Sender, () => Take(new(command, Sender))));
         Receive<EntityMessage.WaitOver>(GiveUp);
+        Receive<EntityMessage.PeersDue>(_ => LookForPeers());
+        Receive<EntityMessage.PeersLooked>(EndWaitForPeers);
         Receive<EntityMessage.PagePublished>(page => WriteCheckpoint(page.Fault));
         Receive<EntityMessage.Stored>(Finish);
         Receive<EntityMessage.Watch>(watch => Guard(Sender, () => Watch(watch)));
@@ -66,6 +74,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             nameof(EntityMessage.SweepDue), new EntityMessage.SweepDue(),
             idle < settle ? idle : settle);
         _ = _effects is null ? null : Task.Run(() => _effects.RunAsync(log, _stopped.Token));
+        EndWaitForPeers(new(_host.HasMetPeers));
     }
 
     protected override void PostStop()
@@ -78,7 +87,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         {
             live.Watchers.ForEach(watcher => watcher.TryComplete());
             open.AddRange(live.Waiting);
-            open.AddRange(live.Storing is var (command, _) ? [command] : []);
+            open.AddRange(live.Storing?.Commands.Select(decided => decided.Asked) ?? []);
         }
 
         open.ForEach(asked => asked.Fail(new GossipException(
@@ -127,6 +136,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             }
         }
 
+        await _host.Node.PolicyReachesAsync(_host.Topic, entry.Position, stop).ConfigureAwait(true);
         var settled = _replica.Settled;
         var changed = _replica.Add(entry);
         if (!ReferenceEquals(settled, _replica.Settled))
@@ -179,6 +189,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         }
 
         _isIndexed = true;
+        Release(_index.Checkpoints.Released);
     }
 
     /// <summary>Without a saved position the topic is read from its beginning.</summary>
@@ -265,7 +276,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         {
             Now(live);
         }
-        catch (GossipException e) when (e.Code == "entity-incomplete")
+        catch (GossipException) when (IsIncomplete)
         {
             Forget(live); // Watchers wait for the checkpoint.
         }
@@ -296,9 +307,17 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         live.Failed = now.Failed?.Change;
         if (now.Failed is var (change, reason) && change != before)
         {
-            Context.GetLogger().Error(
-                "an event of {0}/{1} changes nothing, because it cannot be applied ({2}): {3}",
-                _host.Type, live.Id, change.Slot, reason);
+            Alarm($"an event of {_host.Type}/{live.Id} changes nothing, because it cannot be "
+                + $"applied ({change.Slot}): {reason}");
+        }
+    }
+
+    private void Alarm(string fault)
+    {
+        if (_host.Node.EntityFault != fault)
+        {
+            _host.Node.EntityFault = fault;
+            Context.GetLogger().Error("{0}", fault);
         }
     }
 

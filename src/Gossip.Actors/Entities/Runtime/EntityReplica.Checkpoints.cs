@@ -15,6 +15,13 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
 
     private long _erasures;
 
+    /// <summary>Whether checkpoints count that are written under an invitation.</summary>
+    public Func<InvitationId, bool> MayCheckpoint { get; init; } =
+        InvitationId.OfOwner(topic.Id).Equals;
+
+    /// <inheritdoc cref="GossipEntityOptions.ForgetDeleted"/>
+    public TimeSpan ForgetDeleted { get; set; }
+
     /// <summary>
     /// Returns the payloads of a checkpoint, a few at a time; entries may be added between two
     /// pages. The first pages are empty: nothing is published before every entity is known to fit.
@@ -29,7 +36,11 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
         var (last, erasures) = (index.Checkpoints.Current, _erasures);
         var next = new Checkpoint(
             Math.Max(now, last.Id + 1), last.Id, frontier.Union(Settled), entity.StateVersion,
-            Parts: 0, Bytes: 0);
+            Parts: 0, Bytes: 0)
+        {
+            Forgets = last.Forgets || ForgetDeleted > TimeSpan.Zero,
+        };
+        var position = index.Position;
         var name = KeyValuePair.Create(Checkpoint.Header, $"{_type}/{next.Id}");
         foreach (var page in Pages())
         {
@@ -54,7 +65,7 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
                     ? throw Unfit("events were erased meanwhile, or another checkpoint came")
                     : [
                         .. from id in ids
-                           let part = WritePart(id, next.Frontier, bytesMax)
+                           let part = WritePart(id, next, position, bytesMax)
                            where part is not null
                            select new Payload(part, [name, new(Checkpoint.PartHeader, id)]),
                     ];
@@ -62,10 +73,10 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
         }
     }
 
-    /// <summary>Null for an entity without events up to there.</summary>
-    private byte[]? WritePart(string id, Frontier frontier, int bytesMax)
+    /// <summary>Null for an entity without events in that checkpoint, or that it forgets.</summary>
+    private byte[]? WritePart(string id, Checkpoint next, long position, int bytesMax)
     {
-        var fold = FoldUpTo(id, frontier);
+        var fold = FoldUpTo(id, next.Frontier);
         if (fold.Failed is not null || !fold.UnknownIn.IsEmpty)
         {
             throw Unfit($"'{id}' has an event that fails or is unknown here: mend or upgrade the "
@@ -78,16 +89,44 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
         }
 
         var part = EntityJson.Write(new CheckpointPart(
-            JsonElement.Parse(state), fold.Count, fold.Digest, fold.Newest, fold.CommandIds));
-        return fold.Count == 0 ? null
+            JsonElement.Parse(state), fold.Count, fold.Digest, fold.Newest, fold.CommandIds)
+        {
+            IsIncomplete = IsIncomplete(id, ChangesUpTo(id, next.Frontier)),
+        });
+        return fold.Count == 0 || IsForgotten(id, fold, next, position) ? null
             : part.Length <= bytesMax ? part
             : throw Unfit($"'{id}' takes {part.Length} bytes, more than sizes.payload-bytes-max");
     }
 
-    /// <summary>Only the owner's logs count: the header says which they are.</summary>
+    /// <summary>
+    /// Whether it is long deleted, and had no change beyond the checkpoint when that was begun, at
+    /// this position: the answer must be the same when the parts are counted and written.
+    /// </summary>
+    private bool IsForgotten(
+        string id, FoldSnapshot<TState> fold, Checkpoint next, long position) =>
+        ForgetDeleted > TimeSpan.Zero && entity.IsDeleted(fold.State)
+        && fold.Newest.All(newest => next.Id - (long)(newest.Stamp >> ChangePlace.CounterBits)
+            >= ForgetDeleted.TotalMilliseconds)
+        && index.Read(id).SkipLast(index.Read(id, position).Count)
+            .All(change => next.Frontier.Contains(change.Log, change.Seq));
+
+    /// <summary>
+    /// Whether a change builds on events that a checkpoint has forgotten: the entity is not begun
+    /// anew from half its past.
+    /// </summary>
+    private bool IsIncomplete(string id, IEnumerable<EntityChange> changes) =>
+        index.Checkpoints.Current.Forgets && (index.Checkpoints.FindPart(id) is { } part
+            ? EntityJson.Read<CheckpointPart>(part) is { IsIncomplete: true }
+            : changes.Any(BuildsOnCheckpoint));
+
+    private bool BuildsOnCheckpoint(EntityChange change) =>
+        !Settled.Contains(change.Log, change.Seq)
+        && change.SeenAt.Any(seen => Settled.Contains(seen.Log, seen.Seq));
+
+    /// <summary>The header says whether a log's checkpoints count, so all nodes agree.</summary>
     private void TakeCheckpoint(Entry entry, Payload payload)
     {
-        if (entry.Header.Log.Invitation != InvitationId.OfOwner(topic.Id) || !long.TryParse(
+        if (!MayCheckpoint(entry.Header.Log.Invitation) || !long.TryParse(
             EntityPayload.NameIn(payload, Checkpoint.Header, _type), NumberStyles.None,
             CultureInfo.InvariantCulture, out var id))
         {
@@ -138,8 +177,11 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
 
     private FoldSnapshot<TState> FoldUpTo(string id, Frontier frontier) =>
         new EntityHistory<TEvent, TState>(
-            Rules, [.. index.Read(id).Where(change => frontier.Contains(change.Log, change.Seq))],
-            index.FindErased, Settled, CheckpointOf(id)).Current.Save();
+            Rules, ChangesUpTo(id, frontier), index.FindErased, Settled, CheckpointOf(id))
+            .Current.Save();
+
+    private EntityChange[] ChangesUpTo(string id, Frontier frontier) =>
+        [.. index.Read(id).Where(change => frontier.Contains(change.Log, change.Seq))];
 
     private FoldSnapshot<TState>? CheckpointOf(string id)
     {

@@ -40,7 +40,8 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
             }
 
             var isNext = index.Add(id, delivered.Position, change)
-                && !delivered.IsLate && !Settled.Contains(log, change.Seq);
+                && !delivered.IsLate && !Settled.Contains(log, change.Seq)
+                && !(BuildsOnCheckpoint(change) && IsIncomplete(id, [change]));
             if (!isNext)
             {
                 index.RemoveSnapshot(id);
@@ -64,7 +65,7 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
     }
 
     /// <summary>Reads a history, and how many of its changes a snapshot has.</summary>
-    /// <exception cref="GossipException">entity-newer: the checkpoint cannot be read.</exception>
+    /// <exception cref="GossipException">entity-newer, entity-incomplete.</exception>
     public (EntityHistory<TEvent, TState> History, long Saved) Load(string id)
     {
         if (index.FindSnapshot(id, Rules.Code) is var (position, data)
@@ -77,7 +78,13 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
             }
         }
 
-        return (new(Rules, index.Read(id), index.FindErased, Settled, CheckpointOf(id)), 0);
+        var changes = index.Read(id);
+        return IsIncomplete(id, changes)
+            ? throw new GossipException(
+                "entity-incomplete",
+                $"{_type}/{id} was deleted and forgotten, and a node that had been away changed "
+                + "it. Take another id.")
+            : (new(Rules, changes, index.FindErased, Settled, CheckpointOf(id)), 0);
     }
 
     public void SaveSnapshot(string id, EntityHistory<TEvent, TState> history)

@@ -40,8 +40,16 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
 
     public TState Empty => entity.Empty;
 
+    /// <summary>
+    /// If set, each event is applied twice, and this is told what differs. It must not throw: the
+    /// event would fail here alone.
+    /// </summary>
+    public Action<string>? OnImpure { get; set; }
+
     public TState Apply(TState state, TEvent change, EventContext context) =>
-        entity.IsDeleted(state) ? state : entity.Apply(state, change, context);
+        entity.IsDeleted(state) ? state
+        : OnImpure is null ? entity.Apply(state, change, context)
+        : ApplyTwice(state, change, context);
 
     public ReadOnlyMemory<byte> EventsOf(EntityChange change) =>
         change.Events ?? index!.ReadEvents(change);
@@ -123,6 +131,26 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         {
             throw Wrong($"its state is not written as JSON and read again: {e.Message}");
         }
+    }
+
+    private TState ApplyTwice(TState state, TEvent change, EventContext context)
+    {
+        var before = EntityJson.TryWrite(state);
+        var after = entity.Apply(state, change, context);
+        var fault = Differs(before, state) ? "changes the state that it is given"
+            : Differs(EntityJson.TryWrite(after), entity.Apply(state, change, context))
+                ? "gives another state the second time"
+            : null;
+        if (fault is not null)
+        {
+            OnImpure!($"{entity.TypeName}.Apply is no pure function: for "
+                + $"'{NameOf(change.GetType())}' it {fault}");
+        }
+
+        return after;
+
+        static bool Differs(byte[]? json, TState other) =>
+            !json.AsSpan().SequenceEqual(EntityJson.TryWrite(other));
     }
 
     private string NameOf(Type type) => ByType.TryGetValue(type, out var name)

@@ -24,10 +24,9 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
     public Queue<AskedCommand> Waiting { get; } = [];
 
     /// <summary>
-    /// The command whose events are being stored, and its reply; the next one is decided when they
-    /// are in their place.
+    /// Commands whose events are being stored; the next are decided when these are in their place.
     /// </summary>
-    public (AskedCommand Command, Func<TState, object> Answer)? Storing { get; set; }
+    public CommandBatch<TState>? Storing { get; set; }
 
     public List<ChannelWriter<object>> Watchers { get; } = [];
 

@@ -57,7 +57,7 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
         await foreach (var (position, entry) in
             node.SubscribeAsync(topic, saved, stop).ConfigureAwait(false))
         {
-            var due = (entry.Header.Log.Author.Equals(node.Did) ? entry.Payloads : []).Index()
+            var due = (node.HasWritten(topic, entry.Header.Log) ? entry.Payloads : []).Index()
                 .Where(p => EntityPayload.HeaderOf(p.Item, EntityPayload.Origin) == host.Origin)
                 .ToArray();
             foreach (var (index, payload) in due)

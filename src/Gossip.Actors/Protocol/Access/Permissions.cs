@@ -109,6 +109,16 @@ internal sealed class Permissions
         from holder in _keySuccession.Holders(i.Key, i.Value.Author)
         select (i.Key, i.Value with { Author = holder });
 
+    /// <summary>Invitations, also revoked ones, in whose logs checkpoints of entities count.
+    /// </summary>
+    public IEnumerable<InvitationId> Checkpointing =>
+        _invitations.Where(i => i.Value.Checkpoints).Select(i => i.Key).Append(OwnersAdmission);
+
+    /// <summary>Who was last invited to write checkpoints; null: the founder does.</summary>
+    public Did? Checkpointer => Admitted.Where(i => i.Said.Checkpoints)
+        .OrderBy(i => (_held[i.Under.Id].Entry.Header.Time, i.Under))
+        .Select(i => i.Said.Author).LastOrDefault();
+
     /// <summary>Appointments in force.</summary>
     public IEnumerable<(Did Author, PolicyRole Role, bool MayAct)> Appointed =>
         from seat in Delegations
@@ -168,7 +178,7 @@ internal sealed class Permissions
             ? OwnersAdmission
             : _invitations
                 .Where(i => i.Value.Writes && Holds(who, i.Key, i.Value.Author))
-                .OrderByDescending(i => (i.Value.EntriesMax == 0, i.Key))
+                .OrderByDescending(i => (i.Value.Checkpoints, i.Value.EntriesMax == 0, i.Key))
                 .Select(i => (InvitationId?)i.Key)
                 .FirstOrDefault();
     }
@@ -306,7 +316,9 @@ internal sealed class Permissions
             switch (entry.Change)
             {
                 case PolicyChange.Invitation invitation:
-                    _invitations[entry.Invitation] = invitation;
+                    _invitations[entry.Invitation] = delegation.Role == PolicyRole.Delegate
+                        ? invitation with { Checkpoints = false }
+                        : invitation;
                     break;
                 case PolicyChange.NewTerms(var terms) when delegation.Role != PolicyRole.Delegate:
                     Terms = terms;

@@ -85,6 +85,10 @@ public abstract record PolicyChange
     {
         /// <summary>Made by the automatic inviter, which revokes it when trust falls.</summary>
         public bool IsByTrust { get; init; }
+
+        /// <summary>Checkpoints of entities in its logs count; a delegate cannot grant it.
+        /// </summary>
+        public bool Checkpoints { get; init; }
     }
 
     /// <summary>Lets an identity write policy, in a policy log of its own.</summary>
@@ -135,6 +139,8 @@ public abstract record PolicyCommand
         Did Who, bool Writes, long EntriesMax, string Address) : PolicyCommand
     {
         public bool IsByTrust { get; init; }
+
+        public bool Checkpoints { get; init; }
     }
 
     /// <summary>Revokes all invitations and appointments of this identity.</summary>

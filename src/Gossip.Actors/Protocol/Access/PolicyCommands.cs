@@ -41,11 +41,12 @@ internal static class PolicyCommands
 
         return wish switch
         {
-            PolicyCommand.Invite invite => Invite(invite, permissions),
             PolicyCommand.Revoke(var who) => Revoke(who, self, delegation, topic),
             PolicyCommand.Appoint or PolicyCommand.SetTerms
+                or PolicyCommand.Invite { Checkpoints: true }
                 when delegation.Role == PolicyRole.Delegate =>
                 Refusal("A delegate invites and revokes, and no more."),
+            PolicyCommand.Invite invite => Invite(invite, permissions),
             PolicyCommand.Appoint(var who, var role) =>
                 permissions.Appointed.Any(a => a.Author.Equals(who) && a.Role == role)
                     ? Already
@@ -60,13 +61,14 @@ internal static class PolicyCommands
     {
         var (who, writes, entriesMax, address) = wish;
         var standing = permissions.Invited.Where(i => i.Author.Equals(who)).ToArray();
-        if (standing.Length == 0)
+        if (standing.Length == 0 || (wish.Checkpoints && !who.Equals(permissions.Checkpointer)))
         {
             return new(
             [
                 new PolicyChange.Invitation(who, writes, entriesMax, address)
                 {
                     IsByTrust = wish.IsByTrust,
+                    Checkpoints = wish.Checkpoints,
                 },
             ]);
         }

@@ -6,6 +6,22 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
 {
+    private const string OverQuota = "Its entities need more entries than retention.bytes-max or "
+        + "topic-bytes-max allow, so this node has stopped replicating it. Raise the quota, or add "
+        + "the topic to retention.protected.";
+
+    /// <summary>Stops or resumes sharing the topic.</summary>
+    public void FollowQuota(bool isExceeded, Outbox outbox)
+    {
+        topic.Next.ChangesRights |= isExceeded != topic.IsOverQuota;
+        topic.IsOverQuota = isExceeded;
+        if (isExceeded)
+        {
+            outbox.Add(new Effect.RecordLimitReached(
+                LimitKind.StoredBytesPerTopic, 1, $"'{topic.Name}': {OverQuota}"));
+        }
+    }
+
     /// <summary>
     /// Ends held logs where the policy revokes them. If the id before the first revoked slot is not
     /// in memory, it is looked up in the store first.
@@ -47,7 +63,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
     {
         outbox.Tell(new Signal.TopicCarried(topic.Id, topic.Name)
         {
-            Readers = topic.Permissions.Readers,
+            Readers = topic.IsOverQuota ? ReadAccess.Nobody : topic.Permissions.Readers,
             Scope = topic.Scope,
 
             // Every copy of the policy names the founder. No byte leaves before it is durable.
@@ -78,8 +94,9 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
     {
         if (!topic.Permissions.IsPublic)
         {
-            outbox.Add(new Effect.Show(
-                new StatusView.Policy(topic.Id, PolicyView.Of(topic.Permissions, self.Did))));
+            var view = PolicyView.Of(topic.Permissions, self.Did);
+            view = topic.IsOverQuota ? view with { IsOverQuota = true, Problem = OverQuota } : view;
+            outbox.Add(new Effect.Show(new StatusView.Policy(topic.Id, view)));
         }
     }
 }

@@ -9,6 +9,9 @@ public sealed record Payload(
     ReadOnlyMemory<byte> Data,
     ImmutableArray<KeyValuePair<string, string>> Headers)
 {
+    /// <summary>Marks the manifest or a part of a checkpoint of entities.</summary>
+    internal const string CheckpointHeader = "checkpoint";
+
     public Payload(ReadOnlyMemory<byte> data)
         : this(data, [])
     {

@@ -5,7 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// Limits the age and size of what is stored. On a timer it measures each topic and tells its
 /// replica to raise the floors of what is too old or too much, by the topic's policy and this
-/// node's own quota. What arrives is never refused for it.
+/// node's own quota. What arrives is never refused for it; but a topic of which entities need
+/// more than the quota is not replicated any more.
 /// </summary>
 public sealed class Retention(GossipOptions options) : IStateMachine
 {
@@ -51,8 +52,9 @@ public sealed class Retention(GossipOptions options) : IStateMachine
                 _clock.Follow();
                 Note(leap, outbox);
                 break;
-            case Signal.StorageMeasured(var topic, var segments):
+            case Signal.StorageMeasured(var topic, var segments) measured:
                 ShelfOf(topic)?.Fill(segments, now);
+                ShelfOf(topic)?.CheckQuota(measured.HeldBytes, outbox);
                 if (_surveying.Remove(topic) && _surveying.Count == 0)
                 {
                     Sweep(now, outbox);

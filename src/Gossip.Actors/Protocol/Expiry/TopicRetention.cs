@@ -56,6 +56,16 @@ internal sealed class TopicRetention(
         }
     }
 
+    /// <summary>Tells the topic whether bytes that must stay exceed a quota of this node.</summary>
+    public void CheckQuota(long heldBytes, Outbox outbox)
+    {
+        var quotas = Array.FindAll([retention.TopicBytesMax, retention.BytesMax], max => max > 0);
+        if (quotas.Length > 0 && !IsProtected && !topic.Name.IsPublic)
+        {
+            outbox.Tell(new Signal.QuotaChecked(topic.Id, heldBytes > quotas.Min()));
+        }
+    }
+
     public void Expire(ClockReading now, bool isClockBelieved)
     {
         if (IsProtected || Keep == TimeSpan.Zero)

@@ -60,12 +60,6 @@ internal sealed class DeliveryStatus
     /// <summary>Tells readers the last position if it is new, and shows the status.</summary>
     public void Show(Outbox outbox)
     {
-        if (_told != _delivery.Position)
-        {
-            _told = _delivery.Position;
-            outbox.Add(new Effect.Delivered(_topic.Id, _delivery.Position));
-        }
-
         outbox.Add(new Effect.Show(new StatusView.Delivery(
             _topic.Id,
             _delivery.Position,
@@ -76,6 +70,13 @@ internal sealed class DeliveryStatus
         {
             Lost = _lost,
         }));
+
+        // Last: a reader that this wakes finds the closures that belong to its entries.
+        if (_told != _delivery.Position)
+        {
+            _told = _delivery.Position;
+            outbox.Add(new Effect.Delivered(_topic.Id, _delivery.Position));
+        }
     }
 
     /// <summary>

@@ -186,6 +186,9 @@ public sealed class TopicReplica : IStateMachine
                 _lanes.Hear(signal, now, outbox);
                 _sync.Hear(signal, now, outbox);
                 break;
+            case Signal.QuotaChecked(_, var isExceeded):
+                _policy.FollowQuota(isExceeded, outbox);
+                break;
             case Signal.Trim trim:
                 LogTruncation.Trim(_topic, trim.Floors);
                 break;

@@ -53,6 +53,10 @@ internal sealed class TopicState
     /// </summary>
     public bool IsScopeTold { get; set; }
 
+    /// <summary>Whether it is shared with nobody, since entities need more of it than fits.
+    /// </summary>
+    public bool IsOverQuota { get; set; }
+
     public ErasureIndex Erasures { get; }
 
     public HeaderLookups Lookups { get; } = new();

@@ -1,8 +1,10 @@
+using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
-using Gossip.Host.Configuration;
+using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
+using Settings = Gossip.Host.Configuration.Settings;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
 
@@ -36,19 +38,62 @@ internal static class EntityRows
                 .FirstOrDefault()?.Code ?? "all stored";
         })),
         new("retention.entity-settle", "100 ms", "a checkpoint", SettleAsync),
+        new("entities.forget-deleted", "1 ms", "forgotten", ForgetAsync),
+        new("entities.wait-for-peers", "on", "entity-behind", WaitAsync),
+        new("entities.verify", "on", "found", async s =>
+        {
+            await using var node = await StartAsync(s.Options);
+            var marks = await node.AttachEntitiesAsync(Cluster.Topic, new Marks(step: 1), default);
+            await marks.AskAsync<int>("a", new Mark(), default);
+            return node.EntityFault is null ? "not noticed" : "found";
+        }),
     ];
 
-    private static async Task<string> SettleAsync(Settings s)
+    private static Task<GossipNode> StartAsync(GossipOptions options) =>
+        GossipNode.StartAsync(options, NullLoggerFactory.Instance, TimeProvider.System, default);
+
+    private static async Task<string> WaitAsync(Settings s)
     {
-        await using var node = await GossipNode.StartAsync(
-            s.Options, NullLoggerFactory.Instance, TimeProvider.System, default);
-        var (_, topic) = await node.Policies.CreateAsync("keys", new() { KeepBytes = 1 }, default);
-        await node.AttachEntitiesAsync(topic, new KeyValue(), default);
-        for (var i = 0; i < 1024; i++)
+        await using var node = await StartAsync(s.Options with
+        {
+            Times = s.Options.Times with { AcksTimeout = TimeSpan.FromMilliseconds(1) },
+        });
+        var keys = await node.AttachEntitiesAsync(Cluster.Topic, new KeyValue(), default);
+        var fault = await Record.ExceptionAsync(() => keys.Actor.Ask<MultiValueRegister<string>>(
+            new EntityCommand("a", new KeyValueCommand.Get()), TimeSpan.FromMinutes(2)));
+        return (fault as GossipException)?.Code ?? "answered";
+    }
+
+    private static async Task<string> ForgetAsync(Settings s)
+    {
+        var moment = TimeSpan.FromMilliseconds(100);
+        await using var node = await StartAsync(s.Options with
+        {
+            DataDirectory = null,
+            Retention = new() { Grace = moment, SweepInterval = moment, EntitySettle = moment },
+        });
+        var (_, topic) = await node.Policies.CreateAsync("marks", new() { KeepBytes = 1 }, default);
+        var marks = await node.AttachEntitiesAsync(topic, new Marks(step: 0), default);
+        await marks.AskAsync<int>("a", new Mark(), default);
+        await FillAsync(node, topic);
+        await Cluster.UntilAsync(() => node.HasForgottenAsync(topic, default), () => "not trimmed");
+        return (await marks.InspectAsync("a", default)).Changes == 0 ? "forgotten" : "kept";
+    }
+
+    private static async Task FillAsync(GossipNode node, TopicName topic)
+    {
+        for (var i = 0; i < Header.FullClockEvery; i++)
         {
             await node.PublishAsync(topic, new byte[1], default);
         }
+    }
 
+    private static async Task<string> SettleAsync(Settings s)
+    {
+        await using var node = await StartAsync(s.Options);
+        var (_, topic) = await node.Policies.CreateAsync("keys", new() { KeepBytes = 1 }, default);
+        await node.AttachEntitiesAsync(topic, new KeyValue(), default);
+        await FillAsync(node, topic);
         var isShort = s.Options.Retention.EntitySettle < TimeSpan.FromSeconds(1);
         await Cluster.UntilAsync(async () => !isShort || await HasMoreAsync(), () => "none came");
         return await HasMoreAsync() ? "a checkpoint" : "none";
@@ -59,8 +104,7 @@ internal static class EntityRows
     private static async Task<string> WithKeysAsync(
         Settings s, Func<IReplicatedEntities<KeyValue>, Task<string>> observe)
     {
-        await using var node = await GossipNode.StartAsync(
-            s.Options, NullLoggerFactory.Instance, TimeProvider.System, default);
+        await using var node = await StartAsync(s.Options);
         return await observe(
             await node.AttachEntitiesAsync(Cluster.Topic, new KeyValue(), default));
     }
@@ -71,4 +115,22 @@ internal static class EntityRows
 
     private static bool IsLive(IReplicatedEntities<KeyValue> keys, string key) =>
         keys.TryRead<MultiValueRegister<string>>(key, out _);
+
+    [EventName("mark")]
+    private sealed record Mark;
+
+    /// <summary>Is deleted by its first event; impure unless the step is 0.</summary>
+    private sealed class Marks(int step) : ReplicatedEntity<Mark, Mark, int>
+    {
+        private int _last = 1;
+
+        protected internal override int Empty => 0;
+
+        protected internal override Decision Decide(int state, Mark command) => Store(command);
+
+        protected internal override int Apply(int state, Mark change, EventContext context) =>
+            _last += step;
+
+        protected internal override bool IsDeleted(int state) => state > 0;
+    }
 }

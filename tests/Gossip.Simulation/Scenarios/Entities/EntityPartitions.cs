@@ -6,9 +6,9 @@ namespace Gossip.Simulation.Scenarios;
 
 /// <summary>
 /// Entities take commands on all sides of one partition after the other, while clocks jump by an
-/// hour, nodes crash, a member forks its log, another is revoked, and the owner writes checkpoints.
-/// After each heal all have the same states, and so has a node that gets nothing of what the
-/// checkpoint contains.
+/// hour, nodes crash, events are erased, a member forks its log, one is restored from a backup and
+/// later revoked, and the owner writes checkpoints. After each heal all have the same states, and
+/// so has a node that gets nothing of what the checkpoint contains.
 /// </summary>
 internal sealed class EntityPartitions : Scenario
 {
@@ -24,13 +24,20 @@ internal sealed class EntityPartitions : Scenario
         members.ForEach(member => member.Node.Start());
         members[1..].ForEach(other => cluster[0].Govern(topic, PolicyChanges.Invite(other.Node)));
         cluster.RunFor(TimeSpan.FromSeconds(5));
+        var (last, backup) = (members[^1].Node, members[^1].Node.Disk.Backup());
         for (var partition = 1; partition <= Partitions; partition++)
         {
             cluster.Partition(
                 [.. cluster.Nodes.Where(_ => cluster.Draw.Chance(0.5)).Select(n => n.Number)]);
-            if (partition == Partitions)
+            if (partition == 2)
             {
-                cluster[0].Govern(topic, new PolicyCommand.Revoke(members[^1].Node.Did));
+                cluster.Crash(last, TimeSpan.FromMilliseconds(100));
+                last.Disk.Restore(backup, isNoticed: true);
+                cluster.Watch.Destroy(last.Number);
+            }
+            else if (partition == Partitions)
+            {
+                cluster[0].Govern(topic, new PolicyCommand.Revoke(last.Did));
             }
 
             for (var step = 0; step < 30; step++)
@@ -48,6 +55,7 @@ internal sealed class EntityPartitions : Scenario
         trial.Figures["partitions"] = Partitions;
         trial.Figures["events"] = Ids.Sum(id => owner.FoldOf(id).Count);
         trial.Figures["checkpointed"] = (double)owner.Replica.Settled.CountEntries();
+        trial.Figures["erased"] = cluster[0].Delivered(topic).Count(entry => entry.IsErased);
         trial.Figures["closed"] = cluster[0].Record.Closed.Count;
         members.ForEach(member => member.Dispose());
     }
@@ -73,6 +81,9 @@ internal sealed class EntityPartitions : Scenario
             case < 6:
                 entities.Passivate(id);
                 break;
+            case 6 when node.Delivered(topic).Where(HasOnlyEvents).ToArray() is [_, ..] events:
+                node.Erase(cluster.Draw.Pick(events)); // Refused, unless it is owner or author.
+                break;
             default:
                 // Few ids, so that some commands come twice, and to both sides.
                 var command = new EntityCommand(id, Notebook.Draw(random))
@@ -84,11 +95,14 @@ internal sealed class EntityPartitions : Scenario
         }
     }
 
+    private static bool HasOnlyEvents(Entry entry) => entry.Payloads is [_, ..] payloads
+        && payloads.All(payload => payload.Headers[0].Key != Payload.CheckpointHeader);
+
     /// <summary>Node 1 turns out to have signed a second entry in a slot that is applied.</summary>
     private static void Fork(Cluster cluster, TopicRef topic, bool isDue)
     {
         var written = cluster[0].Delivered(topic)
-            .Where(entry => entry.Header.Log.Author.Equals(cluster[1].Did)).ToArray();
+            .Where(e => !e.IsErased && e.Header.Log.Author.Equals(cluster[1].Did)).ToArray();
         if (isDue && written.Length > 0)
         {
             cluster.RunFor(TimeSpan.FromSeconds(8));

@@ -1,0 +1,224 @@
+using System.Runtime.ExceptionServices;
+using Akka.Actor;
+using Gossip.Actors.Entities.History;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+#pragma warning disable CA1031 // Nothing is swallowed here: the caller gets each exception.
+
+/// <summary>Decides commands, stores their events, and answers them.</summary>
+internal sealed partial class EntityRegion<TCommand, TEvent, TState>
+{
+    /// <summary>Digest of the log that this node writes; null until it has written.</summary>
+    private UInt128? _ownLog;
+
+    private void Run(LiveEntity<TEvent, TState> live)
+    {
+        while (live.Storing is null && live.Waiting.TryDequeue(out var first))
+        {
+            Guard(first.Sender, () => Begin(live, first));
+        }
+    }
+
+    /// <summary>Answers a command that stores nothing; else those behind it join its batch.
+    /// </summary>
+    private void Begin(LiveEntity<TEvent, TState> live, AskedCommand first)
+    {
+        var now = Now(live);
+        var batch = new CommandBatch<TState>(
+            now.State, first.Command.Acks, _host.Node.Options.Sizes.PayloadBytesMax);
+        Add(batch, first, live, now);
+        if (batch.Payloads.Count == 0)
+        {
+            var last = now.Newest.OrderBy(change => change.Stamp)
+                .Select(change => (EventId?)new EventId(change.Log, change.Seq, 0, 0));
+            batch.Commands.ForEach(read => Answer(live, read, last.LastOrDefault()));
+            return;
+        }
+
+        while (live.Waiting.TryPeek(out var next) && batch.Takes(next.Command))
+        {
+            Add(batch, live.Waiting.Dequeue(), live, now);
+        }
+
+        live.Storing = batch;
+        StoreAsync(live.Id, batch).PipeTo(Self);
+    }
+
+    private void Add(
+        CommandBatch<TState> batch, AskedCommand asked, LiveEntity<TEvent, TState> live,
+        EntityFold<TEvent, TState> now)
+    {
+        if (live.TryRepeat(asked.Command.CommandId, out var reply))
+        {
+            asked.Reply(reply!);
+            return;
+        }
+
+        var before = batch.Payloads.Count;
+        Func<TState, object> answer;
+        try
+        {
+            answer = Decide(batch, asked.Command, now);
+        }
+        catch (Exception e)
+        {
+            // A refusal waits too: it may be for events that are never stored.
+            answer = state =>
+            {
+                ExceptionDispatchInfo.Throw(e);
+                return state;
+            };
+        }
+
+        batch.Commands.Add(new(
+            asked, answer, batch.State, batch.Payloads.Count - 1, batch.Payloads.Count > before));
+    }
+
+    private Func<TState, object> Decide(
+        CommandBatch<TState> batch, EntityCommand command, EntityFold<TEvent, TState> now)
+    {
+        if (command.CommandId is { } known && now.Knows(known))
+        {
+            throw new GossipException(
+                "command-known", $"{_host.Type}/{command.Id} has the events of '{known}'.");
+        }
+
+        if (_entity.IsDeleted(batch.State))
+        {
+            throw new GossipException("entity-deleted", $"{_host.Type}/{command.Id} is deleted.");
+        }
+
+        var decision = _entity.Decide(batch.State, (TCommand)command.Command);
+        if (decision.Events.IsEmpty)
+        {
+            return decision.Refusal is { } refusal
+                ? throw new GossipException("command-refused", refusal)
+                : decision.Answer;
+        }
+
+        if (_ownLog is { } own && now.UnknownIn.Contains(own))
+        {
+            throw new GossipException(
+                "entity-newer",
+                $"A newer program wrote {_host.Type}/{command.Id} on this node: upgrade it again.");
+        }
+
+        var payload = _replica.Write(command, now, decision.Events);
+        payload = _effects is null
+            ? payload
+            : new(payload.Data, [.. payload.Headers, new(EntityPayload.Origin, _host.Origin)]);
+        PublishValidator.Check([payload], _host.Node.Options.Sizes);
+        var (after, isExact) = Try(batch.State, payload.Data, now);
+        batch.Add(payload, after, isExact);
+        return decision.Answer;
+    }
+
+    /// <summary>Applies new events on trial: what throws is not stored.</summary>
+    private (TState After, bool IsExact) Try(
+        TState state, ReadOnlyMemory<byte> bytes, EntityFold<TEvent, TState> now)
+    {
+        var change = new EntityChange
+        {
+            Entry = default,
+            Author = _host.Node.Did,
+            Log = _ownLog ?? default,
+            Seq = Dot.SeqMax,
+            Payload = 0,
+            Time = _host.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Events = bytes,
+        };
+        var place = new ChangePlace(
+            Math.Max((ulong)change.Time << ChangePlace.CounterBits, now.Stamp + 1),
+            change.Author, change.Log, change.Slot);
+        var placed = new PlacedChange(
+            change, place, [.. now.Newest.Select(c => new SeenLog(c.Log, c.Seq))]);
+        if (!_replica.Rules.TryRead(bytes, out var events))
+        {
+            throw new InvalidOperationException("Its events cannot be read again.");
+        }
+
+        var isExact = true;
+        foreach (var (index, next) in events.Value.Index())
+        {
+            var context = new EventContext(placed, index, isConcurrent: false);
+            state = _replica.Rules.Apply(state, next, context);
+            isExact &= !context.WasPlaceUsed;
+        }
+
+        return (state, isExact);
+    }
+
+    private async Task<EntityMessage.Stored> StoreAsync(string id, CommandBatch<TState> batch)
+    {
+        try
+        {
+            var receipts = await _host.Node.PublishAsync(
+                _host.Topic, [.. batch.Payloads], new() { Acks = batch.Acks }, default)
+                .ConfigureAwait(false);
+            return new(id, receipts[0], null);
+        }
+        catch (Exception e)
+        {
+            return new(id, (e as AcknowledgementException)?.Receipts[0], e);
+        }
+    }
+
+    /// <summary>Replies once the events are in their place, which may be already.</summary>
+    private void Finish(EntityMessage.Stored stored)
+    {
+        _ownLog = stored.Receipt is null ? _ownLog : EventId.LogOf(stored.Receipt.Dot.Log);
+        if (stored.Receipt?.Position > _index.Position)
+        {
+            _storedAt.Enqueue(stored, stored.Receipt.Position);
+        }
+        else
+        {
+            Answer(stored);
+        }
+    }
+
+    private void Answer(EntityMessage.Stored stored)
+    {
+        var live = _live[stored.Id];
+        var batch = live.Storing!;
+        live.Storing = null;
+        foreach (var decided in batch.Commands)
+        {
+            // Missing acknowledgements concern only who stored something.
+            if (stored.Receipt is null || (stored.Fault is not null && decided.Stores))
+            {
+                decided.Asked.Fail(stored.Fault!);
+                continue;
+            }
+
+            var (_, (log, seq), first, _) = stored.Receipt;
+            var isLast = decided.Stores && decided.Payload == batch.Payloads.Count - 1;
+            Answer(live, decided, new(EventId.LogOf(log), seq, first + decided.Payload, 0), isLast);
+        }
+
+        Run(live);
+    }
+
+    /// <summary>The last events of a batch are answered from the state that has them in place.
+    /// </summary>
+    private void Answer(
+        LiveEntity<TEvent, TState> live, DecidedCommand<TState> decided, EventId? position,
+        bool isLast = false)
+    {
+        var (asked, answer, after, _, stores) = decided;
+        try
+        {
+            var reply = new EntityReply(answer(isLast ? Now(live).State : after), position);
+            live.Remember(stores ? asked.Command.CommandId : null, reply);
+            asked.Reply(reply);
+        }
+        catch (Exception e)
+        {
+            asked.Fail(stores && e is GossipException
+                ? new GossipException("command-known", $"It is stored, but: {e.Message}", e)
+                : e);
+        }
+    }
+}

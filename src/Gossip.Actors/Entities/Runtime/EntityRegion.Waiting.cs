@@ -1,0 +1,60 @@
+using Akka.Actor;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+/// <summary>Commands that wait until this node has caught up.</summary>
+internal sealed partial class EntityRegion<TCommand, TEvent, TState>
+{
+    private readonly List<AskedCommand> _behind = [];
+
+    /// <summary>Last position of the topic when it was first found equal with a peer's.</summary>
+    private long? _comparedAt;
+
+    private bool IsBehind(AskedCommand asked) =>
+        !_host.HasMetPeers || (asked.Command.After is { } after && (!Has(after) || IsIncomplete));
+
+    private bool Has(EventId id) => _index.Checkpoints.Read.Contains(id.Log, id.Seq)
+        || _replica.Settled.Contains(id.Log, id.Seq);
+
+    private void TakeCaughtUp()
+    {
+        foreach (var asked in _behind.Where(asked => !IsBehind(asked)).ToArray())
+        {
+            _behind.Remove(asked);
+            Timers.Cancel(asked);
+            Guard(asked.Sender, () => Take(asked));
+        }
+    }
+
+    private void GiveUp(EntityMessage.WaitOver over)
+    {
+        _behind.Remove(over.Asked);
+        var lack = _host.HasMetPeers
+            ? $"does not have {over.Asked.Command.After}"
+            : "has not caught up with a peer (entities.wait-for-peers)";
+        over.Asked.Fail(new GossipException(
+            "entity-behind", $"This node {lack} yet: try again, or ask another."));
+    }
+
+    /// <summary>Reads the next entry, since the position that was compared may be empty.</summary>
+    private void LookForPeers()
+    {
+        var goal = _comparedAt ??= _host.Node.PositionIfCompared(_host.Topic);
+        _host.Node.ReadAsync(_host.Topic, _index.Position, 1, _stopped.Token).PipeTo(
+            Self,
+            success: next => new EntityMessage.PeersLooked(
+                goal is not null && next.All(entry => entry.Position > goal)),
+            failure: _ => new EntityMessage.PeersLooked(false));
+    }
+
+    private void EndWaitForPeers(EntityMessage.PeersLooked looked)
+    {
+        _host.HasMetPeers |= looked.IsCaughtUp;
+        TakeCaughtUp();
+        if (!_host.HasMetPeers)
+        {
+            Timers.StartSingleTimer(
+                nameof(EntityMessage.PeersDue), new EntityMessage.PeersDue(), ShowDelay);
+        }
+    }
+}

@@ -1,0 +1,27 @@
+namespace Gossip.Actors;
+
+/// <summary>Behaviour of replicated entities, beside their sizes and times.</summary>
+public sealed record GossipEntityOptions
+{
+    /// <summary>
+    /// Whether commands wait after a start until a round has found the topic equal with a peer's.
+    /// Off: a node that starts alone takes commands too, on the state that it has.
+    /// </summary>
+    public bool WaitForPeers { get; init; }
+
+    /// <summary>
+    /// Whether each event is applied twice, to find an <c>Apply</c> that is no pure function. Off,
+    /// because it writes the state as JSON four times for each event.
+    /// </summary>
+    public bool Verify { get; init; }
+
+    /// <summary>
+    /// Age of its last event from which this node's checkpoints leave a deleted entity out. Zero:
+    /// never, so that its id stays refused.
+    /// </summary>
+    public TimeSpan ForgetDeleted { get; init; }
+
+    internal IEnumerable<string> Refusals() => GossipLimitOptions.OutOfRange(
+        ("forget-deleted", ForgetDeleted, TimeSpan.Zero, TimeSpan.FromDays(36_500),
+            "0 to 36500 days"));
+}
