@@ -174,7 +174,7 @@ public sealed record TopicInvitation
 
     /// <summary>
     /// Whether it writes the checkpoints of replicated entities from now on, in place of the
-    /// founder or of who did before. It can then set any state. Only the owner grants this.
+    /// founder. It can then set any state, for good. Only the owner grants this, to one at a time.
     /// </summary>
     public bool Checkpoints { get; init; }
 

@@ -154,7 +154,7 @@ public sealed partial class Watch
         var (log, seq) = (entry.Header.Log, entry.Header.Seq);
         var disk = DiskOf(node, topic, log);
         Broken.Unless(
-            Hash.OfBytes(entry.PayloadList.Span) == entry.Header.PayloadHash,
+            entry.IsErased || Hash.OfBytes(entry.PayloadList.Span) == entry.Header.PayloadHash,
             $"node {node} committed other payloads than {log} wrote");
         if (disk.ClosedAt is null && disk.IdAt(seq - 1) is { } before)
         {
@@ -185,7 +185,7 @@ public sealed partial class Watch
         Broken.Unless(
             first == entry.Id || TwoFaced.Contains(entry.Header.Log.Author),
             $"node {node} wrote one number twice");
-        if (isNew && !entry.Header.IsPolicy)
+        if (isNew && entry.Header is { IsPolicy: false, Erases: false })
         {
             Broken.Unless(
                 EntryFormat.DecodePayloads(entry.PayloadList)

@@ -7,7 +7,7 @@ public sealed class TidyTests(ITestOutputHelper output)
 {
     private const int ColumnsMax = 100;
     private const int LinesMax = 400;
-    private const int ProtocolLinesMax = 7550;
+    private const int ProtocolLinesMax = 7700;
 
     // Spelled in halves, so that this file does not name what it forbids.
     private static readonly string[] WordsForbidden = ["#reg" + "ion", "TO" + "DO", "FIX" + "ME"];

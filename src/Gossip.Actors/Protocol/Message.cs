@@ -171,7 +171,7 @@ public abstract record GossipMessage
         long From, long Through, ImmutableArray<PeerRecord> Peers) : GossipMessage;
 
     /// <summary>
-    /// The newest policy entries and key rotations of a topic, at least one and oldest first, for a
+    /// Some policy entries and key rotations of a topic, at least one and oldest first, for a
     /// reader that has not subscribed: its policy may be too old to name the sender.
     /// </summary>
     public sealed record PolicyOffer(ImmutableArray<Entry> Entries) : GossipMessage

@@ -160,6 +160,24 @@ public sealed class CheckpointTests : IDisposable
         }
     }
 
+    [Fact]
+    public void Neither_an_erased_past_nor_a_made_up_one_is_taken_for_a_forgotten_one()
+    {
+        var entities = _owner.Entities;
+        entities.Replica.ForgetDeleted = TimeSpan.FromDays(1);
+        Write(_owner, new("a"));
+        var (held, past) = (entities.Held, entities.FoldOf("17").Copy());
+        Write(_owner, new("b"));
+        entities.Erase(_owner.Delivered[0]);
+        entities.Replica.WriteCheckpoint(held, 5, int.MaxValue).SelectMany(page => page).ToList()
+            .ForEach(part => _owner.Publish(part, 5));
+        Assert.Equal("b", StateOf(_owner).Order);
+
+        Write(_owner, new("c"), id: "new");
+        _owner.Publish(entities.Replica.Write(new("new", ""), past, [new("d")]), 6);
+        Assert.Equal("cd", entities.FoldOf("new").State.Order);
+    }
+
     private static Notes StateOf(Model node) => node.Entities.FoldOf("17").State;
 
     private static void Write(Model node, Note note, long time = 1, string id = "17") =>

@@ -160,6 +160,36 @@ public sealed class EntityOrderTests
         Assert.False(history.TryAdd(Change(3, 1, 5)));
     }
 
+    [Fact]
+    public void A_change_that_names_an_erased_entry_comes_after_what_stood_before_that()
+    {
+        EntityChange[] changes = [Change(2, 1, 10, 77), Change(1, 1, 50)];
+        Assert.All([changes, [changes[1], changes[0]]], arrived => Assert.Equal(
+            [1, 2],
+            new EntityHistory<string, Traced>(Rules, arrived, _ => new SeenLog(1, 2))
+                .Current.State.Order.Select(step => (int)step.Id.Log)));
+    }
+
+    [Fact]
+    public void Busy_writers_that_lag_more_and_more_never_make_the_history_be_read_anew()
+    {
+        var changes = (
+            from log in Enumerable.Range(1, 3)
+            from seq in Enumerable.Range(1, 900)
+            orderby seq * (8 + log)
+            select Change(log, seq, seq)).ToArray();
+        var history = Arrive([]);
+        foreach (var together in changes.Chunk(50))
+        {
+            Assert.True(together.All(history.TryAdd));
+            Assert.NotNull(history.Current.State);
+        }
+
+        Assert.Equal(
+            $"{new EntityHistory<string, Traced>(Rules, changes, _ => null).Current.State}",
+            $"{history.Current.State}");
+    }
+
     private static EntityHistory<string, Traced> Arrive(IEnumerable<EntityChange> changes)
     {
         var history = new EntityHistory<string, Traced>(Rules, [], _ => null);

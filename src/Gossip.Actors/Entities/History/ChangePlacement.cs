@@ -17,7 +17,8 @@ namespace Gossip.Actors.Entities.History;
 internal sealed class ChangePlacement(
     Func<UInt128, SeenLog?> erased, Frontier settled, ulong settledStamp)
 {
-    /// <summary>Changes of each log that are remembered, at least.</summary>
+    /// <summary>Entries of each log that are remembered, at least; each by its last change.
+    /// </summary>
     private const int KeptMin = 64;
 
     private readonly Dictionary<UInt128, SeenLog> _entries = [];
@@ -31,16 +32,15 @@ internal sealed class ChangePlacement(
     {
         var waiting = changes.Select(c => c.Entry).ToHashSet();
         var logs = changes.GroupBy(c => c.Log)
-            .Select(log => new Queue<EntityChange>(log.OrderBy(c => c.Slot)))
-            .ToArray();
+            .ToDictionary(log => log.Key, log => new Queue<EntityChange>(log.OrderBy(c => c.Slot)));
 
         // Each change names entries by their ids, so there is no circle, and each pass places one.
         for (var left = changes.Count; left > 0;)
         {
             var before = left;
-            foreach (var log in logs)
+            foreach (var log in logs.Values)
             {
-                while (log.TryPeek(out var next) && !next.Seen.Any(waiting.Contains))
+                while (log.TryPeek(out var next) && !next.Seen.Any(seen => Waits(next, seen)))
                 {
                     log.Dequeue();
                     left--;
@@ -54,6 +54,12 @@ internal sealed class ChangePlacement(
 
             Protocol.Invariant.Holds(left < before, "changes of an entity name each other");
         }
+
+        // An erased entry has no changes to wait for, but those before it in its log were applied.
+        bool Waits(EntityChange change, UInt128 seen) => waiting.Contains(seen)
+            || (Find(seen) is var (log, seq) && log != change.Log
+                && logs.TryGetValue(log, out var rest) && rest.TryPeek(out var first)
+                && first.Seq < seq);
     }
 
     /// <summary>
@@ -96,6 +102,11 @@ internal sealed class ChangePlacement(
         }
 
         newest = Math.Max((ulong)change.Time << ChangePlace.CounterBits, newest + 1);
+        if (own.Count > 0 && own[^1].Entry == change.Entry)
+        {
+            own.RemoveAt(own.Count - 1);
+        }
+
         own.Add(new(change.Entry, change.Slot, newest));
         _logs[change.Log] = own;
         _entries[change.Entry] = new(change.Log, change.Seq);
@@ -103,14 +114,13 @@ internal sealed class ChangePlacement(
             change, new(newest, change.Author, change.Log, change.Slot), seen.DrainToImmutable());
     }
 
-    /// <summary>Forgets old changes, once there are many.</summary>
-    public void Trim()
+    /// <summary>Forgets entries well before a stamp, once there are many.</summary>
+    public void Trim(ulong before)
     {
         foreach (var log in _logs.Values.Where(log => log.Count > 4 * KeptMin))
         {
-            var gone = log.Count - KeptMin;
-            log.Take(gone).Where(slot => slot.Entry != log[gone].Entry).ToList()
-                .ForEach(slot => _entries.Remove(slot.Entry));
+            var gone = Math.Max(0, log.Count(slot => slot.Stamp < before) - KeptMin);
+            log.Take(gone).ToList().ForEach(slot => _entries.Remove(slot.Entry));
             log.RemoveRange(0, gone);
             _isPartial = true;
         }

@@ -98,14 +98,17 @@ internal sealed class EntityFold<TEvent, TState>
         var bytes = _rules.EventsOf(change);
         try
         {
-            if (!_rules.TryRead(bytes, out var events))
+            var events = placed.Decoded as ImmutableArray<TEvent>?;
+            if (events is null && !_rules.TryRead(bytes, out events))
             {
                 _unknown.Add(change.Log);
                 return;
             }
 
+            placed.Decoded ??= change.Events is null ? null : events;
+
             // Ids count for each author: nobody can annul what another one stored.
-            if (!_commandIds.Contains(new(change.Author, change.CommandId ?? "")))
+            if (change.CommandId is not { } id || !_commandIds.Contains(new(change.Author, id)))
             {
                 State = Apply(placed, events.Value);
             }
@@ -141,9 +144,7 @@ internal sealed class EntityFold<TEvent, TState>
             ? last with { Stamp = placed.Place.Stamp }
             : new(change.Entry, change.Log, change.Seq, placed.Place.Stamp);
         Count++;
-        Digest += Protocol.Hash.Of(
-            "gossip/event/1",
-            System.Text.Encoding.ASCII.GetBytes($"{change.Entry:x32}.{change.Payload}")).Prefix;
+        Digest += placed.Digest;
         if (change.CommandId is { } id && !_commandIds.Contains(new(change.Author, id)))
         {
             _commandIds.Enqueue(new(change.Author, id));

@@ -12,11 +12,26 @@ internal sealed class EntityHistory<TEvent, TState>
     /// </summary>
     public const int KeptMin = 256;
 
+    /// <summary>Changes that are kept at most, beside as many that wait to be forgotten.</summary>
+    private const int KeptMax = 4096;
+
+    /// <summary>
+    /// Age up to which changes are kept while several nodes write: more than connected ones lag.
+    /// </summary>
+    private const long RecentMilliseconds = 2000;
+
     private readonly ChangePlacement _placement;
     private readonly List<PlacedChange> _later = [];
     private readonly EntityFold<TEvent, TState> _base;
     private EntityFold<TEvent, TState> _current;
     private int _applied;
+    private int _kept = KeptMin;
+
+    /// <summary>
+    /// The state after so many of the kept changes, from which the rest is applied again; null
+    /// until one arrives late.
+    /// </summary>
+    private (EntityFold<TEvent, TState> Fold, int Applied)? _stable;
 
     /// <summary>Takes all changes of an entity, in any order.</summary>
     /// <param name="rules">What the entity's class says.</param>
@@ -102,28 +117,55 @@ internal sealed class EntityHistory<TEvent, TState>
         }
 
         _later.Insert(at, placed);
+        _stable = at < _stable?.Applied ? null : _stable;
         if (at < _applied)
         {
             Reapplied += _applied - at;
-            (_current, _applied) = (_base.Copy(), 0);
+            Rewind(at);
         }
 
         Forget();
         return true;
     }
 
-    /// <summary>Keeps one to two times <see cref="KeptMin"/> changes.</summary>
+    /// <summary>
+    /// Goes back to the last change of the log that lags most: each log's next comes after its
+    /// last, so what stands before will hardly move again.
+    /// </summary>
+    private void Rewind(int before)
+    {
+        var (fold, applied) = _stable ?? (_base.Copy(), 0);
+        var (logs, stable) = (new HashSet<UInt128>(), before);
+        for (var i = _later.Count - 1; i >= applied; i--)
+        {
+            stable = logs.Add(_later[i].Change.Log) ? Math.Min(stable, i) : stable;
+        }
+
+        while (applied < stable)
+        {
+            fold.Apply(_later[applied++]);
+        }
+
+        (_stable, _current, _applied) = ((fold, applied), fold.Copy(), applied);
+    }
+
+    /// <summary>Keeps one to two times the changes that are to be kept.</summary>
     private void Forget()
     {
-        if (_later.Count < 2 * KeptMin)
+        if (_later.Count < 2 * _kept)
         {
             return;
         }
 
-        var gone = _later.Count - KeptMin;
+        var since = _later[^1].Place.Milliseconds - RecentMilliseconds;
+        var recent = _later.TakeLast(KeptMax).Where(c => c.Place.Milliseconds > since).ToArray();
+        var isContended = recent.Any(other => other.Change.Log != recent[0].Change.Log);
+        _kept = Math.Max(KeptMin, isContended ? recent.Length : 0);
+        var gone = _later.Count - _kept;
         _later.Take(gone).ToList().ForEach(_base.Apply);
         _later.RemoveRange(0, gone);
-        _placement.Trim();
+        _placement.Trim(_later[0].Place.Stamp);
+        _stable = _stable is var (fold, applied) && applied > gone ? (fold, applied - gone) : null;
         if (_applied >= gone)
         {
             _applied -= gone;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
 
@@ -40,6 +41,15 @@ internal sealed record ChangePlace(ulong Stamp, Did Author, UInt128 Log, Slot Sl
 internal sealed record PlacedChange(
     EntityChange Change, ChangePlace Place, ImmutableArray<SeenLog> Seen)
 {
+    private UInt128? _digest;
+
+    /// <summary>Its share in the digest of an entity's events.</summary>
+    public UInt128 Digest => _digest ??= Hash.Of(
+        "gossip/event/1", Encoding.ASCII.GetBytes($"{Change.Entry:x32}.{Change.Payload}")).Prefix;
+
+    /// <summary>Its events, once they were read, if they are short enough to be kept.</summary>
+    public object? Decoded { get; set; }
+
     /// <summary>The last entry of another log that the writer had applied; 0: none.</summary>
     public long SeenOf(UInt128 log)
     {

@@ -93,31 +93,40 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
         {
             IsIncomplete = IsIncomplete(id, ChangesUpTo(id, next.Frontier)),
         });
-        return fold.Count == 0 || IsForgotten(id, fold, next, position) ? null
+        return IsLeftOut(id, fold, next, position) ? null
             : part.Length <= bytesMax ? part
             : throw Unfit($"'{id}' takes {part.Length} bytes, more than sizes.payload-bytes-max");
     }
 
     /// <summary>
-    /// Whether it is long deleted, and had no change beyond the checkpoint when that was begun, at
-    /// this position: the answer must be the same when the parts are counted and written.
+    /// Whether it has no events there or is long deleted, and no later change builds on that. Only
+    /// changes up to a position count: the parts must be the same when counted and when written.
     /// </summary>
-    private bool IsForgotten(
-        string id, FoldSnapshot<TState> fold, Checkpoint next, long position) =>
-        ForgetDeleted > TimeSpan.Zero && entity.IsDeleted(fold.State)
-        && fold.Newest.All(newest => next.Id - (long)(newest.Stamp >> ChangePlace.CounterBits)
-            >= ForgetDeleted.TotalMilliseconds)
-        && index.Read(id).SkipLast(index.Read(id, position).Count)
-            .All(change => next.Frontier.Contains(change.Log, change.Seq));
+    private bool IsLeftOut(string id, FoldSnapshot<TState> fold, Checkpoint next, long position)
+    {
+        var isExpired = ForgetDeleted > TimeSpan.Zero && entity.IsDeleted(fold.State)
+            && fold.Newest.All(newest => next.Id - (long)(newest.Stamp >> ChangePlace.CounterBits)
+                >= ForgetDeleted.TotalMilliseconds);
+        if (fold.Count > 0 && !isExpired)
+        {
+            return false;
+        }
+
+        var later = index.Read(id).SkipLast(index.Read(id, position).Count)
+            .Where(change => !next.Frontier.Contains(change.Log, change.Seq)).ToArray();
+        return fold.Count > 0 ? later.Length == 0 : IsIncomplete(id, later)
+            || !later.Any(change => change.SeenAt.Any(s => next.Frontier.Contains(s.Log, s.Seq)));
+    }
 
     /// <summary>
     /// Whether a change builds on events that a checkpoint has forgotten: the entity is not begun
-    /// anew from half its past.
+    /// anew from half its past. Not one that has its beginning: any writer could close it so.
     /// </summary>
-    private bool IsIncomplete(string id, IEnumerable<EntityChange> changes) =>
+    private bool IsIncomplete(string id, IReadOnlyCollection<EntityChange> changes) =>
         index.Checkpoints.Current.Forgets && (index.Checkpoints.FindPart(id) is { } part
             ? EntityJson.Read<CheckpointPart>(part) is { IsIncomplete: true }
-            : changes.Any(BuildsOnCheckpoint));
+            : changes.Any(BuildsOnCheckpoint)
+                && !changes.Any(c => c.Seen.IsEmpty && !Settled.Contains(c.Log, c.Seq)));
 
     private bool BuildsOnCheckpoint(EntityChange change) =>
         !Settled.Contains(change.Log, change.Seq)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
@@ -29,6 +30,8 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
 
     private static readonly FrozenDictionary<Type, string> ByType =
         ByName.ToFrozenDictionary(named => named.Value, named => named.Key);
+
+    private readonly ArrayBufferWriter<byte> _buffer = new();
 
     /// <summary>
     /// Identifies the compiled code that computes states: a snapshot of other code is not used.
@@ -89,8 +92,8 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
             throw Wrong($"one command stores {events.Length} events; {EventsMax} at most");
         }
 
-        using var bytes = new MemoryStream();
-        using var json = new Utf8JsonWriter(bytes);
+        _buffer.ResetWrittenCount();
+        using var json = new Utf8JsonWriter(_buffer);
         json.WriteStartArray();
         foreach (var one in events)
         {
@@ -102,7 +105,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
 
         json.WriteEndArray();
         json.Flush();
-        return bytes.ToArray();
+        return _buffer.WrittenSpan.ToArray();
     }
 
     /// <exception cref="GossipException">entity-class: what the class must not have.</exception>

@@ -114,10 +114,9 @@ internal sealed class Permissions
     public IEnumerable<InvitationId> Checkpointing =>
         _invitations.Where(i => i.Value.Checkpoints).Select(i => i.Key).Append(OwnersAdmission);
 
-    /// <summary>Who was last invited to write checkpoints; null: the founder does.</summary>
+    /// <summary>Who is invited to write checkpoints; null: the founder does.</summary>
     public Did? Checkpointer => Admitted.Where(i => i.Said.Checkpoints)
-        .OrderBy(i => (_held[i.Under.Id].Entry.Header.Time, i.Under))
-        .Select(i => i.Said.Author).LastOrDefault();
+        .Select(i => i.Said.Author).Min();
 
     /// <summary>Appointments in force.</summary>
     public IEnumerable<(Did Author, PolicyRole Role, bool MayAct)> Appointed =>

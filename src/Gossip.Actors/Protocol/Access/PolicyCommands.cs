@@ -28,6 +28,11 @@ internal static class PolicyCommands
             return Refusal("Only the topic's owner, or whom it appointed, writes policy.");
         }
 
+        if (topic.IsOverQuota)
+        {
+            return Refusal($"No peer would hear of it. {PolicyEnforcement.OverQuota}");
+        }
+
         if (wish is PolicyCommand.TakeOver)
         {
             return TakeOver(self, delegation, topic);
@@ -46,6 +51,9 @@ internal static class PolicyCommands
                 or PolicyCommand.Invite { Checkpoints: true }
                 when delegation.Role == PolicyRole.Delegate =>
                 Refusal("A delegate invites and revokes, and no more."),
+            PolicyCommand.Invite { Checkpoints: true, Who: var who }
+                when permissions.Checkpointer is { } other && !other.Equals(who) =>
+                Refusal($"{other} writes the checkpoints: revoke it first."),
             PolicyCommand.Invite invite => Invite(invite, permissions),
             PolicyCommand.Appoint(var who, var role) =>
                 permissions.Appointed.Any(a => a.Author.Equals(who) && a.Role == role)

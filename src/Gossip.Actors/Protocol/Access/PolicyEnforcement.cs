@@ -6,7 +6,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
 {
-    private const string OverQuota = "Its entities need more entries than retention.bytes-max or "
+    public const string OverQuota = "Its entities need more entries than retention.bytes-max or "
         + "topic-bytes-max allow, so this node has stopped replicating it. Raise the quota, or add "
         + "the topic to retention.protected.";
 

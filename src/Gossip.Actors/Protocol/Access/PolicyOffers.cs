@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -10,19 +9,18 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal static class PolicyOffers
 {
-    /// <summary>The newest entries that fit one message: several hundred.</summary>
-    public static GossipMessage.PolicyOffer Of(ImmutableArray<Entry> policy) => new(
-    [
-        .. MessageCodec.Split(
-            policy.OrderByDescending(e => (e.Header.Time, e.Header.Seq, e.Id)),
-            e => e.Size + WireLimits.ItemOverheadBytes).First().Reverse(),
-    ]);
+    /// <summary>The oldest entries that fit one message, several hundred; null for none.</summary>
+    public static GossipMessage.PolicyOffer? Of(IEnumerable<Entry> policy) => MessageCodec
+        .Split(
+            policy.OrderBy(e => (e.Header.Time, e.Header.Seq, e.Id)),
+            e => e.Size + WireLimits.ItemOverheadBytes)
+        .Select(part => new GossipMessage.PolicyOffer(part)).FirstOrDefault();
 
     /// <summary>
     /// Returns the new entries in runs of one author; apply each before the next is taken. Only
     /// authors count that may read by then, and so could have brought the entry themselves: a key
-    /// that was replaced or revoked gains nothing. A bad entry ends it, and nobody is blamed, since
-    /// that would be an answer.
+    /// that is known here as replaced or revoked gains nothing. A bad entry ends it, and nobody is
+    /// blamed, since that would be an answer.
     /// </summary>
     public static IEnumerable<Entry[]> Accept(
         GossipMessage.PolicyOffer offer, TopicState topic, EntryValidator rules)

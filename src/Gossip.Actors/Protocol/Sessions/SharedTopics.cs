@@ -22,8 +22,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <summary>Topics of which the peer has forgotten that we carry them.</summary>
     private readonly HashSet<TopicId> _forgotten = [];
 
-    /// <summary>Topics whose policy the peer was not offered since it last changed.</summary>
+    /// <summary>Topics whose policy may have entries that the peer was not offered.</summary>
     private readonly SortedSet<TopicId> _unoffered = [];
+    private readonly HashSet<Entry> _offered = [];
 
     /// <summary>Whether the peer reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; set; }
@@ -66,8 +67,15 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             .Where(topic => names.Knows(topic) && !_tokens.Contains(names.TokenOf(topic).Hash))
             .Take(OffersMax).ToArray())
         {
-            _unoffered.Remove(topic);
-            Say(PolicyOffers.Of(_carried[topic].Policy), names, outbox);
+            if (PolicyOffers.Of(_carried[topic].Policy.Except(_offered)) is { } offer)
+            {
+                _offered.UnionWith(offer.Entries);
+                Say(offer, names, outbox);
+            }
+            else
+            {
+                _unoffered.Remove(topic);
+            }
         }
     }
 

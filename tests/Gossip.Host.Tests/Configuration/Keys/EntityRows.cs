@@ -59,7 +59,8 @@ internal static class EntityRows
             Times = s.Options.Times with { AcksTimeout = TimeSpan.FromMilliseconds(1) },
         });
         var keys = await node.AttachEntitiesAsync(Cluster.Topic, new KeyValue(), default);
-        var fault = await Record.ExceptionAsync(() => keys.Actor.Ask<MultiValueRegister<string>>(
+        var actor = ((ReplicatedEntities<KeyValue>)keys).Actor;
+        var fault = await Record.ExceptionAsync(() => actor.Ask<MultiValueRegister<string>>(
             new EntityCommand("a", new KeyValueCommand.Get()), TimeSpan.FromMinutes(2)));
         return (fault as GossipException)?.Code ?? "answered";
     }
