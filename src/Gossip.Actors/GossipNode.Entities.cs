@@ -9,7 +9,7 @@ public sealed partial class GossipNode
 {
     /// <summary>The last fault of an entity's class since the start; health is degraded then.
     /// </summary>
-    internal string? EntityFault { get; set; }
+    public string? EntityFault { get; internal set; }
 
     /// <summary>A topic with an owner is not found by its name: it must be carried.</summary>
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>

@@ -122,6 +122,8 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         var histograms = _histograms = new(node);
         var pump = new ServerSentEventWriter(time, _stopping.Token);
+        var entities = new BuiltInEntities(node);
+        _ = Task.Run(() => entities.ResumeAsync(_stopping.Token));
         var app = new ApplicationBuilder(_app.Services);
         app.UseRouting();
         app.Use(next => context => _authorization.Guard(context, next));
@@ -137,7 +139,7 @@ internal sealed class ApiServer : IAsyncDisposable
             new TraceRoutes(node).Map(routes);
             new SubscriptionRoutes(node).Map(routes);
             new ActorRoutes(node).Map(routes);
-            new EntityRoutes(node, options, pump).Map(routes);
+            new EntityRoutes(node, entities, options, pump).Map(routes);
             new TrustRoutes(node, options).Map(routes);
             new PeerRoutes(node).Map(routes);
             new NodeRoutes(node, options, _refusals, histograms, IsStopping).Map(routes);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -10,15 +9,11 @@ using static Gossip.Host.Api.JsonAnswer;
 namespace Gossip.Host.Api;
 
 /// <summary>
-/// Routes for replicated entities: values under keys, and how any entity came to its state. A topic
-/// takes keys from the first request for one.
+/// Routes for values, counters and sets under keys, and for how any entity came to its state.
 /// </summary>
 internal sealed class EntityRoutes(
-    GossipNode node, GossipOptions options, ServerSentEventWriter pump)
+    GossipNode node, BuiltInEntities builtIn, GossipOptions options, ServerSentEventWriter pump)
 {
-    private readonly ConcurrentDictionary<TopicName, Task<IReplicatedEntities<KeyValue>>> _keys =
-        new();
-
     public void Map(IEndpointRouteBuilder routes)
     {
         const string one = "/topics/{name}/keys/{key}";
@@ -27,6 +22,15 @@ internal sealed class EntityRoutes(
         routes.MapPut(one, Json(PutAsync)).ReadsQuery("after").ReadsBody().Needs(Scope.Publish);
         routes.MapDelete(one, Json(context => AskAsync(context, new KeyValueCommand.Delete())))
             .ReadsQuery("after").Needs(Scope.Publish);
+        const string counter = "/topics/{name}/counters/{key}", set = "/topics/{name}/sets/{key}";
+        routes.MapGet(counter, Json(context => CountAsync(context, 0, null)))
+            .ReadsQuery("after").Needs(Scope.Read);
+        routes.MapPost(counter, Json(AddAsync))
+            .ReadsQuery("after").ReadsBody().Needs(Scope.Publish);
+        routes.MapGet(set, Json(context => SetAsync(context, new([], []))))
+            .ReadsQuery("after").Needs(Scope.Read);
+        routes.MapPost(set, Json(ChangeSetAsync))
+            .ReadsQuery("after").ReadsBody().Needs(Scope.Publish);
         routes.MapGet("/topics/{name}/watch/{key}", WatchAsync).Needs(Scope.Read);
         routes.MapGet("/topics/{name}/entities/{type}/{id}", Json(InspectAsync))
             .Needs(Scope.Read);
@@ -50,16 +54,52 @@ internal sealed class EntityRoutes(
 
     private async Task<KeyShape> AskAsync(HttpContext context, KeyValueCommand command)
     {
+        var (topic, key, state, position) = await AskAsync<KeyValue>(context, command);
+        return Shape(topic, key, (MultiValueRegister<string>)state) with { Position = position };
+    }
+
+    private async Task<CounterShape> AddAsync(HttpContext context)
+    {
+        const string example = "{\"add\":1}";
+        return await RequestBody.ReadJsonAsync(context, ApiJson.Shared.CounterChangeShape, example)
+            is ({ } number, var commandId)
+            ? await CountAsync(context, number, commandId)
+            : throw ApiException.Invalid("body-invalid", $"Say how much: {example}.");
+    }
+
+    private async Task<CounterShape> CountAsync(HttpContext context, long add, string? commandId)
+    {
+        var (topic, key, state, position) = await AskAsync<KeyCounter>(context, add, commandId);
+        return new(topic.Value, key, ((Actors.Entities.Counter)state).Sum, position);
+    }
+
+    private async Task<SetShape> ChangeSetAsync(HttpContext context)
+    {
+        const string example = "{\"add\":[TEXT],\"remove\":[TEXT]}";
+        var body = await RequestBody.ReadJsonAsync(context, ApiJson.Shared.SetChangeShape, example);
+        var change = new KeySet.Change([.. body?.Add ?? []], [.. body?.Remove ?? []]);
+        return body is null || change.Add.Concat(change.Remove).Contains(null)
+            ? throw ApiException.Invalid("body-invalid", $"Members are texts: {example}.")
+            : await SetAsync(context, change);
+    }
+
+    private async Task<SetShape> SetAsync(HttpContext context, KeySet.Change change)
+    {
+        var (topic, key, state, position) = await AskAsync<KeySet>(context, change);
+        return new(topic.Value, key, [.. ((ObservedRemoveSet<string>)state).Elements], position);
+    }
+
+    private async Task<(TopicName Topic, string Key, object State, string? Position)> AskAsync<T>(
+        HttpContext context, object command, string? commandId = null)
+        where T : ReplicatedEntity, new()
+    {
         var (topic, key) = (
             RequestParameters.Topic(context), RequestParameters.LastSegment(context));
-        var keys = await KeysAsync(topic, context.RequestAborted);
-        var (state, position) = await keys.AskAsync<EntityReply>(
-            new(key, command) { WithPosition = true, After = After(context) },
-            context.RequestAborted);
-        return Shape(topic, key, (MultiValueRegister<string>)state) with
-        {
-            Position = position?.ToString(),
-        };
+        var entities = await builtIn.GetAsync<T>(topic, context.RequestAborted);
+        var asked = new EntityCommand(key, command) { CommandId = commandId, WithPosition = true };
+        var (state, position) = await entities.AskAsync<EntityReply>(
+            asked with { After = After(context) }, context.RequestAborted);
+        return (topic, key, state, position?.ToString());
     }
 
     private static Actors.Entities.EventId? After(HttpContext context)
@@ -81,7 +121,7 @@ internal sealed class EntityRoutes(
     {
         var (topic, key) = (
             RequestParameters.Topic(context), RequestParameters.LastSegment(context));
-        var keys = await KeysAsync(topic, context.RequestAborted);
+        var keys = await builtIn.GetAsync<KeyValue>(topic, context.RequestAborted);
         await pump.RunAsync(
             context, "from now on", stop => keys.WatchAsync<MultiValueRegister<string>>(key, stop),
             state => $"event: value\ndata: {ApiJson.Text(Shape(topic, key, state))}\n\n");
@@ -91,44 +131,13 @@ internal sealed class EntityRoutes(
     {
         var (topic, type) = (
             RequestParameters.Topic(context), (string)context.Request.RouteValues["type"]!);
-        if (type == KeyValue.Name)
-        {
-            await KeysAsync(topic, context.RequestAborted);
-        }
-
+        await builtIn.StartAsync(topic, type, context.RequestAborted);
         var report = await node.InspectEntityAsync(
             topic, type, RequestParameters.LastSegment(context), context.RequestAborted);
         return new(
             topic.Value, report.Type, report.Id, JsonNode.Parse(report.State)!, report.Changes,
             report.EventsDigest, report.StateDigest, report.Failure, report.NewerEvents,
             [.. report.Newest.Select(Shape)]);
-    }
-
-    /// <summary>Starts the keys of a topic once, and again after a failure.</summary>
-    private async Task<IReplicatedEntities<KeyValue>> KeysAsync(
-        TopicName topic, CancellationToken stop)
-    {
-        await TopicRoutes.TopicAsync(node, topic, stop);
-        var started = new TaskCompletionSource<IReplicatedEntities<KeyValue>>(
-            TaskCreationOptions.RunContinuationsAsynchronously);
-        var keys = _keys.GetOrAdd(topic, started.Task);
-        if (keys == started.Task)
-        {
-            try
-            {
-                started.SetResult(await node.AttachEntitiesAsync(
-                    topic, new KeyValue(), CancellationToken.None));
-            }
-#pragma warning disable CA1031 // Not swallowed: all who wait get it.
-            catch (Exception e)
-#pragma warning restore CA1031
-            {
-                _keys.TryRemove(topic, out _);
-                started.SetException(e);
-            }
-        }
-
-        return await keys.WaitAsync(stop);
     }
 
     private static KeyShape Shape(

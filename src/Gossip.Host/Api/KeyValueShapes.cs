@@ -10,6 +10,15 @@ namespace Gossip.Host.Api;
 internal sealed record KeyShape(
     string Topic, string Key, string? Value, string[] Concurrent, string? Position = null);
 
+internal sealed record CounterShape(string Topic, string Key, Int128 Value, string? Position);
+
+/// <summary>A number to add; a retry with the same command id counts once.</summary>
+internal sealed record CounterChangeShape(long? Add, string? CommandId);
+
+internal sealed record SetShape(string Topic, string Key, string[] Members, string? Position);
+
+internal sealed record SetChangeShape(string[]? Add, string[]? Remove);
+
 /// <summary>Whether two nodes have the same events of an entity, and the same state.</summary>
 internal sealed record EntityDiffShape(bool SameEvents, bool SameState, string Verdict);
 

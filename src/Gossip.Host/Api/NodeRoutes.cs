@@ -67,10 +67,12 @@ internal sealed class NodeRoutes(
         string[] reasons = isStopping()
             ? ["stopping"]
             : [.. await node.CheckAsync(context.RequestAborted)];
-        await (reasons.Length == 0
-            ? WriteAsync(context, StatusCodes.Status200OK, new HealthShape("ready", []))
-            : WriteAsync(context, StatusCodes.Status503ServiceUnavailable, new HealthShape(
-                "not-ready", ApiAuthorization.IsKnown(context) ? reasons : [])));
+        var (code, state, why) = reasons.Length > 0
+                ? (StatusCodes.Status503ServiceUnavailable, "not-ready", reasons)
+            : node.EntityFault is { } fault ? (StatusCodes.Status200OK, "degraded", new[] { fault })
+            : (StatusCodes.Status200OK, "ready", reasons);
+        await WriteAsync(
+            context, code, new HealthShape(state, ApiAuthorization.IsKnown(context) ? why : []));
     }
 
     /// <summary>Compares with one peer, or with all when none is given.</summary>

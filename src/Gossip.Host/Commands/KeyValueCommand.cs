@@ -15,7 +15,7 @@ internal static class KeyValueCommand
         + "together until the next one. A public topic keeps every write for ever; one with an "
         + $"owner and --keep gets checkpoints instead.\n\n{ExitCode.Explanation}")
     {
-        Get(), Put(), Delete(), Watch(time),
+        Get(), Put(), Delete(), Watch(time), Count(), Members(),
     };
 
     private static Argument<string> Topic() => Argument("TOPIC", "Topic that holds the keys.");
@@ -106,6 +106,60 @@ internal static class KeyValueCommand
                 },
                 () => long.MaxValue - left, () => "the value is printed again", stop);
         });
+    }
+
+    private static Command Count()
+    {
+        var (topic, key) = (Topic(), Key());
+        var number = new Argument<long?>("NUMBER")
+        {
+            Description = "Is added first; may be negative.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var id = Option<string?>("--command-id", "ID", "A retry with the same one counts once.");
+        return new Command("count", "Prints the counter under a key: the sum of all that is added.")
+        {
+            topic, key, number, id,
+        }.Asks(call => ChangeAsync<CounterShape>(
+            call, topic, Path(call.Result, topic, key, "counters"),
+            call.Result.GetValue(number) is { } add
+                ? ApiJson.Content(new CounterChangeShape(add, call.Result.GetValue(id)))
+                : null,
+            counter => [$"{counter.Value}"]));
+    }
+
+    private static Command Members()
+    {
+        var (topic, key) = (Topic(), Key());
+        var add = Option<string[]>("--add", "TEXT", "Adds a member; may be repeated.");
+        var remove = Option<string[]>(
+            "--remove", "TEXT", "Removes a member, unless another node adds it at the same time.");
+        return new Command("members", "Prints the set under a key, one member a line.")
+        {
+            topic, key, add, remove,
+        }.Asks(call => ChangeAsync<SetShape>(
+            call, topic, Path(call.Result, topic, key, "sets"),
+            new SetChangeShape(call.Result.GetValue(add), call.Result.GetValue(remove))
+                is ({ Add: [_, ..] } or { Remove: [_, ..] }) and var change
+                ? ApiJson.Content(change)
+                : null,
+            set => set.Members));
+    }
+
+    /// <summary>Posts a change, or only reads without one, and prints the answer.</summary>
+    private static async Task<int> ChangeAsync<T>(
+        ClientCall call, Argument<string> topic, string path, HttpContent? change,
+        Func<T, string[]> lines)
+    {
+        if (change is not null)
+        {
+            await call.Node.JoinIfMayAsync(call.Result.GetValue(topic)!, call.Terminal, call.Stop);
+        }
+
+        await call.ShowAsync<T>(
+            new(change is null ? HttpMethod.Get : HttpMethod.Post, path) { Content = change },
+            answer => Array.ForEach(lines(answer), call.Terminal.Print));
+        return ExitCode.Done;
     }
 
     private static void Print(KeyShape answer, ClientCall call)

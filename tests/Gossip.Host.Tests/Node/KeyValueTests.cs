@@ -55,6 +55,23 @@ public sealed class KeyValueTests : IDisposable
             "kv", "get", "shop", "a/b", "--data", data,
             "--after", answer.RootElement.GetProperty("position").GetString()!);
         Assert.Equal((1, ""), (none.Code, none.Output));
+        await CountersAndSetsAsync(node.Api);
         await Task.WhenAll(node.TerminateAsync(), apart.TerminateAsync());
+    }
+
+    private static async Task CountersAndSetsAsync(string api)
+    {
+        (string Command, string Output)[] steps =
+        [
+            ("count shop n 5 --command-id a", "5\n"), ("count shop n 5 --command-id a", "5\n"),
+            ("count shop n -7", "-2\n"), ("count shop n", "-2\n"),
+            ("members shop n --add b --add a", "a\nb\n"), ("members shop n --remove a", "b\n"),
+            ("members shop n", "b\n"),
+        ];
+        foreach (var (command, output) in steps)
+        {
+            var ran = await InProcess.RunAsync(["kv", .. command.Split(' '), "--api", api]);
+            Assert.Equal((0, output, ""), (ran.Code, ran.Output, ran.Error));
+        }
     }
 }

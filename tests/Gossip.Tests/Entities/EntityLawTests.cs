@@ -28,6 +28,9 @@ public sealed class EntityLawTests
             _ => new KeyValue(),
             Any<KeyValueCommand>(new KeyValueCommand.Put("a"), new KeyValueCommand.Delete()),
             Cases);
+        EntityLaws.Check(_ => new KeyCounter(), Any(long.MaxValue, -1L), Cases);
+        EntityLaws.Check(
+            _ => new KeySet(), Any<KeySet.Change>(new(["a"], ["b"]), new(["b"], ["a"])), Cases);
         EntityLaws.Check(_ => new Cart(), Any<CartCommand>(new Add("tea", 1), new Clear()), Cases);
         EntityLaws.Check(
             _ => new BlogPost(),

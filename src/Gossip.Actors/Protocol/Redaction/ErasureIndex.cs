@@ -16,6 +16,9 @@ internal sealed class ErasureIndex
     private readonly Dictionary<(Dot Dot, EntryId Entry), Erasure> _rightful = [];
     private readonly List<Erasure> _waiting = [];
 
+    /// <summary>The last entry that carried each erasure since this node started.</summary>
+    private readonly Dictionary<Erasure, Dot> _carriers = [];
+
     public ErasureIndex(TopicState topic, IEnumerable<Erasure> held)
     {
         _topic = topic;
@@ -30,9 +33,9 @@ internal sealed class ErasureIndex
     {
         foreach (var erasure in Erasure.In(carrier))
         {
-            if (_waiting.Contains(erasure)
-                || erasure.Equals(_rightful.GetValueOrDefault((erasure.Dot, erasure.Entry))))
+            if (_waiting.Contains(erasure) || IsInForce(erasure))
             {
+                _carriers[erasure] = carrier.Dot;
                 continue;
             }
 
@@ -50,8 +53,35 @@ internal sealed class ErasureIndex
             else
             {
                 Store(erasure);
+                if (IsInForce(erasure))
+                {
+                    _carriers[erasure] = carrier.Dot;
+                }
             }
         }
+    }
+
+    /// <summary>
+    /// Erasures whose carrier the next commit may cut off, by a fork or a revocation. Some peers
+    /// will never take that entry, and the payloads are gone here, so this node says it again. Not
+    /// in a public topic, where any stranger could make all nodes write.
+    /// </summary>
+    public Erasure[] FindOrphans()
+    {
+        var next = _topic.Next;
+        if (_topic.Name.IsPublic || next.Revoked.Count + next.Closed.Count == 0)
+        {
+            return [];
+        }
+
+        var cut = next.Closed.Where(c => !c.Closure.Proof.IsEnd).Select(c => c.Closure.Log.Author)
+            .Concat(next.Revoked.Select(revoked => revoked.Log.Author)).ToHashSet();
+        return
+        [
+            .. _rightful.Values.Where(erasure => _carriers.TryGetValue(erasure, out var carrier)
+                ? carrier.Seq >= _topic.EndOf(carrier.Log)
+                : cut.Contains(erasure.By)),
+        ];
     }
 
     /// <summary>Applies waiting erasures that the policy or a key rotation now permits.</summary>
@@ -71,6 +101,9 @@ internal sealed class ErasureIndex
             && (Erasure.Of(entry) is not { } own || Erasure.IsLower(erasure, own))
                 ? entry with { PayloadList = erasure.ToForm() }
                 : entry;
+
+    private bool IsInForce(Erasure erasure) =>
+        erasure.Equals(_rightful.GetValueOrDefault((erasure.Dot, erasure.Entry)));
 
     private void Store(Erasure erasure)
     {
@@ -104,6 +137,7 @@ internal sealed class ErasureIndex
             || Erasure.IsLower(erasure, known);
         if (isNew)
         {
+            _carriers.Remove(known ?? erasure);
             _rightful[slot] = erasure;
         }
 

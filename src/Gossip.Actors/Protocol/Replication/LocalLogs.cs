@@ -129,7 +129,7 @@ internal sealed class LocalLogs(
             dot, entry, author.Did, author.Signer.Sign(Erasure.StatementOf(entry)));
         if (topic.Policy.Allows(erasure))
         {
-            Content.Enqueue(new(topic.Id, call, [new Payload(erasure.Encode())]) { Erases = true });
+            Carry(erasure, call);
             return;
         }
 
@@ -138,6 +138,10 @@ internal sealed class LocalLogs(
             $"{dot} was written by {dot.Log.Author}: only who wrote an entry erases it, or the "
             + "topic's owner."));
     }
+
+    /// <summary>Writes an erasure, whoever signed it, in an entry of this node.</summary>
+    public void Carry(Erasure erasure, CallId call = default) =>
+        Content.Enqueue(new(topic.Id, call, [new Payload(erasure.Encode())]) { Erases = true });
 
     /// <summary>
     /// Answers publishes that need no entry: the policy does not allow them, or they end a log that

@@ -1,0 +1,59 @@
+using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Actors.Entities;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Host.Api;
+
+/// <summary>Runs the classes of <c>gossip kv</c> in a topic from the first request on.</summary>
+internal sealed class BuiltInEntities(GossipNode node)
+{
+    private readonly ConcurrentDictionary<(TopicName, Type), Lazy<Task>> _started = new();
+
+    /// <summary>Starts a class once, and again after a failure.</summary>
+    public async Task<IReplicatedEntities<T>> GetAsync<T>(TopicName topic, CancellationToken stop)
+        where T : ReplicatedEntity, new()
+    {
+        await TopicRoutes.TopicAsync(node, topic, stop);
+        var started = _started.GetOrAdd(
+            (topic, typeof(T)),
+            _ => new(() => node.AttachEntitiesAsync(topic, new T(), CancellationToken.None)));
+        try
+        {
+            return await ((Task<IReplicatedEntities<T>>)started.Value).WaitAsync(stop);
+        }
+        catch (Exception) when (started.Value.IsFaulted)
+        {
+            _started.TryRemove(new((topic, typeof(T)), started));
+            throw;
+        }
+    }
+
+    /// <summary>Starts the class of this name, if it is a built-in one.</summary>
+    public Task StartAsync(TopicName topic, string type, CancellationToken stop) => type switch
+    {
+        KeyValue.Name => GetAsync<KeyValue>(topic, stop),
+        KeyCounter.Name => GetAsync<KeyCounter>(topic, stop),
+        KeySet.Name => GetAsync<KeySet>(topic, stop),
+        _ => Task.CompletedTask,
+    };
+
+    /// <summary>
+    /// Starts the classes that hold entries back from retention: only while they run do they write
+    /// checkpoints and let entries go. After a failure the first request tries again, and says why.
+    /// </summary>
+    public async Task ResumeAsync(CancellationToken stop)
+    {
+        foreach (var topic in (await node.TopicsAsync(stop)).Where(t => !t.Name.IsPublic))
+        {
+            foreach (var hold in await node.SubscriptionsAsync(topic.Name, stop))
+            {
+                if (hold.Name.Split('/') is ["entities", var type])
+                {
+                    await StartAsync(topic.Name, type, stop)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+            }
+        }
+    }
+}
