@@ -70,7 +70,7 @@ public sealed class NodeRecord
     {
         switch (effect)
         {
-            case Effect.Acknowledge(var call, var receipts):
+            case Effect.Acknowledge(var call, var receipts) when call != CallId.None:
                 Receipts.Add(call, receipts);
                 break;
             case Effect.SyncDone(var call, var results):

@@ -140,7 +140,7 @@ internal sealed class LocalLogs(
     }
 
     /// <summary>Writes an erasure, whoever signed it, in an entry of this node.</summary>
-    public void Carry(Erasure erasure, CallId call = default) =>
+    public void Carry(Erasure erasure, CallId call) =>
         Content.Enqueue(new(topic.Id, call, [new Payload(erasure.Encode())]) { Erases = true });
 
     /// <summary>

@@ -90,7 +90,7 @@ public sealed class TopicReplica : IStateMachine
         Write(_own.Policy, now, outbox);
         FollowPolicy(outbox); // It decides on the entries below, and under which log they go.
         _delivery.Advance(_topic.Next.Touched); // Our entries come after all that is delivered.
-        _topic.Erasures.FindOrphans().ToList().ForEach(erasure => _own.Carry(erasure));
+        Array.ForEach(_topic.Erasures.FindOrphans(), erasure => _own.Carry(erasure, CallId.None));
         Write(_own.Content, now, outbox);
         if (_rotation.IsDue)
         {
