@@ -4,7 +4,8 @@ namespace Gossip.Host.Node;
 
 /// <summary>
 /// Shortens a start, most of which is compiling: another core compiles the methods that the last
-/// start needed, ahead of their use. The runtime ignores a file that it cannot read or write.
+/// start needed, ahead of their use. The runtime ignores a file that it cannot read or write;
+/// published as a single file, .NET 10.0.12 records nothing.
 /// </summary>
 internal static class StartupProfile
 {

@@ -15,8 +15,7 @@ internal sealed class JetStreamWorker : WorkerLoop
     protected override async Task<string> StartAsync(string[] others, JsonObject question)
     {
         _streams = new(NatsWorker.Connect(others[0]));
-        var stream = await _streams.CreateStreamAsync(
-            new(NatsWorker.Subject, [NatsWorker.Subject]) { NumReplicas = 3 });
+        var stream = await CreateAsync();
         var consumer = await stream.CreateOrderedConsumerAsync();
         Receiver.Following = Task.Run(async () =>
         {
@@ -30,4 +29,19 @@ internal sealed class JetStreamWorker : WorkerLoop
 
     protected override async Task PublishAsync(byte[] payload) =>
         (await _streams.PublishAsync(NatsWorker.Subject, payload)).EnsureSuccess();
+
+    /// <summary>A cluster that has only just elected its leader may leave this unanswered.
+    /// </summary>
+    private async Task<INatsJSStream> CreateAsync(int tries = 3)
+    {
+        try
+        {
+            return await _streams.CreateStreamAsync(
+                new(NatsWorker.Subject, [NatsWorker.Subject]) { NumReplicas = 3 });
+        }
+        catch (NatsJSApiNoResponseException) when (tries > 1)
+        {
+            return await CreateAsync(tries - 1);
+        }
+    }
 }
