@@ -10,23 +10,22 @@ internal sealed class BuiltInEntities(GossipNode node)
 {
     private readonly ConcurrentDictionary<(TopicName, Type), Lazy<Task>> _started = new();
 
-    /// <summary>Starts a class once, and again after a failure.</summary>
+    /// <summary>
+    /// Starts a class; in a topic with an owner all of them, since each needs checkpoints from
+    /// before the first trim.
+    /// </summary>
     public async Task<IReplicatedEntities<T>> GetAsync<T>(TopicName topic, CancellationToken stop)
         where T : ReplicatedEntity, new()
     {
         await TopicRoutes.TopicAsync(node, topic, stop);
-        var started = _started.GetOrAdd(
-            (topic, typeof(T)),
-            _ => new(() => node.AttachEntitiesAsync(topic, new T(), CancellationToken.None)));
-        try
+        if (!topic.IsPublic)
         {
-            return await ((Task<IReplicatedEntities<T>>)started.Value).WaitAsync(stop);
+            await Task.WhenAll(
+                AttachAsync<KeyValue>(topic, stop), AttachAsync<KeyCounter>(topic, stop),
+                AttachAsync<KeySet>(topic, stop));
         }
-        catch (Exception) when (started.Value.IsFaulted)
-        {
-            _started.TryRemove(new((topic, typeof(T)), started));
-            throw;
-        }
+
+        return await AttachAsync<T>(topic, stop);
     }
 
     /// <summary>Starts the class of this name, if it is a built-in one.</summary>
@@ -54,6 +53,25 @@ internal sealed class BuiltInEntities(GossipNode node)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
+        }
+    }
+
+    /// <summary>Starts a class once, and again after a failure.</summary>
+    private async Task<IReplicatedEntities<T>> AttachAsync<T>(
+        TopicName topic, CancellationToken stop)
+        where T : ReplicatedEntity, new()
+    {
+        var started = _started.GetOrAdd(
+            (topic, typeof(T)),
+            _ => new(() => node.AttachEntitiesAsync(topic, new T(), CancellationToken.None)));
+        try
+        {
+            return await ((Task<IReplicatedEntities<T>>)started.Value).WaitAsync(stop);
+        }
+        catch (Exception) when (started.Value.IsFaulted)
+        {
+            _started.TryRemove(new((topic, typeof(T)), started));
+            throw;
         }
     }
 }

@@ -49,8 +49,8 @@ internal static class KeyCommand
                 + "new identity");
             if (rotation.Peers == 0)
             {
-                call.Terminal.Note("No peer was connected. Let one hear of the rotation before you "
-                    + "restart: in a topic with an owner, nobody else can vouch for the new key.");
+                call.Terminal.Note("No peer was connected. Until one hears of the rotation, others "
+                    + "still take the old key for this node.");
             }
         });
 

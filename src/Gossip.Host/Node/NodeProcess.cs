@@ -49,7 +49,7 @@ internal static class NodeProcess
         await using var api = await StartApiAsync(starting, settings, logs, time, abandon);
         await using var node = await starting;
         api.Serve(node, settings.Options, time);
-        StartupProfile.End();
+        StartupProfile.End(settings.Options.DataDirectory);
         var addressFile = settings.Options.DataDirectory is { } directory
             ? Path.Combine(directory, Settings.ApiAddressFile)
             : null;

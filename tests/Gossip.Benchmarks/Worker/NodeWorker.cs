@@ -74,7 +74,7 @@ internal sealed class NodeWorker : WorkerLoop
         var after = question["after"]?.GetValue<long>() ?? topic.Position;
         Receiver.Arm(question["phase"]!.GetValue<int>());
         Receiver.Following = Task.Run(() => FollowAsync(after, _stop.Token));
-        StartupProfile.End();
+        StartupProfile.End(options.DataDirectory);
         return _node.Address!;
     }
 

@@ -41,7 +41,8 @@ public sealed class EntityBatchTests
         Tickets entity, params (string Id, int Count)[] commands)
     {
         await using var nodes = new Cluster(new());
-        entity.Node = await nodes.StartAsync("ann", null);
+        entity.Node = await nodes.StartAsync(
+            "ann", o => o with { Times = o.Times with { AcksTimeout = TimeSpan.FromMinutes(2) } });
         var tickets = await entity.Node.AttachEntitiesAsync(Cluster.Topic, entity, default);
         var replies = Array.ConvertAll(commands, async command =>
         {

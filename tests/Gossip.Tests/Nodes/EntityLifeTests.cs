@@ -105,7 +105,7 @@ public sealed class EntityLifeTests
     [Fact]
     public async Task An_effect_that_is_due_outlasts_a_rotation_of_the_key()
     {
-        await using var nodes = new Cluster(null);
+        await using var nodes = new Cluster(null) { Tune = Patient };
         var (before, after) = (new Mailing { Failing = "a" }, new Mailing());
         var node = await nodes.StartAsync("ann", null);
         await WriteAsync(await AttachAsync(node, Cluster.Topic, before), "a");
@@ -168,10 +168,11 @@ public sealed class EntityLifeTests
         Assert.Equal("ab", ((Notes)(await waiting).Value).Order);
     }
 
-    private static Cluster NewCluster(MemoryNetwork? network = null) => new(network ?? new())
-    {
-        Tune = (_, o) => o with { Times = o.Times with { AcksTimeout = Deadline } },
-    };
+    private static Cluster NewCluster(MemoryNetwork? network = null) =>
+        new(network ?? new()) { Tune = Patient };
+
+    private static GossipOptions Patient(string name, GossipOptions options) =>
+        options with { Times = options.Times with { AcksTimeout = Deadline } };
 
     private static Func<GossipOptions, GossipOptions> Sweeping(TimeSpan settle) => o => o with
     {

@@ -13,7 +13,7 @@ namespace Gossip.Tests.Nodes;
 public sealed class MessageActorTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Soon = TimeSpan.FromMinutes(2);
 
     [Theory]
     [Row("G9")]

@@ -10,6 +10,9 @@ internal sealed class AttachedEntities : IExtension
     private readonly ConcurrentDictionary<Type, object> _classes = new();
     private readonly ConcurrentDictionary<(TopicName, string), IActorRef> _actors = new();
 
+    /// <summary>Topics in which a class of keys has events, with one such class.</summary>
+    public ConcurrentDictionary<TopicName, string> WithKeys { get; } = new();
+
     public static AttachedEntities In(ActorSystem system) =>
         system.WithExtension<AttachedEntities, Provider>();
 

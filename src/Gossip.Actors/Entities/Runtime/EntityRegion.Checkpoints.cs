@@ -65,15 +65,16 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             _index.Trim(checkpoints.Released);
         }
 
-        if (!_entity.IsAttachedByReaders || _index.EntitiesAfter("", 1).Length > 0)
+        if (NeedsHold())
         {
             Hold();
         }
 
         Release(checkpoints.Released);
         WarnOfDispute();
-        if (_host.Node.PolicyOf(_host.Topic) is { IsOverQuota: true })
+        if (_host.Node.PolicyOf(_host.Topic) is { IsOverQuota: true, Problem: var problem })
         {
+            Alarm($"'{_host.Topic}': {problem}");
             _live.Values.ToList().ForEach(Forget);
         }
 
@@ -124,6 +125,27 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
                 + "so they are kept: Apply is no pure function, or changed without a new "
                 + "StateVersion");
         }
+    }
+
+    /// <summary>
+    /// The classes of keys hold a topic together, once one has events: without checkpoints of its
+    /// own, even empty ones, a class cannot be used after a trim.
+    /// </summary>
+    private bool NeedsHold()
+    {
+        if (!_entity.IsAttachedByReaders)
+        {
+            return true;
+        }
+
+        var topics = AttachedEntities.In(Context.System).WithKeys;
+        if (_index.EntitiesAfter("", 1).Length == 0)
+        {
+            return topics.ContainsKey(_host.Topic) && !IsIncomplete;
+        }
+
+        topics.TryAdd(_host.Topic, _host.Type);
+        return true;
     }
 
     /// <summary>Keeps retention from the topic, also while this class does not run.</summary>

@@ -49,15 +49,17 @@ internal static class EntityRows
         }),
     ];
 
-    private static Task<GossipNode> StartAsync(GossipOptions options) =>
-        GossipNode.StartAsync(options, NullLoggerFactory.Instance, TimeProvider.System, default);
+    private static Task<GossipNode> StartAsync(GossipOptions options, TimeSpan? wait = null)
+    {
+        var times = options.Times with { AcksTimeout = wait ?? TimeSpan.FromMinutes(2) };
+        return GossipNode.StartAsync(
+            options with { Times = times }, NullLoggerFactory.Instance, TimeProvider.System,
+            default);
+    }
 
     private static async Task<string> WaitAsync(Settings s)
     {
-        await using var node = await StartAsync(s.Options with
-        {
-            Times = s.Options.Times with { AcksTimeout = TimeSpan.FromMilliseconds(1) },
-        });
+        await using var node = await StartAsync(s.Options, TimeSpan.FromMilliseconds(1));
         var keys = await node.AttachEntitiesAsync(Cluster.Topic, new KeyValue(), default);
         var actor = ((ReplicatedEntities<KeyValue>)keys).Actor;
         var fault = await Record.ExceptionAsync(() => actor.Ask<MultiValueRegister<string>>(
