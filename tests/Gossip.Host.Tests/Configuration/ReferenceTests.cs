@@ -136,7 +136,7 @@ public sealed partial class ReferenceTests
     {
         return new[] { 1, 16 }.All(mebibytes =>
         {
-            var mesh = new GossipMeshOptions();
+            var (mesh, entities) = (new GossipMeshOptions(), new GossipEntityOptions());
             var (times, rates, judging, retention, discovery) = (
                 new GossipTimeoutOptions(), new GossipRateLimitOptions(),
                 new GossipReputationOptions(),
@@ -154,6 +154,7 @@ public sealed partial class ReferenceTests
                 "retention" => retention,
                 "discovery" => discovery,
                 "mesh" => mesh,
+                "entities" => entities,
                 _ => sizes,
             };
             var knob = section.GetType().GetProperties()
@@ -170,6 +171,7 @@ public sealed partial class ReferenceTests
                 Retention = retention,
                 Discovery = discovery,
                 Mesh = mesh,
+                Entities = entities,
             };
             return options.Refusals()
                 .Any(r => r.StartsWith($"{key.LastWord}: ", StringComparison.Ordinal)

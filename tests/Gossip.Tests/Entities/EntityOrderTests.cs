@@ -176,7 +176,7 @@ public sealed class EntityOrderTests
         var changes = (
             from log in Enumerable.Range(1, 3)
             from seq in Enumerable.Range(1, 900)
-            orderby seq * (8 + log)
+            orderby seq * (1 + log)
             select Change(log, seq, seq)).ToArray();
         var history = Arrive([]);
         foreach (var together in changes.Chunk(50))
