@@ -94,8 +94,8 @@ public sealed record PolicyView(
     /// <summary>Whether this node is the one that writes checkpoints of entities.</summary>
     internal bool IsCheckpointer { get; init; }
 
-    /// <inheritdoc cref="Permissions.Checkpointing"/>
-    internal ImmutableArray<InvitationId> Checkpointing { get; init; } = [];
+    /// <inheritdoc cref="Permissions.CheckpointGrants"/>
+    internal ImmutableArray<InvitationId> CheckpointGrants { get; init; } = [];
 
     /// <inheritdoc cref="TopicState.IsOverQuota"/>
     internal bool IsOverQuota { get; init; }
@@ -108,7 +108,7 @@ public sealed record PolicyView(
         {
             IsCheckpointer = permissions.Checkpointer?.Equals(self)
                 ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
-            Checkpointing = [.. permissions.Checkpointing],
+            CheckpointGrants = [.. permissions.CheckpointGrants],
             Invitations = [.. permissions.Admitted.Select(invitation => invitation.Under)],
         };
 

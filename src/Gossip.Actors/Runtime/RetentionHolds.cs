@@ -39,13 +39,13 @@ internal sealed class RetentionHolds
 
     /// <summary>
     /// Whether an entry has part of a checkpoint that no settled one has replaced: it may be all
-    /// that is left of some events.
+    /// that is left of some events. Until the policy is loaded, any log may have one.
     /// </summary>
     public async Task<bool> IsNeededAsync(
         Entry entry, PolicyView? policy, IEntryStore store, CancellationToken stop)
     {
         var (topic, (log, seq)) = (entry.SignedHeader.Topic, entry.Dot);
-        return policy?.Checkpointing.Contains(log.Invitation) is true
+        return policy?.CheckpointGrants.Contains(log.Invitation) is not false
             && entry.Payloads.Any(p => p.Headers.Any(h => h.Key == Payload.CheckpointHeader))
             && (await HoldsAsync(topic, store, stop).ConfigureAwait(false))
                 .Any(headOf => headOf(log) < seq);

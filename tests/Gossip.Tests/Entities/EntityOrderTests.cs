@@ -156,7 +156,7 @@ public sealed class EntityOrderTests
             .Select(i => Change(1, i, i * 10)).ToArray();
         var history = Arrive(many);
         Assert.True(history.TryAdd(Change(2, 1, 7600)));
-        Assert.InRange(history.Reapplied, 1, many.Length);
+        Assert.Equal(many.Length + 1, history.Current.Count);
         Assert.False(history.TryAdd(Change(3, 1, 5)));
     }
 

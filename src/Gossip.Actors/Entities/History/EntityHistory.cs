@@ -65,9 +65,6 @@ internal sealed class EntityHistory<TEvent, TState>
         _current = _base.Copy();
     }
 
-    /// <summary>Changes that were applied more than once.</summary>
-    public long Reapplied { get; private set; }
-
     /// <summary>The state after all changes.</summary>
     public EntityFold<TEvent, TState> Current
     {
@@ -120,7 +117,6 @@ internal sealed class EntityHistory<TEvent, TState>
         _stable = at < _stable?.Applied ? null : _stable;
         if (at < _applied)
         {
-            Reapplied += _applied - at;
             Rewind(at);
         }
 

@@ -14,7 +14,7 @@ internal sealed record EntityHost(GossipNode Node, TopicName Topic, string Type,
     public ConcurrentDictionary<string, object> States { get; } = new(StringComparer.Ordinal);
 
     /// <summary>False while commands wait by <c>entities.wait-for-peers</c>.</summary>
-    public bool HasMetPeers { get; set; } = !Node.Options.Entities.WaitForPeers;
+    public bool IsCaughtUp { get; set; } = !Node.Options.Entities.WaitForPeers;
 
     /// <summary>File of the index; in memory when the node stores nothing on disk.</summary>
     public string IndexFile => Node.Options.DataDirectory is { } directory

@@ -34,10 +34,10 @@ internal abstract record EntityMessage
     public sealed record WaitOver(AskedCommand Asked) : EntityMessage;
 
     /// <summary>Time to look whether the topic was compared with a peer's.</summary>
-    public sealed record PeersDue : EntityMessage;
+    public sealed record CatchUpDue : EntityMessage;
 
     /// <summary>Whether it was, and the index has all that this brought.</summary>
-    public sealed record PeersLooked(bool IsCaughtUp) : EntityMessage;
+    public sealed record CatchUpChecked(bool IsCaughtUp) : EntityMessage;
 
     /// <summary>A page of a checkpoint is published, or why it is not.</summary>
     public sealed record PagePublished(Exception? Fault) : EntityMessage;

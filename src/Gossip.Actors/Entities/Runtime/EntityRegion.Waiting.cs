@@ -8,10 +8,10 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private readonly List<AskedCommand> _behind = [];
 
     /// <summary>Last position of the topic when it was first found equal with a peer's.</summary>
-    private long? _comparedAt;
+    private long? _comparedPosition;
 
     private bool IsBehind(AskedCommand asked) =>
-        !_host.HasMetPeers || (asked.Command.After is { } after && (!Has(after) || IsIncomplete));
+        !_host.IsCaughtUp || (asked.Command.After is { } after && (!Has(after) || IsIncomplete));
 
     private bool Has(EventId id) => _index.Checkpoints.Read.Contains(id.Log, id.Seq)
         || _replica.Settled.Contains(id.Log, id.Seq);
@@ -29,7 +29,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private void GiveUp(EntityMessage.WaitOver over)
     {
         _behind.Remove(over.Asked);
-        var lack = _host.HasMetPeers
+        var lack = _host.IsCaughtUp
             ? $"does not have {over.Asked.Command.After}"
             : "has not caught up with a peer (entities.wait-for-peers)";
         over.Asked.Fail(new GossipException(
@@ -37,24 +37,24 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     }
 
     /// <summary>Reads the next entry, since the position that was compared may be empty.</summary>
-    private void LookForPeers()
+    private void CheckCatchUp()
     {
-        var goal = _comparedAt ??= _host.Node.PositionIfCompared(_host.Topic);
+        var goal = _comparedPosition ??= _host.Node.PositionIfCompared(_host.Topic);
         _host.Node.ReadAsync(_host.Topic, _index.Position, 1, _stopped.Token).PipeTo(
             Self,
-            success: next => new EntityMessage.PeersLooked(
+            success: next => new EntityMessage.CatchUpChecked(
                 goal is not null && next.All(entry => entry.Position > goal)),
-            failure: _ => new EntityMessage.PeersLooked(false));
+            failure: _ => new EntityMessage.CatchUpChecked(false));
     }
 
-    private void EndWaitForPeers(EntityMessage.PeersLooked looked)
+    private void FollowCatchUp(EntityMessage.CatchUpChecked result)
     {
-        _host.HasMetPeers |= looked.IsCaughtUp;
+        _host.IsCaughtUp |= result.IsCaughtUp;
         TakeCaughtUp();
-        if (!_host.HasMetPeers)
+        if (!_host.IsCaughtUp)
         {
             Timers.StartSingleTimer(
-                nameof(EntityMessage.PeersDue), new EntityMessage.PeersDue(), ShowDelay);
+                nameof(EntityMessage.CatchUpDue), new EntityMessage.CatchUpDue(), ShowDelay);
         }
     }
 }

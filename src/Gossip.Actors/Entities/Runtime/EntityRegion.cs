@@ -40,7 +40,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         _replica = new(entity, host.Node.Find(host.Topic)!.Value, _index)
         {
             MayCheckpoint = under =>
-                host.Node.PolicyOf(host.Topic)?.Checkpointing.Contains(under) is true,
+                host.Node.PolicyOf(host.Topic)?.CheckpointGrants.Contains(under) is true,
             ForgetDeleted = host.Node.Options.Entities.ForgetDeleted,
             Rules = { OnImpure = host.Node.Options.Entities.Verify ? Alarm : null },
         };
@@ -48,8 +48,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         State(Save, Restore);
         Receive<EntityCommand>(command => Guard(Sender, () => Take(new(command, Sender))));
         Receive<EntityMessage.WaitOver>(GiveUp);
-        Receive<EntityMessage.PeersDue>(_ => LookForPeers());
-        Receive<EntityMessage.PeersLooked>(EndWaitForPeers);
+        Receive<EntityMessage.CatchUpDue>(_ => CheckCatchUp());
+        Receive<EntityMessage.CatchUpChecked>(FollowCatchUp);
         Receive<EntityMessage.PagePublished>(page => WriteCheckpoint(page.Fault));
         Receive<EntityMessage.Stored>(Finish);
         Receive<EntityMessage.Watch>(watch => Guard(Sender, () => Watch(watch)));
@@ -74,7 +74,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             nameof(EntityMessage.SweepDue), new EntityMessage.SweepDue(),
             idle < settle ? idle : settle);
         _ = _effects is null ? null : Task.Run(() => _effects.RunAsync(log, _stopped.Token));
-        EndWaitForPeers(new(_host.HasMetPeers));
+        FollowCatchUp(new(_host.IsCaughtUp));
     }
 
     protected override void PostStop()

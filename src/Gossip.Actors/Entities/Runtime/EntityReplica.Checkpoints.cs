@@ -91,7 +91,7 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
         var part = EntityJson.Write(new CheckpointPart(
             JsonElement.Parse(state), fold.Count, fold.Digest, fold.Newest, fold.CommandIds)
         {
-            IsIncomplete = IsIncomplete(id, ChangesUpTo(id, next.Frontier)),
+            IsIncomplete = next.Forgets && IsIncomplete(id, ChangesUpTo(id, next.Frontier)),
         });
         return IsLeftOut(id, fold, next, position) ? null
             : part.Length <= bytesMax ? part

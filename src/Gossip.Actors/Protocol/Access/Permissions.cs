@@ -111,7 +111,7 @@ internal sealed class Permissions
 
     /// <summary>Invitations, also revoked ones, in whose logs checkpoints of entities count.
     /// </summary>
-    public IEnumerable<InvitationId> Checkpointing =>
+    public IEnumerable<InvitationId> CheckpointGrants =>
         _invitations.Where(i => i.Value.Checkpoints).Select(i => i.Key).Append(OwnersAdmission);
 
     /// <summary>Who is invited to write checkpoints; null: the founder does.</summary>

@@ -54,9 +54,10 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     public void Carry(Signal.TopicCarried carried)
     {
         _carried[carried.Topic] = carried;
-        _ = carried.Policy.IsEmpty
-            ? _unoffered.Remove(carried.Topic)
-            : _unoffered.Add(carried.Topic);
+        if (!carried.Policy.IsEmpty)
+        {
+            _unoffered.Add(carried.Topic);
+        }
     }
 
     /// <summary>For topics that the peer may read and has not named: see <see

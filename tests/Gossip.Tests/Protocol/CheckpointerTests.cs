@@ -1,0 +1,28 @@
+using Gossip.Actors.Protocol;
+using Gossip.Simulation;
+
+namespace Gossip.Tests.Protocol;
+
+/// <summary>Who may name the member that writes checkpoints.</summary>
+public sealed class CheckpointerTests
+{
+    [Fact]
+    public void A_delegate_names_none_by_command_or_by_an_entry_that_it_signs()
+    {
+        var (ann, bob) = (new SimulatedKeys(2), new SimulatedKeys(3));
+        var (owner, founding) = PolicyWriter.Found(new(1));
+        var seat = owner.Say(new PolicyChange.Appointment(ann.Self, PolicyRole.Delegate), founding);
+        var anns = new ReplicaRig(owner.Topic, ann);
+        anns.Announce(founding, seat);
+        anns.Govern(new PolicyCommand.Invite(bob.Self, true, 0, "") { Checkpoints = true });
+        Assert.Equal(["policy-refused"], anns.Declined);
+
+        var invitation = new PolicyChange.Invitation(bob.Self, true, 0, "") { Checkpoints = true };
+        var bobs = new ReplicaRig(owner.Topic, bob);
+        bobs.Announce(founding, seat);
+        bobs.Announce(owner.Other(ann).Say(invitation, null, PolicyWriter.AdmissionOf(seat)));
+        Assert.Equal((true, false), (bobs.Policy!.MayWrite, bobs.Policy.IsCheckpointer));
+        bobs.Announce(owner.Say(invitation, seat));
+        Assert.True(bobs.Policy.IsCheckpointer);
+    }
+}
