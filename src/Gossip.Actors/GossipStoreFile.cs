@@ -16,7 +16,8 @@ public static class GossipStoreFile
     private const int EntriesPerReport = 10_000;
 
     /// <summary>Tables whose rows peers bring back, or that are counted anew.</summary>
-    private static readonly string[] Replaceable = ["entries", "segments", "late", "meta"];
+    private static readonly string[] Replaceable =
+        ["entries", "extents", "segments", "late", "meta"];
 
     /// <summary>What each topic holds; the node may run meanwhile.</summary>
     public static ImmutableArray<(TopicName Topic, StoreStatistics Statistics)> Count(
@@ -77,10 +78,10 @@ public static class GossipStoreFile
         {
             using var held = DataDirectory.Open(dataDirectory);
             var (unfinished, kept) = (file + ".new", file + ".damaged");
-            if (File.Exists(kept))
+            if (new[] { kept, SegmentFile.FolderOf(kept) }.FirstOrDefault(Path.Exists) is { } left)
             {
                 throw new GossipException(
-                    "file-exists", $"'{kept}' is left from the last repair. Move it away first.");
+                    "file-exists", $"'{left}' is left from the last repair. Move it away first.");
             }
 
             try
@@ -94,6 +95,11 @@ public static class GossipStoreFile
 
                 File.Delete(file + "-shm");
                 File.Replace(unfinished, file, kept);
+                if (Directory.Exists(SegmentFile.FolderOf(file)))
+                {
+                    Directory.Move(SegmentFile.FolderOf(file), SegmentFile.FolderOf(kept));
+                }
+
                 return new StoreRepair(entries, missing, kept);
             }
             finally
@@ -101,6 +107,12 @@ public static class GossipStoreFile
                 File.Delete(unfinished);
             }
         });
+
+    /// <summary>Bytes of the store's file and of the payload files beside it.</summary>
+    public static long BytesIn(string dataDirectory) => With(
+        dataDirectory,
+        file => new FileInfo(file).Length
+            + SegmentFile.AllIn(SegmentFile.FolderOf(file)).Sum(segment => segment.Length));
 
     /// <summary>The full path of the store in a data directory.</summary>
     /// <exception cref="GossipException">store-missing.</exception>
@@ -140,6 +152,7 @@ public static class GossipStoreFile
 
         progress?.Report("checking every entry");
         to.Begin(writes: true);
+        new PayloadFiles(to, file).Inline(stop);
         var missing = new SqliteRecount(to).Run(stop);
         to.Commit();
         return ((long)to.Scalar("SELECT count(*) FROM entries")!, missing);
@@ -154,8 +167,8 @@ public static class GossipStoreFile
 
     private static GossipException Unrepairable(string file, string why) => new(
         "store-corrupt",
-        $"'{file}' {why}, and cannot be repaired. Restore a backup; or move it away with its -wal "
-        + "and -shm files, and join the topics again: peers bring the entries back.");
+        $"'{file}' {why}, and cannot be repaired. Restore a backup; or move it away with its -wal, "
+        + "-shm and -payloads, and join the topics again: peers bring the entries back.");
 
     private static T With<T>(string dataDirectory, Func<string, T> work)
     {

@@ -65,11 +65,13 @@ internal sealed record PowerCutRun(int Cuts, bool IsControl, int Seed)
         [
             Task.Factory.StartNew(
                 Console.ReadLine, default, TaskCreationOptions.LongRunning, TaskScheduler.Default),
-            .. Enumerable.Range(0, Publishers).Select(async _ =>
+            .. Enumerable.Range(0, Publishers).Select(async publisher =>
             {
-                while (true)
+                for (var i = 0; ; i++)
                 {
-                    var receipt = await node.PublishAsync(Topic, new byte[1024], default);
+                    // Some entries are large enough for the payload files.
+                    var payload = new byte[publisher == 0 && i % 3 == 0 ? 130 * 1024 : 1024];
+                    var receipt = await node.PublishAsync(Topic, payload, default);
                     Console.WriteLine($"{receipt.Entry} {receipt.Index}");
                 }
             }),

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Gossip.Actors.Storage;
@@ -73,7 +72,7 @@ public static class PrivateFile
         }
 
         File.Move(aside, path, replaces);
-        Flush(folder);
+        NativeFile.FlushFolder(folder);
     }
 
     /// <summary>
@@ -84,7 +83,7 @@ public static class PrivateFile
         $"{e.Message.TrimEnd('.')}. {(IsDiskFull(e) ? "Free space on its disk" : advice)}.";
 
     /// <summary>Checks for ENOSPC, Linux' EDQUOT, and Windows' ERROR_DISK_FULL.</summary>
-    private static bool IsDiskFull(Exception e) =>
+    internal static bool IsDiskFull(Exception e) =>
         e.HResult is 28 or 122 or unchecked((int)0x80070070);
 
     private static void RefuseExposed(string path, UnixFileMode file)
@@ -118,51 +117,5 @@ public static class PrivateFile
         {
             Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
         }
-    }
-
-    /// <summary>Flushes a folder: only then is a rename in it durable.</summary>
-    private static void Flush(string folder)
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
-        var open = Native.Open([.. Encoding.UTF8.GetBytes(folder), 0], 0);
-        if (open < 0)
-        {
-            throw new IOException($"{folder} cannot be opened (errno {Errno()}).");
-        }
-
-        try
-        {
-            // EINVAL: a file system that has nothing to flush there.
-            const int Einval = 22;
-            if (Native.Fsync(open) != 0 && Errno() is var errno && errno != Einval)
-            {
-                throw new IOException($"{folder} cannot be flushed (errno {errno}).");
-            }
-        }
-        finally
-        {
-            _ = Native.Close(open);
-        }
-    }
-
-    private static int Errno() => Marshal.GetLastPInvokeError();
-
-    private static class Native
-    {
-        [DllImport("libc", EntryPoint = "open", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Open(byte[] path, int flags);
-
-        [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Fsync(int file);
-
-        [DllImport("libc", EntryPoint = "close", SetLastError = true)]
-        [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-        public static extern int Close(int file);
     }
 }

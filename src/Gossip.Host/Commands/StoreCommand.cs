@@ -74,7 +74,7 @@ internal static class StoreCommand
             + "\nStop the node and run: gossip store repair";
 
     private static StoreStatsShape Count(string data) => new(
-        new FileInfo(GossipStoreFile.In(data)).Length,
+        GossipStoreFile.BytesIn(data),
         [.. GossipStoreFile.Count(data).Select(t => new StoredShape(t.Topic.Value, t.Statistics))]);
 
     private static string Text(StoreStatsShape store) => string.Join('\n', Terminal.Columns(

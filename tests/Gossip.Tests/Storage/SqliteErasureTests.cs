@@ -7,11 +7,12 @@ namespace Gossip.Tests.Storage;
 [Row("G14")]
 public sealed class SqliteErasureTests : SqliteTestBase
 {
-    /// <summary>In one page, in several, and among others.</summary>
+    /// <summary>In one page, in several, in a payload file, and among others.</summary>
     [Theory]
     [InlineData(100)]
     [InlineData(3_000)]
     [InlineData(100_000)]
+    [InlineData(200_000)]
     public async Task No_byte_of_it_is_left_once_the_store_is_closed(int bytes)
     {
         await using (var store = await OpenAsync())
@@ -37,7 +38,7 @@ public sealed class SqliteErasureTests : SqliteTestBase
         // One more than the fake signatures of a test log, which are filled alike.
         var mark = new byte[SignedHeader.SignatureBytes + 1];
         Array.Fill(mark, (byte)7);
-        var files = System.IO.Directory.GetFiles(Directory, SqliteStore.FileName + "*");
+        var files = System.IO.Directory.GetFiles(Directory, "*", SearchOption.AllDirectories);
         Assert.NotEmpty(files);
         Assert.All(files, file => Assert.True(
             File.ReadAllBytes(file).AsSpan().IndexOf(mark) < 0, $"{file} holds erased bytes"));

@@ -27,7 +27,7 @@ public sealed class SqliteFaultTests : SqliteTestBase
         await using var store = await OpenAsync();
         await store.CommitAsync(Log.Append(1, 3, position: 1), 1, Go);
         await ExecuteAsync(store, "PRAGMA max_page_count=1");
-        Log.PayloadBytes = 300_000;
+        Log.PayloadBytes = 100_000;
         await FailsAsync(store, Log.Append(4, 5, position: 4), StoreFault.Full, "Free space");
         Assert.Equal(3, (await store.StatisticsAsync(Log.Topic, Go)).Entries);
         await ExecuteAsync(store, "PRAGMA max_page_count=1000000");

@@ -2,7 +2,7 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Storage;
 
-public sealed class SqliteStoreTests : StoreContract, IDisposable
+public class SqliteStoreTests : StoreContract, IDisposable
 {
     private readonly TestDirectory _directory = new();
 
@@ -15,5 +15,20 @@ public sealed class SqliteStoreTests : StoreContract, IDisposable
         return await CreateAsync();
     }
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose()
+    {
+        _directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
+}
+
+/// <summary>The same contract, with all but the smallest payloads in files.</summary>
+public sealed class SqliteStoreWithFilesTests : SqliteStoreTests
+{
+    protected override async Task<IEntryStore> CreateAsync()
+    {
+        var store = (SqliteStore)await base.CreateAsync();
+        await store.Writer.DoAsync((s, _) => ((SqliteSession)s).Files.BytesMin = 10, Go);
+        return store;
+    }
 }

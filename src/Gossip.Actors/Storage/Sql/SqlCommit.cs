@@ -98,6 +98,8 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
     {
         var header = entry.Header;
         var isDisputed = log.IsDisputed(header.Seq);
+        var isInFile = !entry.IsErased
+            && session.Files?.TryAdd(log.Number, header.Seq, entry.PayloadList.Span) == true;
         session.Run(
             "INSERT INTO entries(topic, log, seq, position, id, prev, size, payload_count, time, "
             + "arrival, header, signature, payloads, checksum) "
@@ -105,7 +107,8 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             topic.Number, log.Number, header.Seq, isDisputed ? -position : position,
             entry.Id.Hash.ToArray(), header.Prev.Hash.ToArray(), entry.Size, entry.PayloadCount,
             header.Time, arrival, entry.SignedHeader.HeaderBytes, entry.SignedHeader.Signature,
-            entry.PayloadList, SqlRowMapper.Checksum(entry));
+            isInFile ? ReadOnlyMemory<byte>.Empty : entry.PayloadList,
+            SqlRowMapper.Checksum(entry));
         if (!isDisputed)
         {
             log.Tally = log.Tally.Add(entry);

@@ -11,7 +11,7 @@ internal static class SqlErasures
     /// <summary>Finds an entry with payloads to erase, or one that is erased already with a higher
     /// form: of two forms the lower stays.</summary>
     private const string Find =
-        "SELECT number, payload_count, length(payloads) FROM entries "
+        "SELECT number, payload_count, size - length(header) - length(signature) FROM entries "
         + "WHERE log = ?1 AND seq = ?2 AND id = ?3 AND (payload_count > 0 "
         + "OR (length(payloads) = length(?4) AND substr(payloads, 1, 1) = substr(?4, 1, 1) "
         + "AND payloads > ?4))";
@@ -47,6 +47,7 @@ internal static class SqlErasures
             "UPDATE entries SET payloads = ?2, payload_count = 0, size = size - ?3, "
             + "checksum = (checksum & 4294967295) + ?4 WHERE number = ?1",
             number, form, less, SqlRowMapper.Crc(form) << 32);
+        session.Files?.Erase(log.Number, erasure.Dot.Seq);
         SqlSegments.Shrink(session, log, erasure.Dot.Seq, less);
         if (!log.IsDisputed(erasure.Dot.Seq))
         {

@@ -35,7 +35,7 @@ internal static class SqlQueries
             .Page(
                 $"SELECT size, {SqlRowMapper.EntryColumns} {FromSlots} ORDER BY seq",
                 entriesMax, bytesMax, Key(topic, log, slots))
-            .Select(row => SqlRowMapper.Entry(row, 1)),
+            .Select(row => SqlRowMapper.Entry(row, 1, session.Files)),
     ];
 
     public static ImmutableArray<SignedHeader> ReadHeaders(
@@ -54,7 +54,8 @@ internal static class SqlQueries
         // One transaction, so that the page and the count of missing entries agree.
         session.Begin(writes: false);
         var page = session.Page(DeliveredQuery, entriesMax, bytesMax, topic.Hash.ToArray(), after)
-            .Select(row => new DeliveredEntry(row.GetInt64(1), SqlRowMapper.Entry(row, 2))
+            .Select(row => new DeliveredEntry(
+                row.GetInt64(1), SqlRowMapper.Entry(row, 2, session.Files))
             {
                 IsLate = row.GetBoolean(8),
             })
@@ -69,7 +70,7 @@ internal static class SqlQueries
         .Rows(
             $"SELECT {SqlRowMapper.EntryColumns} FROM entries WHERE id = ?1 LIMIT 1",
             id.Hash.ToArray())
-        .Select(row => SqlRowMapper.Entry(row, 0))
+        .Select(row => SqlRowMapper.Entry(row, 0, session.Files))
         .FirstOrDefault();
 
     public static ImmutableArray<StoredEntry> Locate(

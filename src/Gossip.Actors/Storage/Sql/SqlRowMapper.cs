@@ -87,9 +87,12 @@ internal static class SqlRowMapper
     }
 
     /// <summary>Reads an entry from <see cref="EntryColumns"/>, and checks all its bytes.</summary>
-    public static Entry Entry(DbDataReader row, int column)
+    public static Entry Entry(DbDataReader row, int column, IPayloadFiles? files)
     {
-        var entry = new Entry(HeldHeader(row, column), Bytes(row, column + 4));
+        var list = Bytes(row, column + 4);
+        var entry = new Entry(
+            HeldHeader(row, column),
+            list is [] && files is not null ? files.Read(row.GetInt64(column + 3)) : list);
         var damage =
             !row.IsDBNull(column + 5) && row.GetInt64(column + 5) != Checksum(entry)
                 ? "its signature is wrong"

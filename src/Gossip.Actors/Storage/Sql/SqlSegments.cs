@@ -53,6 +53,7 @@ internal static class SqlSegments
             + "), 0)) WHERE number = ?3",
             log.Number, floor, topic);
         session.Run("DELETE " + Below, log.Number, floor);
+        session.Files?.Trim(log.Number, floor);
         session.Run(
             "DELETE FROM segments WHERE log = ?1 AND number < ?2",
             log.Number, Segment.NumberOf(floor));

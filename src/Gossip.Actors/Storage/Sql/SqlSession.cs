@@ -8,6 +8,9 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal abstract class SqlSession : IDisposable
 {
+    /// <summary>Null where all payloads are in their rows.</summary>
+    public virtual IPayloadFiles? Files => null;
+
     /// <summary>Runs statements once, without preparing them.</summary>
     public abstract void Execute(string sql);
 

@@ -105,7 +105,7 @@ internal sealed class SqlTopicCache(SqlSession session)
                         $"SELECT {SqlRowMapper.HeaderColumns}, payloads, NULL "
                         + "FROM policies WHERE topic = ?1 ORDER BY number",
                         topic.Number)
-                    .Select(row => SqlRowMapper.Entry(row, 0)),
+                    .Select(row => SqlRowMapper.Entry(row, 0, files: null)),
             ],
             Erasures = [.. SqlErasures.Read(session, topic.Number)],
         };

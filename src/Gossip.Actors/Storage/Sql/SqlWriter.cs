@@ -21,6 +21,9 @@ internal sealed class SqlWriter
     /// </summary>
     private const long GroupBytesMax = 8 * 1024 * 1024;
 
+    /// <summary>Wait before erased payloads that could not be removed are tried again.</summary>
+    private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(1);
+
     private readonly Channel<Job> _jobs = Channel.CreateBounded<Job>(
         new BoundedChannelOptions(WaitingMax) { SingleReader = true });
 
@@ -129,6 +132,7 @@ internal sealed class SqlWriter
         {
             if (_lost is null)
             {
+                _session.Files?.Reclaim();
                 last(_session);
             }
         }
@@ -168,6 +172,8 @@ internal sealed class SqlWriter
         var group = new List<Job>();
         while (!_jobs.Reader.Completion.IsCompleted)
         {
+            // After a commit of unknown outcome, nobody knows which payloads count.
+            var isReclaimed = _lost is not null || _session.Files?.Reclaim() != false;
             long bytes = 0;
             while (group.Count < WaitingMax && bytes < GroupBytesMax
                 && _jobs.Reader.TryPeek(out var next) && next.Commit is { } commit)
@@ -184,7 +190,7 @@ internal sealed class SqlWriter
             }
             else if (!_jobs.Reader.TryPeek(out var job))
             {
-                _queued.WaitOne();
+                _queued.WaitOne(isReclaimed ? Timeout.InfiniteTimeSpan : ReclaimInterval);
             }
             else if (job.Commit is null)
             {
@@ -262,6 +268,7 @@ internal sealed class SqlWriter
         catch (Exception e) when (_database.IsOfOneBatch(e))
         {
             _session.Run("ROLLBACK TO batch");
+            _session.Files?.Abandon();
             _topics.Forget(topic);
             job.Failure = _database.Map(e);
         }

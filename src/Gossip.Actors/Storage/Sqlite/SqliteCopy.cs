@@ -9,7 +9,7 @@ internal static class SqliteCopy
     /// <summary>Pages copied before progress is reported: 4 MiB.</summary>
     private const int PagesAtOnce = 1024;
 
-    /// <param name="from">The file; its write-ahead log is read too.</param>
+    /// <param name="from">The file; its write-ahead log and payload files are read too.</param>
     /// <param name="to">A new or an empty file.</param>
     /// <param name="progress">Takes the share that is copied, 0 to 1.</param>
     /// <param name="stop">Ends it; what was copied is of no use then.</param>
@@ -18,12 +18,29 @@ internal static class SqliteCopy
         string from, string to, IProgress<double>? progress, CancellationToken stop)
     {
         using var source = Open(from);
-        using var target = Open(to);
 
         // Holds one state of the file: writers go on in its log, and the copy need not start anew.
         using var hold = source.CreateCommand();
         hold.CommandText = "BEGIN; SELECT count(*) FROM sqlite_schema";
         hold.ExecuteNonQuery();
+        CopyPages(source, to, progress, stop);
+        using var copy = SqliteSession.OpenWriter(to);
+        if (SqliteSchema.HasExtents(copy))
+        {
+            // The state that is held keeps its payload files too. The copy is of use only as a
+            // whole, so it needs neither a journal nor a flush.
+            copy.Execute("PRAGMA journal_mode=off; PRAGMA synchronous=OFF");
+            if (new PayloadFiles(copy, from).Inline(stop) is > 0 and var lost)
+            {
+                throw new SqliteDatabase(from).Corrupt($"the payloads of {lost} entries are gone");
+            }
+        }
+    }
+
+    private static void CopyPages(
+        SqliteConnection source, string to, IProgress<double>? progress, CancellationToken stop)
+    {
+        using var target = Open(to);
         using var backup = raw.sqlite3_backup_init(target.Handle, "main", source.Handle, "main");
         int code;
         while ((code = raw.sqlite3_backup_step(backup, PagesAtOnce)) == raw.SQLITE_OK)

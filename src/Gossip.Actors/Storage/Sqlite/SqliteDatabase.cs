@@ -32,15 +32,16 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
     /// Whether an error concerns one batch alone: it undid one statement and left the transaction
     /// open (too big, constraint, mismatch).
     /// </summary>
-    public bool IsOfOneBatch(Exception e) => e is not SqliteException sqlite
-        || sqlite.SqliteErrorCode
-            is raw.SQLITE_TOOBIG or raw.SQLITE_CONSTRAINT or raw.SQLITE_MISMATCH;
+    public bool IsOfOneBatch(Exception e) => e is SqliteException sqlite
+        ? sqlite.SqliteErrorCode
+            is raw.SQLITE_TOOBIG or raw.SQLITE_CONSTRAINT or raw.SQLITE_MISMATCH
+        : !IsOfPayloadFile(e);
 
     /// <summary>
     /// Whether an error proves that the commit wrote nothing that counts: the frame that ends a
     /// transaction is the last one written.
     /// </summary>
-    public bool IsKnownRollback(Exception e) => e is SqliteException
+    public bool IsKnownRollback(Exception e) => IsOfPayloadFile(e) || e is SqliteException
     {
         SqliteErrorCode: raw.SQLITE_FULL or raw.SQLITE_BUSY or raw.SQLITE_READONLY,
     };
@@ -52,6 +53,11 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
         SqliteException sqlite => ToStoreException(sqlite),
         FormatException or InvalidCastException or OverflowException =>
             Corrupt($"a stored value cannot be read ({e.Message})", e),
+        _ when IsOfPayloadFile(e) => new StoreException(
+            PrivateFile.IsDiskFull(e) ? StoreFault.Full : StoreFault.Io,
+            $"The payloads of '{file}' cannot be read or written: "
+            + PrivateFile.Explain(e, "Check their permissions, the disk and the system's log"),
+            inner: e),
         _ => e,
     };
 
@@ -59,8 +65,11 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
         StoreFault.Corrupt,
         $"'{file}' is damaged or is no gossip store: {what.TrimEnd('.')}. Stop the node and run "
         + "'gossip store repair'. If that fails too, restore a backup, or move the file away with "
-        + "its -wal and -shm files: peers bring the entries back.",
+        + "its -wal, -shm and -payloads: peers bring the entries back.",
         inner: inner);
+
+    private static bool IsOfPayloadFile(Exception e) =>
+        e is (IOException and not StoreException) or UnauthorizedAccessException;
 
     private StoreException ToStoreException(SqliteException e)
     {

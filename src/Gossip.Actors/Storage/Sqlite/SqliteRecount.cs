@@ -25,7 +25,7 @@ internal sealed class SqliteRecount(SqliteSession session)
 
     /// <summary>Reads every row of entries; null for one that is not what was stored.</summary>
     public static IEnumerable<(long Number, Entry? Entry)> Scan(SqliteSession session) =>
-        Scan(session, $"SELECT seq, {SqlRowMapper.EntryColumns} FROM entries");
+        Scan(session, $"SELECT seq, {SqlRowMapper.EntryColumns} FROM entries", session.Files);
 
     /// <summary>Numbers of the rows of policies that are not what was stored.</summary>
     public static List<long> DamagedPolicies(SqliteSession session) =>
@@ -41,14 +41,15 @@ internal sealed class SqliteRecount(SqliteSession session)
            select row.GetInt64(0),
     ];
 
-    private static IEnumerable<(long Number, Entry? Entry)> Scan(SqliteSession session, string sql)
+    private static IEnumerable<(long Number, Entry? Entry)> Scan(
+        SqliteSession session, string sql, IPayloadFiles? files = null)
     {
         foreach (var row in session.Rows(sql))
         {
             Entry? entry;
             try
             {
-                entry = SqlRowMapper.Entry(row, 1);
+                entry = SqlRowMapper.Entry(row, 1, files);
             }
             catch (Exception e) when (e is FormatException or InvalidOperationException)
             {

@@ -130,8 +130,23 @@ internal static class SqliteSchema
     /// <summary>See <see cref="SqlRowMapper.Checksum"/>. Older entries have none.</summary>
     private const string Checksums = "ALTER TABLE entries ADD COLUMN checksum INTEGER";
 
+    /// <summary>
+    /// Places of payload lists in <see cref="PayloadFiles"/>. One without a <c>seq</c> is erased,
+    /// and not overwritten yet.
+    /// </summary>
+    private const string Extents = """
+        CREATE TABLE extents(
+            log INTEGER NOT NULL, segment INTEGER NOT NULL, start INTEGER NOT NULL,
+            length INTEGER NOT NULL, seq INTEGER, PRIMARY KEY(log, segment, start)) WITHOUT ROWID;
+        CREATE INDEX extents_by_slot ON extents(log, seq, length);
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
-        [First, Second, Third, Exclusions, Erasures, Retention, History, Checksums];
+        [First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents];
+
+    /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>
+    public static bool HasExtents(SqliteSession session) =>
+        Number(session, "SELECT count(*) FROM sqlite_master WHERE name = 'extents'") > 0;
 
     public static void Migrate(
         SqliteSession session, string file, IReadOnlyList<string> migrations)

@@ -16,7 +16,10 @@ internal sealed class SqliteSession : SqlSession
     private readonly Dictionary<string, SqliteCommand> _queries = [];
     private readonly Dictionary<string, sqlite3_stmt> _changes = [];
 
-    private SqliteSession(SqliteConnection connection) => _connection = connection;
+    private SqliteSession(SqliteConnection connection) =>
+        (_connection, Files) = (connection, new(this, connection.DataSource));
+
+    public override PayloadFiles Files { get; }
 
     /// <summary>Name and version of the library, which came with this package.</summary>
     public static string Library
@@ -97,15 +100,29 @@ internal sealed class SqliteSession : SqlSession
 
     public override void Begin(bool writes) => Run(writes ? "BEGIN IMMEDIATE" : "BEGIN");
 
-    public override void Commit() => Run("COMMIT");
+    public override void Commit()
+    {
+        Files.Flush();
+        Run("COMMIT");
+        Files.Close();
+    }
 
     public override void Rollback()
     {
+        Files.Abandon();
+        Files.Close();
         if (raw.sqlite3_get_autocommit(_connection.Handle) == 0)
         {
             Run("ROLLBACK");
         }
     }
+
+    /// <summary>
+    /// Moves the write-ahead log into the file. False while any reader, also in another process,
+    /// sees an older state than the last commit.
+    /// </summary>
+    public bool TryCheckpoint() => Rows("PRAGMA wal_checkpoint(PASSIVE)")
+        .All(row => row.GetInt64(0) == 0 && row.GetInt64(1) == row.GetInt64(2));
 
     public override void Dispose()
     {

@@ -1,0 +1,76 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>System calls on files that .NET lacks, or whose errors it hides.</summary>
+internal static class NativeFile
+{
+    private static bool IsLinux64 => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
+
+    /// <summary>Flushes a file. On Linux, .NET 10.0.12 reports success where fsync fails.</summary>
+    /// <exception cref="IOException">It may not be on the disk.</exception>
+    public static void Flush(SafeFileHandle file, string path)
+    {
+        // EINVAL: a file system that has nothing to flush there.
+        const int Einval = 22;
+        if (OperatingSystem.IsWindows())
+        {
+            RandomAccess.FlushToDisk(file);
+        }
+        else if (Fsync(file) != 0 && Marshal.GetLastPInvokeError() != Einval)
+        {
+            throw LastError($"{path} cannot be flushed");
+        }
+    }
+
+    /// <summary>Flushes a folder: only then is a new name in it durable.</summary>
+    /// <exception cref="IOException">It may not be on the disk.</exception>
+    public static void FlushFolder(string folder)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            using var open = Open([.. Encoding.UTF8.GetBytes(folder), 0], 0) is >= 0 and var number
+                ? new SafeFileHandle(number, ownsHandle: true)
+                : throw LastError($"{folder} cannot be opened");
+            Flush(open, folder);
+        }
+    }
+
+    /// <summary>Gives the space of a range of bytes back, where the system can.</summary>
+    public static void PunchHole(SafeFileHandle file, long start, long length)
+    {
+        const int PunchAndKeepSize = 3;
+        _ = IsLinux64 ? Fallocate(file, PunchAndKeepSize, start, length) : 0;
+    }
+
+    /// <summary>Takes a file's first bytes out of the page cache, where the system can.</summary>
+    public static void Evict(SafeFileHandle file, long bytes)
+    {
+        const int DontNeed = 4;
+        _ = IsLinux64 && bytes > 0 ? Fadvise(file, 0, bytes, DontNeed) : 0;
+    }
+
+    private static IOException LastError(string what)
+    {
+        var errno = Marshal.GetLastPInvokeError();
+        return new($"{what} ({Marshal.GetPInvokeErrorMessage(errno)}).", errno);
+    }
+
+    [DllImport("libc", EntryPoint = "open", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Open(byte[] path, int flags);
+
+    [DllImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Fsync(SafeFileHandle file);
+
+    [DllImport("libc", EntryPoint = "fallocate")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Fallocate(SafeFileHandle file, int mode, long start, long length);
+
+    [DllImport("libc", EntryPoint = "posix_fadvise")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Fadvise(SafeFileHandle file, long start, long length, int advice);
+}

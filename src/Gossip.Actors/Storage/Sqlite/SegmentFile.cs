@@ -1,0 +1,109 @@
+using System.Globalization;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// File with the large payload lists of one segment of a log, and nothing else. What is where
+/// stands in the table <c>extents</c>: see <see cref="PayloadFiles"/>.
+/// </summary>
+internal readonly record struct SegmentFile(string Folder, long Log, long Segment)
+{
+    /// <summary>
+    /// Each list begins a block, so that a torn or failed write cannot harm the one before it.
+    /// </summary>
+    private const int BlockBytes = 4096;
+
+    /// <summary>Bytes at the end that stay in the page cache, for readers that lag.</summary>
+    private const int CachedBytes = 16 * 1024 * 1024;
+
+    public string Path =>
+        System.IO.Path.Combine(Folder, FormattableString.Invariant($"{Log}-{Segment}"));
+
+    /// <summary>Bytes; 0 when there is no such file.</summary>
+    public long Length => new FileInfo(Path) is { Exists: true } file ? file.Length : 0;
+
+    /// <summary>The folder that belongs to a database's file.</summary>
+    public static string FolderOf(string database) => database + "-payloads";
+
+    public static IEnumerable<SegmentFile> AllIn(string folder) =>
+        from path in Directory.Exists(folder) ? Directory.GetFiles(folder) : []
+        let numbers = Array.ConvertAll(
+            System.IO.Path.GetFileName(path).Split('-'),
+            part => long.TryParse(part, CultureInfo.InvariantCulture, out var number) ? number : -1)
+        where numbers is [>= 0, >= 0]
+        select new SegmentFile(folder, numbers[0], numbers[1]);
+
+    /// <summary>Writes after the end, and returns where; durable after a flush.</summary>
+    public static long Append(SafeFileHandle file, long end, ReadOnlySpan<byte> bytes)
+    {
+        var start = (end + BlockBytes - 1) / BlockBytes * BlockBytes;
+        NativeFile.Evict(file, start - CachedBytes);
+        RandomAccess.Write(file, bytes, start);
+        return start;
+    }
+
+    /// <summary>Makes the file, with a name that is durable.</summary>
+    public void Create()
+    {
+        PrivateFile.CreateFolder(Folder);
+        Open(FileAccess.Write, FileMode.OpenOrCreate).Dispose();
+        NativeFile.FlushFolder(Folder);
+        NativeFile.FlushFolder(System.IO.Path.GetDirectoryName(Folder)!);
+    }
+
+    public SafeFileHandle Open(FileAccess access, FileMode mode = FileMode.Open) =>
+        File.OpenHandle(Path, mode, access, FileShare.ReadWrite | FileShare.Delete);
+
+    /// <summary>Reads bytes; none when the file or the disk has lost any of them.</summary>
+    public byte[] Read(long start, int length)
+    {
+        const int Eio = 5;
+        try
+        {
+            using var file = new FileStream(Open(FileAccess.Read), FileAccess.Read, bufferSize: 0);
+            var bytes = GC.AllocateUninitializedArray<byte>(length);
+            file.Position = start;
+            file.ReadExactly(bytes);
+            return bytes;
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException
+            or EndOfStreamException or { HResult: Eio })
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Overwrites ranges with zeros, durably, and gives their space back.</summary>
+    public void Wipe(IEnumerable<(long Start, int Length)> ranges)
+    {
+        var end = Length;
+        if (ranges.Where(range => range.Start < end).ToList() is not [_, ..] held)
+        {
+            return;
+        }
+
+        using var file = Open(FileAccess.Write);
+        foreach (var (start, length) in held)
+        {
+            RandomAccess.Write(file, new byte[Math.Min(length, end - start)], start);
+        }
+
+        NativeFile.Flush(file, Path);
+        held.ForEach(range => NativeFile.PunchHole(file, range.Start, range.Length));
+    }
+
+    /// <summary>Cuts off what lies after an end; deletes the file if that is all.</summary>
+    public void Truncate(long end)
+    {
+        if (end <= 0 && File.Exists(Path))
+        {
+            File.Delete(Path);
+        }
+        else if (Length > end)
+        {
+            using var file = Open(FileAccess.Write);
+            RandomAccess.SetLength(file, end);
+        }
+    }
+}
