@@ -115,7 +115,7 @@ internal sealed class SessionActor : MachineActor
         {
             case SessionMessage.WindowUpdate:
                 message.Discard();
-                if (_link.Extend(message.Body))
+                if (_link.Extend(message.Body.Join()))
                 {
                     Timers.Cancel(nameof(Stalled)); // The peer is slow, and not gone.
                 }

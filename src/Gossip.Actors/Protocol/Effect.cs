@@ -39,10 +39,11 @@ public abstract record Effect
     /// <summary>
     /// Queues an encoded message on a link, without waiting. The name is that of the message.
     /// </summary>
-    public sealed record Transmit(Link Link, byte[] Frame, SendPriority Class, string Name) : Effect
+    public sealed record Transmit(
+        Link Link, OutboundFrame Frame, SendPriority Class, string Name) : Effect
     {
         /// <summary>An encoded message.</summary>
-        public static Transmit Of(Link link, GossipMessage message, byte[] frame) =>
+        public static Transmit Of(Link link, GossipMessage message, OutboundFrame frame) =>
             new(
                 link, frame, Wire.MessageCodec.ClassOf(message),
                 Wire.MessageCodec.NameOf(message));

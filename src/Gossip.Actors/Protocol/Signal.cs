@@ -33,8 +33,8 @@ public abstract record Signal
         /// </summary>
         public int Cost => CostOf(Bytes);
 
-        public static int CostOf(ReadOnlyMemory<byte> frame) =>
-            Math.Max(CompressedFrame.SizeOf(frame), 1024);
+        public static int CostOf(OutboundFrame frame) =>
+            Math.Max(CompressedFrame.SizeOf(frame.Head) + frame.Tail.Length, 1024);
     }
 
     /// <summary>The connection is gone.</summary>

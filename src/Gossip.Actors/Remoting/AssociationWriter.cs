@@ -1,3 +1,4 @@
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Actors.Remoting;
@@ -21,7 +22,7 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
     private const long WaitingBytesMax = 64 * 1024 * 1024;
 
     /// <summary>Two queues: frames that overtake, then the others.</summary>
-    private readonly Queue<(ReadOnlyMemory<byte> Pdu, ReadOnlyMemory<byte>? Body)>[] _waiting =
+    private readonly Queue<(ReadOnlyMemory<byte> Pdu, OutboundFrame? Body)>[] _waiting =
         [new(), new()];
 
     private readonly Lock _gate = new();
@@ -46,7 +47,7 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
     }
 
     /// <summary>Writes a message to a session, and its body.</summary>
-    public bool Write(ReadOnlyMemory<byte> pdu, ReadOnlyMemory<byte> body) => Write(1, pdu, body);
+    public bool Write(ReadOnlyMemory<byte> pdu, OutboundFrame body) => Write(1, pdu, body);
 
     /// <summary>Refuses further frames; completes when waiting ones are sent or failed.</summary>
     public Task FinishAsync()
@@ -63,7 +64,7 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
         return _finished.Task;
     }
 
-    private bool Write(int queue, ReadOnlyMemory<byte> pdu, ReadOnlyMemory<byte>? body)
+    private bool Write(int queue, ReadOnlyMemory<byte> pdu, OutboundFrame? body)
     {
         lock (_gate)
         {
@@ -104,9 +105,9 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
     }
 
     /// <summary>Takes the next frames; a body directly follows its message.</summary>
-    private List<ReadOnlyMemory<byte>> Take()
+    private List<OutboundFrame> Take()
     {
-        var frames = new List<ReadOnlyMemory<byte>>();
+        var frames = new List<OutboundFrame>();
         lock (_gate)
         {
             var bytes = 0;

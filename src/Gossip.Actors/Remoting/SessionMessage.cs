@@ -11,7 +11,7 @@ namespace Gossip.Actors.Remoting;
 /// </summary>
 /// <param name="Name">The manifest, which logs of remote messages show.</param>
 /// <param name="Body">A frame of the wire format.</param>
-internal sealed record SessionMessage(string Name, ReadOnlyMemory<byte> Body)
+internal sealed record SessionMessage(string Name, Protocol.OutboundFrame Body)
     : INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     /// <summary>Grants more bytes to send: the body is their number, little-endian.</summary>
@@ -35,7 +35,7 @@ internal sealed record SessionMessage(string Name, ReadOnlyMemory<byte> Body)
     public ReadOnlyMemory<byte> Take()
     {
         Origin?.Bodies.CountTaken();
-        return Body;
+        return Body.Join();
     }
 
     /// <summary>Discards a received message: its bytes count no longer.</summary>

@@ -1,52 +1,62 @@
-using System.Buffers;
 using System.Buffers.Binary;
 
 namespace Gossip.Actors.Transport;
 
 /// <summary>
-/// Splits a byte stream into frames. Each follows its length: four bytes, big-endian.
+/// Splits a byte stream into frames. Each follows its length: four bytes, big-endian. The stream is
+/// read into the frame itself, so that nothing is copied.
 /// </summary>
-internal static class FrameReader
+internal sealed class FrameReader(int frameBytesMax)
 {
     public const int PrefixBytes = 4;
 
+    /// <summary>Bytes of a frame that must arrive before more is allocated: a TLS record.</summary>
+    private const int ClaimedBytesMax = 16 * 1024;
+
+    private readonly byte[] _prefix = new byte[PrefixBytes];
+
+    /// <summary>Null while the prefix is read.</summary>
+    private byte[]? _frame;
+    private int _filled;
+
+    /// <summary>Where the next bytes of the stream belong; never empty.</summary>
+    public Memory<byte> Buffer => (_frame ?? _prefix).AsMemory(_filled);
+
+    public bool IsBetweenFrames => _frame is null && _filled == 0;
+
     /// <summary>
-    /// Takes one frame off the front; false while it is not there as a whole. The length is
-    /// checked before anything is allocated for it.
+    /// Takes so many bytes that were read into the <see cref="Buffer"/>. Returns the frame that
+    /// they complete, else null.
     /// </summary>
     /// <exception cref="TransportException">The frame is too long.</exception>
-    public static bool TryRead(
-        ref ReadOnlySequence<byte> bytes,
-        int frameBytesMax,
-        out ReadOnlyMemory<byte> frame)
+    public byte[]? Advance(int bytes)
     {
-        frame = default;
-        if (bytes.Length < PrefixBytes)
+        _filled += bytes;
+        if (!Buffer.IsEmpty)
         {
-            return false;
+            return null;
         }
 
-        Span<byte> prefix = stackalloc byte[PrefixBytes];
-        bytes.Slice(0, PrefixBytes).CopyTo(prefix);
-        var length = BinaryPrimitives.ReadUInt32BigEndian(prefix);
-        if (length > frameBytesMax)
+        var (length, read) = (ReadLength(), _frame ?? []);
+        if (read.Length == length)
         {
-            throw new TransportException(
+            (_frame, _filled) = (null, 0);
+            return read;
+        }
+
+        _frame = GC.AllocateUninitializedArray<byte>(
+            read is [] ? Math.Min(length, ClaimedBytesMax) : length);
+        read.CopyTo(_frame.AsSpan());
+        _filled = read.Length;
+        return null;
+    }
+
+    private int ReadLength() =>
+        BinaryPrimitives.ReadUInt32BigEndian(_prefix) is var length && length <= frameBytesMax
+            ? (int)length
+            : throw new TransportException(
                 $"The peer began a frame of {length} bytes; at most {frameBytesMax} are taken.")
             {
                 IsFrameTooLarge = true,
             };
-        }
-
-        if (bytes.Length < PrefixBytes + length)
-        {
-            return false;
-        }
-
-        var whole = GC.AllocateUninitializedArray<byte>((int)length);
-        bytes.Slice(PrefixBytes, length).CopyTo(whole);
-        frame = whole;
-        bytes = bytes.Slice(PrefixBytes + length);
-        return true;
-    }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Transport;
 
@@ -18,7 +19,7 @@ internal static class FrameWriter
     /// Writes frames. Each write must end before a deadline, which the caller sets anew for each.
     /// </summary>
     public static async ValueTask WriteAsync(
-        IReadOnlyList<ReadOnlyMemory<byte>> frames,
+        IReadOnlyList<OutboundFrame> frames,
         Func<ReadOnlyMemory<byte>, ValueTask> writeAsync)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
@@ -27,24 +28,22 @@ internal static class FrameWriter
             var used = 0;
             foreach (var frame in frames)
             {
-                if (used + FrameReader.PrefixBytes + frame.Length > BufferBytes && used > 0)
-                {
-                    await writeAsync(buffer.AsMemory(0, used)).ConfigureAwait(false);
-                    used = 0;
-                }
-
                 BinaryPrimitives.WriteInt32BigEndian(buffer.AsSpan(used), frame.Length);
                 used += FrameReader.PrefixBytes;
-                if (used + frame.Length > BufferBytes)
+                foreach (var part in new[] { frame.Head, frame.Tail })
                 {
-                    await writeAsync(buffer.AsMemory(0, used)).ConfigureAwait(false);
-                    await writeAsync(frame).ConfigureAwait(false);
-                    used = 0;
-                    continue;
-                }
+                    // Room for the next length is always left.
+                    if (used + part.Length + FrameReader.PrefixBytes <= BufferBytes)
+                    {
+                        part.CopyTo(buffer.AsMemory(used));
+                        used += part.Length;
+                        continue;
+                    }
 
-                frame.CopyTo(buffer.AsMemory(used));
-                used += frame.Length;
+                    await writeAsync(buffer.AsMemory(0, used)).ConfigureAwait(false);
+                    await writeAsync(part).ConfigureAwait(false);
+                    used = 0;
+                }
             }
 
             if (used > 0)

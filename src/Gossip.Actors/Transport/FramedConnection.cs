@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 
@@ -10,7 +9,7 @@ namespace Gossip.Actors.Transport;
 internal sealed record DuplexStream(
     Did Peer,
     string RemoteAddress,
-    PipeReader Input,
+    Stream Input,
     Stream Output,
     Func<ValueTask> CloseAsync);
 
@@ -24,11 +23,12 @@ internal sealed class FramedConnection(
     GossipLimitOptions sizes,
     TimeProvider time) : IConnection
 {
-    // Never disposed: a receive or send that is just ending may still look at it.
-    private readonly CancellationTokenSource _closed = new();
+    private readonly FrameReader _reader = new(sizes.FrameBytesMax);
+    private readonly PeerDeadline _silence = new(times.IdleTimeout, time);
+    private readonly PeerDeadline _stall = new(times.WriteTimeout, time);
     private string? _receiveEnd;
     private string? _sendEnd;
-    private int _disposed;
+    private volatile int _disposed;
 
     public Did Peer => duplexStream.Peer;
 
@@ -37,27 +37,35 @@ internal sealed class FramedConnection(
     public async ValueTask<ReadOnlyMemory<byte>?> ReceiveAsync(CancellationToken stop)
     {
         ThrowIfEnded(_receiveEnd);
+        using var _ = _silence.Follow(stop);
         try
         {
-            return duplexStream.Input.TryRead(out var buffered) && Take(buffered, out var frame)
-                ? frame
-                : await WaitAsync(stop).ConfigureAwait(false);
+            while (await ReadAsync().ConfigureAwait(false) is > 0 and var bytes)
+            {
+                if (_reader.Advance(bytes) is { } frame)
+                {
+                    return frame;
+                }
+            }
+
+            return _reader.IsBetweenFrames
+                ? null
+                : throw Gone("the peer ended in the middle of a frame");
         }
         catch (Exception e)
         {
             _receiveEnd = "it broke before";
-            if (e is TransportException or OperationCanceledException)
-            {
-                throw;
-            }
-
-            throw Gone(e.Message.TrimEnd('.'), e);
+            stop.ThrowIfCancellationRequested();
+            throw e as TransportException
+                ?? Explain(e, _silence, $"nothing came for {times.IdleTimeout}");
+        }
+        finally
+        {
+            _silence.Stop();
         }
     }
 
-    public async ValueTask SendAsync(
-        IReadOnlyList<ReadOnlyMemory<byte>> frames,
-        CancellationToken stop)
+    public async ValueTask SendAsync(IReadOnlyList<OutboundFrame> frames, CancellationToken stop)
     {
         ThrowIfEnded(_sendEnd);
         foreach (var frame in frames)
@@ -69,26 +77,22 @@ internal sealed class FramedConnection(
             }
         }
 
-        using var stall = new PeerDeadline(times.WriteTimeout, time);
-        using var either = Either(stall, stop);
+        using var _ = _stall.Follow(stop);
         try
         {
             await FrameWriter.WriteAsync(frames, WriteAsync).ConfigureAwait(false);
-            await duplexStream.Output.FlushAsync(either.Token).ConfigureAwait(false);
+            await duplexStream.Output.FlushAsync(_stall.Token).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // Part of a frame may be out: nothing more can be said on this connection.
             _sendEnd = "an earlier frame was cut short";
             stop.ThrowIfCancellationRequested();
-            throw Explain(e, stall, $"the peer took nothing for {times.WriteTimeout}");
+            throw Explain(e, _stall, $"the peer took nothing for {times.WriteTimeout}");
         }
-
-        ValueTask WriteAsync(ReadOnlyMemory<byte> bytes)
+        finally
         {
-            stall.Start();
-            using var _ = CpuProfile.Measure(Stage.Send);
-            return duplexStream.Output.WriteAsync(bytes, either.Token);
+            _stall.Stop();
         }
     }
 
@@ -96,55 +100,29 @@ internal sealed class FramedConnection(
     {
         if (Interlocked.Exchange(ref _disposed, 1) == 0)
         {
-            await _closed.CancelAsync().ConfigureAwait(false);
+            _silence.Dispose();
+            _stall.Dispose();
+            await Task.WhenAll(_silence.CancelAsync(), _stall.CancelAsync()).ConfigureAwait(false);
             await duplexStream.CloseAsync().ConfigureAwait(false);
         }
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>?> WaitAsync(CancellationToken stop)
+    private ValueTask<int> ReadAsync()
     {
-        using var silence = new PeerDeadline(times.IdleTimeout, time);
-        using var either = Either(silence, stop);
-        silence.Start();
-        try
-        {
-            while (true)
-            {
-                var read = await duplexStream.Input.ReadAsync(either.Token).ConfigureAwait(false);
-                if (Take(read, out var frame))
-                {
-                    return frame;
-                }
-
-                if (read.IsCompleted)
-                {
-                    return read.Buffer.IsEmpty ? null : throw Cut();
-                }
-
-                silence.Start();
-            }
-        }
-        catch (Exception e) when (e is not TransportException)
-        {
-            stop.ThrowIfCancellationRequested();
-            throw Explain(e, silence, $"nothing came for {times.IdleTimeout}");
-        }
+        _silence.Start();
+        return duplexStream.Input.ReadAsync(_reader.Buffer, _silence.Token);
     }
 
-    private bool Take(ReadResult read, out ReadOnlyMemory<byte> frame)
+    private ValueTask WriteAsync(ReadOnlyMemory<byte> bytes)
     {
-        var rest = read.Buffer;
-        var isWhole = FrameReader.TryRead(ref rest, sizes.FrameBytesMax, out frame);
-        duplexStream.Input.AdvanceTo(rest.Start, isWhole ? rest.Start : rest.End);
-        return isWhole;
+        _stall.Start();
+        using var _ = CpuProfile.Measure(Stage.Send);
+        return bytes.IsEmpty ? default : duplexStream.Output.WriteAsync(bytes, _stall.Token);
     }
-
-    private CancellationTokenSource Either(PeerDeadline timer, CancellationToken stop) =>
-        CancellationTokenSource.CreateLinkedTokenSource(timer.Token, _closed.Token, stop);
 
     private void ThrowIfEnded(string? end)
     {
-        if ((_closed.IsCancellationRequested ? "it was closed here" : end) is { } why)
+        if ((_disposed != 0 ? "it was closed here" : end) is { } why)
         {
             throw Gone(why);
         }
@@ -153,11 +131,9 @@ internal sealed class FramedConnection(
     private TransportException Explain(Exception e, PeerDeadline timer, string late) =>
         Gone(
             timer.IsExpired ? late
-                : _closed.IsCancellationRequested ? "it was closed here"
+                : _disposed != 0 ? "it was closed here"
                 : e.Message.TrimEnd('.'),
             e);
-
-    private TransportException Cut() => Gone("the peer ended in the middle of a frame");
 
     private TransportException Gone(string why, Exception? inner = null) =>
         new($"The connection with {RemoteAddress} is gone: {why}.", inner);

@@ -55,5 +55,5 @@ public interface IConnection : IAsyncDisposable
 
     /// <summary>Sends frames in order; completes when they are handed to the network.</summary>
     /// <exception cref="TransportException">Broken, or the write deadline passed.</exception>
-    ValueTask SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> frames, CancellationToken stop);
+    ValueTask SendAsync(IReadOnlyList<OutboundFrame> frames, CancellationToken stop);
 }

@@ -26,10 +26,10 @@ internal sealed class MemoryLink
     public string Listener { get; }
 
     public DuplexStream AtDialer(Did peer, string address) =>
-        new(peer, address, _back.Reader, Output(_there), () => CloseAsync(_there, _back));
+        new(peer, address, Input(_back), Output(_there), () => CloseAsync(_there, _back));
 
     public DuplexStream AtListener(Did peer) =>
-        new(peer, Dialer, _there.Reader, Output(_back), () => CloseAsync(_back, _there));
+        new(peer, Dialer, Input(_there), Output(_back), () => CloseAsync(_back, _there));
 
     public void Break(string why)
     {
@@ -47,6 +47,8 @@ internal sealed class MemoryLink
         await own.Writer.CompleteAsync().ConfigureAwait(false);
         await other.Reader.CompleteAsync().ConfigureAwait(false);
     }
+
+    private static Stream Input(Pipe pipe) => pipe.Reader.AsStream(leaveOpen: true);
 
     private static Stream Output(Pipe pipe) => pipe.Writer.AsStream(leaveOpen: true);
 

@@ -4,15 +4,18 @@ namespace Gossip.Actors.Transport;
 
 /// <summary>
 /// Cancels a wait for a peer after so much time, but for time in which this process was held up.
+/// It serves one wait after the other, and its timer runs on: there may be thousands a second.
 /// </summary>
 internal sealed class PeerDeadline : IDisposable
 {
+    private const long NotWaiting = long.MinValue;
+
     // Never disposed: the timer may just be firing.
-    private readonly CancellationTokenSource _expired = new();
+    private readonly CancellationTokenSource _ended = new();
     private readonly TimeSpan _limit;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
-    private long _start;
+    private long _start = NotWaiting;
 
     public PeerDeadline(TimeSpan limit, TimeProvider time)
     {
@@ -20,36 +23,45 @@ internal sealed class PeerDeadline : IDisposable
         _timer = time.CreateTimer(
             static deadline => ((PeerDeadline)deadline!).Judge(), this,
             Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer.Change(limit, Timeout.InfiniteTimeSpan);
     }
 
-    public CancellationToken Token => _expired.Token;
+    public CancellationToken Token => _ended.Token;
 
-    public bool IsExpired => _expired.IsCancellationRequested;
+    public bool IsExpired { get; private set; }
 
     /// <summary>Gives the peer the whole time, from now on.</summary>
-    public void Start()
-    {
-        Volatile.Write(ref _start, _time.GetTimestamp());
-        _timer.Change(_limit, Timeout.InfiniteTimeSpan);
-    }
+    public void Start() => Volatile.Write(ref _start, _time.GetTimestamp());
+
+    /// <summary>Ends a wait in time.</summary>
+    public void Stop() => Volatile.Write(ref _start, NotWaiting);
+
+    /// <summary>Cancels for good with another token, until the result is disposed.</summary>
+    public CancellationTokenRegistration Follow(CancellationToken other) =>
+        other.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).Cancel(), _ended);
+
+    /// <summary>Cancels this wait, and all later ones.</summary>
+    public Task CancelAsync() => _ended.CancelAsync();
 
     public void Dispose() => _timer.Dispose();
 
     private void Judge()
     {
-        var waited = _time.GetElapsedTime(Volatile.Read(ref _start));
+        var start = Volatile.Read(ref _start);
+        var waited = start == NotWaiting ? TimeSpan.Zero : _time.GetElapsedTime(start);
         if (waited < _limit)
         {
-            // It was early, or started again a moment ago.
             _timer.Change(_limit - waited, Timeout.InfiniteTimeSpan);
         }
         else if (LocalHealth.WasHeldUp(_limit, waited))
         {
-            Start();
+            Interlocked.CompareExchange(ref _start, _time.GetTimestamp(), start);
+            _timer.Change(_limit, Timeout.InfiniteTimeSpan);
         }
         else
         {
-            _expired.Cancel();
+            IsExpired = true;
+            _ended.Cancel();
         }
     }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.IO.Pipelines;
 using System.Net.Security;
 using System.Net.WebSockets;
 using System.Security.Authentication;
@@ -16,12 +15,6 @@ internal static class TlsHandshake
     /// </summary>
     private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(1);
 
-    private static readonly StreamPipeReaderOptions Reading = new(
-        bufferSize: 32 * 1024,
-        minimumReadSize: 4 * 1024,
-        leaveOpen: true,
-        useZeroByteReads: true);
-
     /// <summary>Takes the stream over; disposes it when the handshake fails.</summary>
     /// <exception cref="TransportException">The peer is no Gossip node of this version.</exception>
     public static async Task<DuplexStream> HandshakeAsync(
@@ -37,12 +30,7 @@ internal static class TlsHandshake
             await authenticateAsync(tls, stop).ConfigureAwait(false);
             var peer = Certificates.DidOf(tls.RemoteCertificate)
                 ?? throw new UnreachableException("A handshake without a certificate passed.");
-            return new(
-                peer,
-                remote,
-                PipeReader.Create(tls, Reading),
-                tls,
-                () => CloseAsync(carried, tls, time));
+            return new(peer, remote, tls, tls, () => CloseAsync(carried, tls, time));
         }
         catch (Exception e)
         {

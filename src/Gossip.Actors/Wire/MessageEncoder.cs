@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Gossip.Actors.Protocol;
 using Google.Protobuf;
 
@@ -8,6 +9,9 @@ namespace Gossip.Actors.Wire;
 /// <summary>Encodes messages; entries are written as the bytes that their authors made.</summary>
 internal static class MessageEncoder
 {
+    /// <summary>Size of a payload list from which sharing it is cheaper than a copy.</summary>
+    private const int SharedBytesMin = 16 * 1024;
+
     public static byte[] Encode(GossipMessage message, TopicTokens? names)
     {
         var frame = FrameOf(message, names);
@@ -15,6 +19,40 @@ internal static class MessageEncoder
         frame.WriteTo(bytes.AsSpan());
         return bytes;
     }
+
+    /// <summary>
+    /// The same bytes, without a copy of the payloads that end an announcement: those go to every
+    /// peer, and only the topic's token before them differs.
+    /// </summary>
+    public static OutboundFrame EncodeSharing(GossipMessage message, TopicTokens? names)
+    {
+        if (message is not GossipMessage.Announcement(_, [.. var others, var last], []) all
+            || !IsWorthSharing(last.PayloadList))
+        {
+            return Encode(message, names);
+        }
+
+        var whole = Of(all, names);
+        var head = new byte[whole.CalculateSize() - last.PayloadList.Length];
+        using var output = new CodedOutputStream(head);
+        Begin(Proto.Frame.AnnouncementFieldNumber, whole.Announcement.CalculateSize());
+        Of(all with { Entries = others }, names).Announcement.WriteTo(output);
+        Begin(Proto.Announcement.EntriesFieldNumber, Of(last).CalculateSize());
+        Of(last with { PayloadList = default }).WriteTo(output);
+        Begin(Proto.Entry.PayloadsFieldNumber, last.PayloadList.Length);
+        output.CheckNoSpaceLeft();
+        return new(head, last.PayloadList);
+
+        void Begin(int field, int length)
+        {
+            output.WriteTag(field, WireFormat.WireType.LengthDelimited);
+            output.WriteLength(length);
+        }
+    }
+
+    /// <summary>A small part of a received frame would keep all of it alive, uncounted.</summary>
+    private static bool IsWorthSharing(ReadOnlyMemory<byte> list) => list.Length >= SharedBytesMin
+        && MemoryMarshal.TryGetArray(list, out var part) && part.Array!.Length <= 2 * list.Length;
 
     private static Proto.Frame FrameOf(GossipMessage message, TopicTokens? names) => message switch
     {

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Unicode;
@@ -57,8 +58,9 @@ internal static class PayloadCodec
 
     private static int Read(ReadOnlyMemory<byte> bytes, ImmutableArray<Payload>.Builder? payloads)
     {
-        var (count, fields) = (0, 0);
-        var list = new ProtobufReader(bytes);
+        var (count, plainBytes) = ReadPlain(bytes, payloads);
+        var fields = 2 * count;
+        var list = new ProtobufReader(bytes[plainBytes..]);
         while (Next(ref list, ref fields))
         {
             if (list.Field == Proto.PayloadList.PayloadsFieldNumber)
@@ -75,6 +77,36 @@ internal static class PayloadCodec
 
         return count;
     }
+
+    /// <summary>
+    /// A shortcut for what most lists consist of: reads payloads as long as they have data under 16
+    /// KiB and nothing else. Returns how many, and their bytes. It refuses nothing.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static (int Count, int Bytes) ReadPlain(
+        ReadOnlyMemory<byte> bytes, ImmutableArray<Payload>.Builder? payloads)
+    {
+        var (count, at) = (0, 0);
+        var all = bytes.Span;
+        while (count < ProtocolLimits.PayloadsPerEntryMax
+            && ShortField(all, at, PayloadTag) is (var payload, > 0 and var end)
+            && ShortField(all, payload, DataTag) is var data && data.End == end
+            && end <= all.Length)
+        {
+            payloads?.Add(new(bytes[data.Start..end]));
+            (count, at) = (count + 1, end);
+        }
+
+        return (count, at);
+    }
+
+    /// <summary>Bounds of a field's value; zeros unless it has this tag and is short.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static (int Start, int End) ShortField(ReadOnlySpan<byte> all, int at, byte tag) =>
+        all[at..] is not [var found, var low, var high, ..] || found != tag ? default
+        : low < 0x80 ? (at + 2, at + 2 + low)
+        : high < 0x80 ? (at + 3, at + 3 + (low & 0x7f) + (high << 7))
+        : default;
 
     /// <summary>Checks one payload; returns its data, and how many headers it has.</summary>
     private static (ReadOnlyMemory<byte> Data, int Headers) Check(

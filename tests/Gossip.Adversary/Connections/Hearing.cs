@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
@@ -17,7 +16,7 @@ internal sealed class Hearing
     /// <summary>More than a node takes; only for what it says.</summary>
     private static readonly GossipLimitOptions Sizes = new() { FrameBytesMax = 8 << 20 };
 
-    private readonly List<byte> _rest = [];
+    private readonly FrameReader _frames = new(Sizes.FrameBytesMax);
     private readonly List<ReadOnlyMemory<byte>> _opening = [];
     private GoodbyeCode? _goodbye;
     private bool _isBody;
@@ -38,14 +37,14 @@ internal sealed class Hearing
     public void Take(byte[] data)
     {
         _bytes += data.Length;
-        _rest.AddRange(data);
-        var rest = new ReadOnlySequence<byte>([.. _rest]);
-        while (FrameReader.TryRead(ref rest, Sizes.FrameBytesMax, out var frame))
+        using var stream = new MemoryStream(data);
+        while (stream.Read(_frames.Buffer.Span) is > 0 and var bytes)
         {
-            Take(frame);
+            if (_frames.Advance(bytes) is { } frame)
+            {
+                Take(frame.AsMemory());
+            }
         }
-
-        _rest.RemoveRange(0, _rest.Count - (int)rest.Length);
     }
 
     public Ending Ending(int? alert) => new(_bytes, IsGreeted, _goodbye, alert);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using Gossip.Actors.Transport;
 using Gossip.Fuzz.Inputs;
@@ -35,72 +34,39 @@ internal sealed class FrameTarget : Target
     public override byte[] Mutate(byte[] input, byte[] other, Random random) =>
         Havoc.Mutate(input, other, random);
 
-    public override Func<object?> Decoding(byte[] input)
+    public override Func<object?> Decoding(byte[] input) => () =>
     {
-        var rest = Cut(input);
-        var whole = input.AsMemory(Math.Min(1, input.Length));
-        return () => Read(rest, whole.Span);
-    }
-
-    public override string Judge(byte[] input, object? result) => (string)result!;
-
-    /// <summary>What is taken and what is left is what was sent, byte for byte.</summary>
-    private static string Read(ReadOnlySequence<byte> rest, ReadOnlySpan<byte> whole)
-    {
-        var frames = 0;
         try
         {
-            for (; FrameReader.TryRead(ref rest, FrameBytesMax, out var frame); frames++)
-            {
-                whole = whole[FrameReader.PrefixBytes..];
-                if (!whole.StartsWith(frame.Span))
-                {
-                    throw new BrokenPromiseException("a frame is not what was sent");
-                }
-
-                whole = whole[frame.Length..];
-            }
+            return input is []
+                ? "frames"
+                : Read(input.AsSpan(1), 1 + input[0] * input.Length / 256);
         }
         catch (TransportException)
         {
             return "refused";
         }
+    };
 
-        return rest.Length == whole.Length
-            ? rest.IsEmpty ? "frames" : "frames and a part"
-            : throw new BrokenPromiseException($"{rest.Length} bytes left of {whole.Length}");
-    }
+    public override string Judge(byte[] input, object? result) => (string)result!;
 
-    /// <summary>Pieces of one length; the first byte says of which.</summary>
-    private static ReadOnlySequence<byte> Cut(byte[] input)
+    /// <summary>What is taken is what was sent, byte for byte.</summary>
+    private static string Read(ReadOnlySpan<byte> stream, int pieceBytes)
     {
-        var stream = input.AsMemory(Math.Min(1, input.Length));
-        if (stream.IsEmpty)
+        var reader = new FrameReader(FrameBytesMax);
+        for (int at = 0, begun = 0; at < stream.Length;)
         {
-            return default;
-        }
-
-        var length = 1 + input[0] * stream.Length / 256;
-        var first = new Piece(stream[..Math.Min(length, stream.Length)], null);
-        var last = first;
-        for (var at = length; at < stream.Length; at += length)
-        {
-            last = new(stream[at..Math.Min(at + length, stream.Length)], last);
-        }
-
-        return new(first, 0, last, last.Memory.Length);
-    }
-
-    private sealed class Piece : ReadOnlySequenceSegment<byte>
-    {
-        public Piece(ReadOnlyMemory<byte> bytes, Piece? before)
-        {
-            Memory = bytes;
-            if (before is not null)
+            var bytes = Math.Min(Math.Min(pieceBytes, reader.Buffer.Length), stream.Length - at);
+            stream[at..(at += bytes)].CopyTo(reader.Buffer.Span);
+            if (reader.Advance(bytes) is { } frame)
             {
-                before.Next = this;
-                RunningIndex = before.RunningIndex + before.Memory.Length;
+                begun = frame.Length == BinaryPrimitives.ReadInt32BigEndian(stream[begun..])
+                    && stream[(begun + FrameReader.PrefixBytes)..at].SequenceEqual(frame)
+                    ? at
+                    : throw new BrokenPromiseException("a frame is not what was sent");
             }
         }
+
+        return reader.IsBetweenFrames ? "frames" : "frames and a part";
     }
 }

@@ -93,7 +93,7 @@ public sealed partial class SimulatedNode
                 _cluster.Time.In(delay, () => Answer(inbox, signal));
                 break;
             case Effect.Transmit(var link, var frame, var priority, _):
-                Transmit(link, frame, priority, isGossip);
+                Transmit(link, frame.Join().ToArray(), priority, isGossip);
                 break;
             case Effect.Hangup(var link, var reason):
                 // The session says goodbye first: it hears of the end after what it was told.

@@ -68,11 +68,11 @@ internal sealed class RawSession : IConnection
         $"{node.WithProtocol("akka." + node.Protocol)}/user/gossip/sessions/{name}";
 
     public async ValueTask SendAsync(
-        IReadOnlyList<ReadOnlyMemory<byte>> frames, CancellationToken stop)
+        IReadOnlyList<OutboundFrame> frames, CancellationToken stop)
     {
         foreach (var frame in frames)
         {
-            await TellAsync("Raw", frame, stop);
+            await TellAsync("Raw", frame.Join(), stop);
         }
     }
 

@@ -39,4 +39,24 @@ public sealed class OutboundEncoderTests
         Assert.InRange(sent.Frame.Length, entries * 110_000, Math.Min(4, mebibytes) * MiB);
         Assert.InRange(sent.Frame.Length, 0, (entries + 1) * 110_400);
     }
+
+    [Theory]
+    [InlineData(1, 0, true)]
+    [InlineData(3, 0, true)]
+    [InlineData(1, 500_000, false)]
+    public void Announcements_share_their_last_payloads_unless_that_keeps_much_more_alive(
+        int entries, int bytesBefore, bool isShared)
+    {
+        var log = new TestLog(new("t"), 1) { PayloadBytes = 20_000 };
+        byte[] received = [.. new byte[bytesBefore], .. log[entries].PayloadList.Span];
+        var last = log[entries] with { PayloadList = received.AsMemory(bytesBefore) };
+        var message =
+            new GossipMessage.Announcement(log.Topic, [.. log.Range(1, entries - 1), last], []);
+        var names = new TopicTokens(default, default);
+
+        var frame = MessageEncoder.EncodeSharing(message, names);
+
+        Assert.Equal(MessageCodec.Encode(message, names), frame.Join().ToArray());
+        Assert.Equal(isShared, frame.Tail.Span.Overlaps(received));
+    }
 }

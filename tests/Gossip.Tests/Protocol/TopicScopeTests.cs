@@ -67,7 +67,7 @@ public sealed class TopicScopeTests
 
         // Frames by their bytes: an array prints as its type.
         static string Text(Effect effect) => effect is Effect.Transmit sent
-            ? Convert.ToHexString(sent.Frame)
+            ? Convert.ToHexString(sent.Frame.Join().Span)
             : $"{effect}";
     }
 
@@ -90,7 +90,8 @@ public sealed class TopicScopeTests
 
         // A round is about all topics: it goes on without this one.
         var round = Ask(session, Sending(Sayings[6])).OfType<Effect.Transmit>().Single();
-        var read = (DecodeResult.Read)MessageCodec.Decode(round.Frame, Names, new GossipOptions());
+        var read =
+            (DecodeResult.Read)MessageCodec.Decode(round.Frame.Head, Names, new GossipOptions());
         Assert.Empty(((GossipMessage.AntiEntropy)read.Message).Topics);
     }
 

@@ -76,7 +76,7 @@ public sealed class AssociationTests
         }
 
         public ValueTask SendAsync(
-            IReadOnlyList<ReadOnlyMemory<byte>> frames, CancellationToken stop) => default;
+            IReadOnlyList<OutboundFrame> frames, CancellationToken stop) => default;
 
         public ValueTask DisposeAsync() => default;
     }

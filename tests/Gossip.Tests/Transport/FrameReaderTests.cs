@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Buffers.Binary;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
@@ -9,34 +9,55 @@ public sealed class FrameReaderTests
     private const int FrameBytesMax = 1024 * 1024;
 
     [Fact]
-    public void However_the_bytes_are_cut_the_frames_are_the_same()
+    public async Task However_the_bytes_are_cut_the_frames_are_those_that_were_written()
     {
         var random = new Random(1);
-        for (var round = 0; round < 200; round++)
+        for (var round = 0; round < 300; round++)
         {
-            var frames = Enumerable.Range(0, random.Next(1, 6)).Select(_ =>
-            {
-                var frame = new byte[random.Next(0, 50)];
-                random.NextBytes(frame);
-                return frame;
-            }).ToArray();
-            var bytes = frames.SelectMany(Framed).ToArray();
+            OutboundFrame[] frames = [new(Part(), Part()), Part(), new(Part(), Part())];
+            using var stream = new MemoryStream();
+            await FrameWriter.WriteAsync(frames, bytes => stream.WriteAsync(bytes));
+            var reader = new FrameReader(FrameBytesMax);
 
-            Assert.Equal(frames, ReadAll(Cut(bytes, random)));
+            var read = stream.ToArray().Chunk(random.Next(1, 999)).SelectMany(p => Feed(reader, p));
+
+            Assert.Equal(
+                frames.Select(frame => Convert.ToBase64String(frame.Join().Span)),
+                read.Select(Convert.ToBase64String).ToArray());
+            Assert.True(reader.IsBetweenFrames);
+        }
+
+        // Empty, or about as large as a buffer of the reader or the writer.
+        byte[] Part()
+        {
+            var about = random.GetItems([0, 0, 16_384, 65_530], 1)[0];
+            var part = new byte[Math.Max(0, about + random.Next(-9, 9))];
+            random.NextBytes(part);
+            return part;
         }
     }
 
     [Fact]
     public void Until_the_last_byte_is_there_nothing_is_taken()
     {
-        var bytes = Framed(new byte[20]);
-        for (var length = 0; length < bytes.Length; length++)
+        var reader = new FrameReader(FrameBytesMax);
+        foreach (var next in new byte[] { 0, 0, 0, 2, 8 })
         {
-            var sequence = new ReadOnlySequence<byte>(bytes, 0, length);
-
-            Assert.False(FrameReader.TryRead(ref sequence, FrameBytesMax, out _));
-            Assert.Equal(length, sequence.Length);
+            Assert.Empty(Feed(reader, [next]));
+            Assert.False(reader.IsBetweenFrames);
         }
+
+        Assert.Equal([[8, 9]], Feed(reader, [9]));
+    }
+
+    [Fact]
+    public void A_length_alone_gets_little_memory()
+    {
+        var reader = new FrameReader(FrameBytesMax);
+
+        Feed(reader, [0, 0x10, 0, 0]);
+
+        Assert.InRange(reader.Buffer.Length, 1, FrameBytesMax / 32);
     }
 
     [Theory]
@@ -48,7 +69,6 @@ public sealed class FrameReaderTests
     {
         var bytes = new byte[4];
         BinaryPrimitives.WriteUInt32BigEndian(bytes, length);
-        var sequence = new ReadOnlySequence<byte>(bytes);
         Assert.Throws<TransportException>(Read); // the exception's own code is warm now
         var before = GC.GetAllocatedBytesForCurrentThread();
 
@@ -56,48 +76,18 @@ public sealed class FrameReaderTests
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
 
-        void Read() => FrameReader.TryRead(ref sequence, FrameBytesMax, out _);
+        void Read() => Feed(new(FrameBytesMax), bytes);
     }
 
-    private static List<byte[]> ReadAll(ReadOnlySequence<byte> bytes)
+    private static List<byte[]> Feed(FrameReader reader, byte[] piece)
     {
         var frames = new List<byte[]>();
-        while (FrameReader.TryRead(ref bytes, FrameBytesMax, out var frame))
+        using var stream = new MemoryStream(piece);
+        while (stream.Read(reader.Buffer.Span) is > 0 and var bytes)
         {
-            frames.Add(frame.ToArray());
+            frames.AddRange(reader.Advance(bytes) is { } frame ? [frame] : []);
         }
 
-        Assert.True(bytes.IsEmpty);
         return frames;
-    }
-
-    private static byte[] Framed(byte[] frame) =>
-        [0, 0, (byte)(frame.Length >> 8), (byte)frame.Length, .. frame];
-
-    private static ReadOnlySequence<byte> Cut(byte[] bytes, Random random)
-    {
-        var first = new Segment(default, 0);
-        var last = first;
-        for (var at = 0; at < bytes.Length;)
-        {
-            var length = Math.Min(random.Next(0, 9), bytes.Length - at);
-            last = last.Append(bytes.AsMemory(at, length));
-            at += length;
-        }
-
-        return new(first, 0, last, last.Memory.Length);
-    }
-
-    private sealed class Segment : ReadOnlySequenceSegment<byte>
-    {
-        public Segment(ReadOnlyMemory<byte> memory, long at) =>
-            (Memory, RunningIndex) = (memory, at);
-
-        public Segment Append(ReadOnlyMemory<byte> memory)
-        {
-            var next = new Segment(memory, RunningIndex + Memory.Length);
-            Next = next;
-            return next;
-        }
     }
 }

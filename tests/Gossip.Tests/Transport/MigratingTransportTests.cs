@@ -107,7 +107,7 @@ public sealed class MigratingTransportTests : TransportContract
         }
 
         public async ValueTask SendAsync(
-            IReadOnlyList<ReadOnlyMemory<byte>> frames, CancellationToken stop)
+            IReadOnlyList<OutboundFrame> frames, CancellationToken stop)
         {
             await streams[_sent % Streams]
                 .SendAsync([BitConverter.GetBytes(frames.Count), .. frames], stop);

@@ -33,6 +33,22 @@ public sealed class PeerDeadlineTests
         Assert.True(deadline.IsExpired);
     }
 
+    [Fact]
+    public void Time_between_two_waits_does_not_count()
+    {
+        var time = new OneTimer();
+        using var deadline = new PeerDeadline(Limit, time);
+        deadline.Start();
+        deadline.Stop();
+        time.Pass(Limit);
+        time.Pass(Limit / 2);
+        deadline.Start();
+        time.Pass(Limit / 2);
+        Assert.False(deadline.IsExpired);
+        time.Pass(Limit / 2);
+        Assert.True(deadline.IsExpired);
+    }
+
     /// <summary>A clock that jumps, and fires the timer then, however late.</summary>
     private sealed class OneTimer : TimeProvider, ITimer
     {
@@ -74,4 +90,5 @@ public sealed class PeerDeadlineTests
 
         public ValueTask DisposeAsync() => default;
     }
+
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
@@ -70,7 +71,7 @@ public abstract class TransportContract : IDisposable
     {
         await using var link = await LinkAsync();
         var frames = Enumerable.Range(0, 5000)
-            .Select(i => (ReadOnlyMemory<byte>)BitConverter.GetBytes(i)).ToArray();
+            .Select(i => (OutboundFrame)BitConverter.GetBytes(i)).ToArray();
 
         var sending = link.Dialer.SendAsync(frames, Stop).AsTask();
         await ExpectAsync(link.Accepted, frames);
@@ -246,24 +247,24 @@ public abstract class TransportContract : IDisposable
         await Task.WhenAll(dialled.Concat(accepted).Select(c => c.DisposeAsync().AsTask()));
     }
 
-    protected static ReadOnlyMemory<byte>[] Frames(params int[] sizes) =>
+    protected static OutboundFrame[] Frames(params int[] sizes) =>
     [
         .. sizes.Select((size, i) =>
         {
             var frame = new byte[size];
             new Random(size + i).NextBytes(frame);
-            return (ReadOnlyMemory<byte>)frame;
+            return (OutboundFrame)frame;
         }),
     ];
 
     protected async Task ExpectAsync(
         IConnection connection,
-        IEnumerable<ReadOnlyMemory<byte>> frames)
+        IEnumerable<OutboundFrame> frames)
     {
         foreach (var expected in frames)
         {
             var frame = await connection.ReceiveAsync(Stop);
-            Assert.True(frame!.Value.Span.SequenceEqual(expected.Span));
+            Assert.True(frame!.Value.Span.SequenceEqual(expected.Head.Span));
         }
     }
 

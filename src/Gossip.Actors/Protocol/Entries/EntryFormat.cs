@@ -52,9 +52,10 @@ public static class EntryFormat
         header = null;
         try
         {
+            // A field takes a byte at least, so most headers need no count, nor its descriptors.
             if (bytes.Length > ProtocolLimits.HeaderBytesMax
-                || !ProtobufFieldBudget.Fits(
-                    bytes.Span, Proto.Header.Descriptor, ProtocolLimits.HeaderFieldsMax))
+                || (bytes.Length > ProtocolLimits.HeaderFieldsMax && !ProtobufFieldBudget.Fits(
+                    bytes.Span, Proto.Header.Descriptor, ProtocolLimits.HeaderFieldsMax)))
             {
                 return false;
             }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -33,7 +32,7 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
         var isSound = entry.IsErased
             ? IsErasable(header) && Erasure.Of(entry) is not null
             : header.PayloadBytes == entry.PayloadList.Length
-                && HashMatches(entry)
+                && header.PayloadHash == Hash.OfBytes(entry.PayloadList.Span)
                 && CountMatches(entry);
         return isSound
             ? null
@@ -116,13 +115,6 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
         && header.PayloadBytes == 0
         && header.PayloadHash == Hash.OfBytes([])
         && !statement.Successor.Equals(header.Log.Author);
-
-    private static bool HashMatches(Entry entry)
-    {
-        Span<byte> hash = stackalloc byte[Hash.Bytes];
-        SHA256.HashData(entry.PayloadList.Span, hash);
-        return Hash.Read(hash) == entry.Header.PayloadHash;
-    }
 
     /// <summary>Whether the signed payload count is true: the author may have lied.</summary>
     private static bool CountMatches(Entry entry)

@@ -14,28 +14,21 @@ public readonly record struct Hash(ulong A, ulong B, ulong C, ulong D) : ICompar
     /// </summary>
     public UInt128 Prefix => new(A, B);
 
+    /// <summary>Empty between calls. Making one takes longer than hashing a header.</summary>
+    [field: ThreadStatic]
+    private static IncrementalHash Sha =>
+        field ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+
     public static Hash Of(string tag, params ReadOnlySpan<byte> data)
     {
-        Span<byte> all = stackalloc byte[256];
-        if (tag.Length + data.Length <= all.Length)
-        {
-            // A third of the time: most data is short.
-            var length = Encoding.ASCII.GetBytes(tag, all);
-            data.CopyTo(all[length..]);
-            return OfBytes(all[..(length + data.Length)]);
-        }
-
-        using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        sha.AppendData(Encoding.UTF8.GetBytes(tag));
-        sha.AppendData(data);
-        return Finish(sha);
+        Sha.AppendData(Encoding.UTF8.GetBytes(tag));
+        return OfBytes(data);
     }
 
     public static Hash OfBytes(ReadOnlySpan<byte> data)
     {
-        Span<byte> hash = stackalloc byte[Bytes];
-        SHA256.HashData(data, hash);
-        return Read(hash);
+        Sha.AppendData(data);
+        return Finish(Sha);
     }
 
     public static Hash Finish(IncrementalHash sha)

@@ -23,10 +23,11 @@ internal sealed class OutboundEncoder(Link link, GossipOptions options)
 
     public void Say(GossipMessage message, TopicTokens? names, Outbox outbox)
     {
-        var frame = MessageCodec.Encode(Fitting(message), names);
         var isWorthIt = _compresses
             && (options.Compression == Compression.All || message is GossipMessage.PullResponse);
-        frame = isWorthIt ? CompressedFrame.Of(frame) : frame;
+        var frame = isWorthIt
+            ? CompressedFrame.Of(MessageCodec.Encode(Fitting(message), names))
+            : MessageEncoder.EncodeSharing(Fitting(message), names);
         outbox.Add(Effect.Transmit.Of(link, message, frame));
         MessageCounters.CountSent(message, frame.Length, outbox);
     }

@@ -51,7 +51,7 @@ internal static class Bench
     /// <summary>The messages that go out on links, decoded.</summary>
     public static IEnumerable<GossipMessage> Messages(this IEnumerable<Effect> effects) =>
         effects.OfType<Effect.Transmit>()
-            .Select(sent => MessageCodec.Decode(sent.Frame, null, new GossipLimitOptions()))
+            .Select(sent => MessageCodec.Decode(sent.Frame.Join(), null, new GossipLimitOptions()))
             .OfType<DecodeResult.Read>()
             .Select(read => read.Message);
 
