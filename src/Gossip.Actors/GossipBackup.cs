@@ -56,7 +56,7 @@ public static class GossipBackup
                     Write(archive, dataDirectory, copy, progress, stop);
                 }
 
-                target.Flush(flushToDisk: true);
+                Flush(target);
             }
 
             File.Move(unfinished, file);
@@ -170,7 +170,7 @@ public static class GossipBackup
             using var target = Create(Path.Combine(directory, name));
             var share = Share($"{name}: restored", progress);
             var hash = Copy(source, target, entry.Length, share, stop);
-            target.Flush(flushToDisk: true);
+            Flush(target);
             if (!expected.Contains(Line(hash, name)))
             {
                 throw new InvalidDataException($"{name} has another hash than {Hashes} says.");
@@ -205,6 +205,12 @@ public static class GossipBackup
         }
 
         return hash.GetHashAndReset();
+    }
+
+    private static void Flush(FileStream file)
+    {
+        file.Flush();
+        NativeFile.Flush(file.SafeFileHandle, file.Name);
     }
 
     private static string Line(byte[] hash, string name) =>

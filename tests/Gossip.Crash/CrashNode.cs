@@ -84,7 +84,8 @@ internal sealed class CrashNode(
     /// </summary>
     public async Task DestroyAsync(Fate fate)
     {
-        foreach (var file in new DirectoryInfo(directory).EnumerateFiles())
+        foreach (var file in new DirectoryInfo(directory)
+            .EnumerateFiles("*", SearchOption.AllDirectories))
         {
             if (fate == Fate.LoseAll || file.Name != KeyFile.Name)
             {

@@ -13,6 +13,9 @@ internal sealed class FrameReader(int frameBytesMax)
     /// <summary>Bytes of a frame that must arrive before more is allocated: a TLS record.</summary>
     private const int ClaimedBytesMax = 16 * 1024;
 
+    /// <summary>Memory a peer gets for each byte that it has sent of a larger frame.</summary>
+    private const int GrowthMax = 8;
+
     private readonly byte[] _prefix = new byte[PrefixBytes];
 
     /// <summary>Null while the prefix is read.</summary>
@@ -45,7 +48,7 @@ internal sealed class FrameReader(int frameBytesMax)
         }
 
         _frame = GC.AllocateUninitializedArray<byte>(
-            read is [] ? Math.Min(length, ClaimedBytesMax) : length);
+            Math.Min(length, Math.Max(ClaimedBytesMax, GrowthMax * read.Length)));
         read.CopyTo(_frame.AsSpan());
         _filled = read.Length;
         return null;

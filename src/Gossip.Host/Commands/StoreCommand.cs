@@ -82,7 +82,7 @@ internal static class StoreCommand
             ("ENTRIES", t => t.Held.Entries), ("PAYLOADS", t => t.Held.Payloads),
             ("BYTES", t => t.Held.Bytes), ("OLDEST", t => Terminal.Time(t.Held.Oldest)),
             ("NEWEST", t => Terminal.Time(t.Held.Newest)))
-        .Append($"{SqliteStore.FileName}: {store.FileBytes} bytes"));
+        .Append($"{SqliteStore.FileName} and its payloads: {store.FileBytes} bytes"));
 
     private static async Task<FileInfo> CompactAsync(string data, CancellationToken stop)
     {

@@ -172,11 +172,51 @@ public sealed class PayloadFilesTests : SqliteTestBase
         await AssertReadsAsync(store, 1, 1);
     }
 
+    [Theory]
+    [InlineData("DELETE FROM extents WHERE seq = 3")]
+    [InlineData("UPDATE extents SET length = 9 WHERE seq = 3")]
+    [InlineData("UPDATE extents SET start = 4096 WHERE seq = 2")]
+    public async Task A_damaged_index_is_reported_and_removes_nothing(string damage)
+    {
+        await FillAsync(3);
+        Edit(damage);
+        await using var store = await OpenAsync();
+
+        await EraseAsync(store, 2);
+
+        Assert.Equal(3, Held);
+        Assert.Contains("gossip store repair", store.Fault, StringComparison.Ordinal);
+    }
+
     [Fact]
-    public async Task Those_of_a_store_that_was_moved_away_are_left_alone()
+    public async Task An_erasure_that_fails_is_reported_until_it_succeeds()
+    {
+        await FillAsync(3);
+        await using var store = await OpenAsync();
+        File.Move(First.Path, InDirectory("away"));
+        File.CreateSymbolicLink(First.Path, Directory);
+
+        await EraseAsync(store, 2);
+        Assert.Contains(First.Path, store.Fault, StringComparison.Ordinal);
+        File.Move(InDirectory("away"), First.Path, overwrite: true);
+        await SettleAsync(store);
+
+        Assert.Equal((2, null), (Held, store.Fault));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Those_of_a_store_that_was_moved_away_are_left_alone(bool isReplaced)
     {
         await FillAsync(2);
+        GossipBackup.Write(Directory, InDirectory("backup"), null, Go);
+        GossipBackup.Restore(InDirectory("backup"), InDirectory("new"), null, Go);
         File.Move(DbFile, InDirectory("away"));
+        if (isReplaced)
+        {
+            File.Move(GossipStoreFile.In(InDirectory("new")), DbFile);
+        }
 
         await OpeningFailsAsync(StoreFault.Corrupt);
         await OpeningFailsAsync(StoreFault.Corrupt);

@@ -6,6 +6,9 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal interface IPayloadFiles
 {
+    /// <summary>Why <see cref="Reclaim"/> fails; null when it does not.</summary>
+    string? Fault { get; }
+
     /// <summary>Writes an entry's payload list; false when it belongs into the row.</summary>
     bool TryAdd(long log, long seq, ReadOnlySpan<byte> payloadList);
 

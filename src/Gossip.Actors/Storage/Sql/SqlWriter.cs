@@ -48,7 +48,7 @@ internal sealed class SqlWriter
     }
 
     /// <summary>The problem; null while writes can succeed.</summary>
-    public string? Fault => _fault;
+    public string? Fault => _fault ?? _session.Files?.Fault;
 
     /// <summary>
     /// Runs each COMMIT of entries, which waits for the disk: to measure it, and for tests of

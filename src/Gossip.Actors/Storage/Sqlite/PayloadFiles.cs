@@ -1,5 +1,4 @@
 using Gossip.Actors.Protocol;
-using Microsoft.Data.Sqlite;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Actors.Storage;
@@ -15,6 +14,16 @@ namespace Gossip.Actors.Storage;
 /// </remarks>
 internal sealed class PayloadFiles(SqliteSession session, string database) : IPayloadFiles
 {
+    /// <summary>Files that one transaction writes: each costs up to three flushes.</summary>
+    private const int WrittenMax = 8;
+
+    /// <summary>Key in the table meta of a database to which the folder belongs.</summary>
+    private const string OwnsFolder = "owns_payloads";
+
+    /// <summary>Bytes of the list of a row of entries, and whether they are in a file.</summary>
+    private const string ListBytes = "size - length(header) - length(signature)";
+    private const string IsInFile = $"length(payloads) = 0 AND {ListBytes} > 0";
+
     private const string OfFile = "FROM extents e WHERE log = ?1 AND segment = ?2";
 
     /// <summary>Leaves out rows that damage has made absurd.</summary>
@@ -29,15 +38,33 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     /// <summary>The files that may hold bytes which no entry refers to.</summary>
     private readonly HashSet<SegmentFile> _reclaimable = [];
 
+    /// <summary>Whether a reader may still see such an entry.</summary>
+    private bool _mayBeRead;
+
+    public string? Fault { get; private set; }
+
     /// <summary>Size from which a list is worth the flush of a second file.</summary>
     public int BytesMin { get; set; } = 128 * 1024;
 
     /// <summary>Finds what the last process left to reclaim.</summary>
-    public void Recover() => _reclaimable.UnionWith(SegmentFile.AllIn(_folder));
+    /// <exception cref="StoreException">The files are those of another database.</exception>
+    public void Recover()
+    {
+        Release(SegmentFile.AllIn(_folder));
+        if (session.GetMeta(OwnsFolder) is null && _reclaimable.Count > 0)
+        {
+            throw new StoreException(
+                StoreFault.Corrupt,
+                $"'{_folder}' holds payloads of a store that is not '{database}' any more. Put "
+                + "that store back, or move the folder away too.");
+        }
+
+        session.SetMeta(OwnsFolder, "yes");
+    }
 
     public bool TryAdd(long log, long seq, ReadOnlySpan<byte> payloadList)
     {
-        if (payloadList.Length < BytesMin)
+        if (payloadList.Length < BytesMin || _written.Count == WrittenMax)
         {
             return false;
         }
@@ -95,16 +122,11 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
 
     public bool Reclaim()
     {
-        try
+        _mayBeRead = _mayBeRead && session.HasOlderReaders();
+        if (!_mayBeRead && _reclaimable.Count > 0)
         {
-            if (_reclaimable.Count > 0 && session.TryCheckpoint())
-            {
-                _reclaimable.RemoveWhere(TryReclaim);
-            }
-        }
-        catch (SqliteException)
-        {
-            // What is wrong with the database is reported by the next commit.
+            _reclaimable.RemoveWhere(TryReclaim);
+            Fault = _reclaimable.Count > 0 ? Fault : null;
         }
 
         return _reclaimable.Count == 0;
@@ -118,8 +140,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     {
         var lost = 0;
         foreach (var entry in session
-            .Rows("SELECT number FROM extents CROSS JOIN entries USING(log, seq) "
-                + "WHERE length(payloads) = 0")
+            .Rows($"SELECT number FROM entries WHERE {IsInFile}")
             .Select(row => row.GetInt64(0)).ToList())
         {
             stop.ThrowIfCancellationRequested();
@@ -129,6 +150,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         }
 
         session.Run("DELETE FROM extents");
+        session.SetMeta(OwnsFolder, null);
         return lost;
     }
 
@@ -147,30 +169,62 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         return SegmentFile.Append(handle, end, bytes);
     }
 
-    private void Release(string change, long log, long seq) => _reclaimable.UnionWith(session
+    private void Release(string change, long log, long seq) => Release(session
         .Rows($"{change} RETURNING segment", log, seq)
         .Select(row => new SegmentFile(_folder, log, row.GetInt64(0))));
+
+    private void Release(IEnumerable<SegmentFile> files)
+    {
+        foreach (var file in files)
+        {
+            _reclaimable.Add(file);
+            _mayBeRead = true;
+        }
+    }
 
     private bool TryReclaim(SegmentFile file)
     {
         try
         {
-            file.Wipe(session
-                .Rows(
-                    $"SELECT start, length {OfFile} AND seq IS NULL AND {IsSound}",
-                    file.Log, file.Segment)
-                .Select(row => (row.GetInt64(0), row.GetInt32(1))));
-            session.Run(
-                "DELETE FROM extents WHERE log = ?1 AND segment = ?2 AND seq IS NULL",
-                file.Log, file.Segment);
-            file.Truncate(EndOf(file));
+            Reclaim(file);
             return true;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+#pragma warning disable CA1031 // Reported; the writer must go on with other files, and commits.
+        catch (Exception e)
+#pragma warning restore CA1031
         {
+            Fault = $"Deleted payloads cannot be removed from '{file.Path}': {e.Message}";
             return false;
         }
     }
+
+    private void Reclaim(SegmentFile file)
+    {
+        var erased = session
+            .Rows(
+                $"SELECT start, length {OfFile} AND seq IS NULL AND {IsSound}",
+                file.Log, file.Segment)
+            .Select(row => (row.GetInt64(0), row.GetInt32(1))).ToList();
+        if ((erased.Count > 0 || file.Length > EndOf(file)) && !IsIndexed(file))
+        {
+            throw new IOException("its index is damaged. Stop the node: 'gossip store repair'.");
+        }
+
+        file.Wipe(erased);
+        session.Run(
+            "DELETE FROM extents WHERE log = ?1 AND segment = ?2 AND seq IS NULL",
+            file.Log, file.Segment);
+        file.Truncate(EndOf(file));
+    }
+
+    /// <summary>Whether each list has its extent, and none overlap: else none is trusted.</summary>
+    private bool IsIndexed(SegmentFile file) => session.Scalar(
+        "SELECT 1 FROM entries WHERE log = ?1 AND seq BETWEEN ?2 * 1024 AND ?2 * 1024 + 1023 "
+        + $"AND {IsInFile} AND NOT EXISTS(SELECT 1 FROM extents e WHERE (log, seq, length) = "
+        + $"(?1, entries.seq, {ListBytes}) AND +segment = ?2 AND {IsSound}) "
+        + "UNION ALL SELECT 1 FROM (SELECT start, lag(start + length) OVER (ORDER BY start) taken "
+        + $"{OfFile}) WHERE start < taken",
+        file.Log, file.Segment) is null;
 
     private long EndOf(SegmentFile file) => session.Scalar(
         $"SELECT start + length {OfFile} AND {IsSound} ORDER BY start DESC LIMIT 1",

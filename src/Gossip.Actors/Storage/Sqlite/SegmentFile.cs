@@ -21,7 +21,22 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
         System.IO.Path.Combine(Folder, FormattableString.Invariant($"{Log}-{Segment}"));
 
     /// <summary>Bytes; 0 when there is no such file.</summary>
-    public long Length => new FileInfo(Path) is { Exists: true } file ? file.Length : 0;
+    /// <exception cref="IOException">It is unknown whether there is one.</exception>
+    public long Length
+    {
+        get
+        {
+            try
+            {
+                using var file = Open(FileAccess.Read);
+                return RandomAccess.GetLength(file);
+            }
+            catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+            {
+                return 0;
+            }
+        }
+    }
 
     /// <summary>The folder that belongs to a database's file.</summary>
     public static string FolderOf(string database) => database + "-payloads";
@@ -58,7 +73,6 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
     /// <summary>Reads bytes; none when the file or the disk has lost any of them.</summary>
     public byte[] Read(long start, int length)
     {
-        const int Eio = 5;
         try
         {
             using var file = new FileStream(Open(FileAccess.Read), FileAccess.Read, bufferSize: 0);
@@ -68,7 +82,7 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
             return bytes;
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException
-            or EndOfStreamException or { HResult: Eio })
+            or EndOfStreamException || IsDamage(e))
         {
             return [];
         }
@@ -106,4 +120,8 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
             RandomAccess.SetLength(file, end);
         }
     }
+
+    /// <summary>EIO, EBADMSG, EUCLEAN; on Windows ERROR_CRC and ERROR_FILE_CORRUPT.</summary>
+    private static bool IsDamage(IOException e) =>
+        unchecked((uint)e.HResult) is 5 or 74 or 117 or 0x80070017 or 0x80070570;
 }

@@ -118,11 +118,22 @@ internal sealed class SqliteSession : SqlSession
     }
 
     /// <summary>
-    /// Moves the write-ahead log into the file. False while any reader, also in another process,
-    /// sees an older state than the last commit.
+    /// Whether any reader, also in another process, may see an older state than the last commit: a
+    /// checkpoint stops short of such a one.
     /// </summary>
-    public bool TryCheckpoint() => Rows("PRAGMA wal_checkpoint(PASSIVE)")
-        .All(row => row.GetInt64(0) == 0 && row.GetInt64(1) == row.GetInt64(2));
+    public bool HasOlderReaders()
+    {
+        try
+        {
+            return Rows("PRAGMA wal_checkpoint(PASSIVE)")
+                .Any(row => row.GetInt64(0) != 0 || row.GetInt64(1) != row.GetInt64(2));
+        }
+        catch (SqliteException e)
+        {
+            // A full disk gets room only if files are deleted; at worst a read fails once.
+            return e.SqliteErrorCode != raw.SQLITE_FULL;
+        }
+    }
 
     public override void Dispose()
     {

@@ -32,10 +32,9 @@ public sealed class SqliteStore : SqlStore
         {
             var found = CloneDetector.Look(file);
             session = SqliteSession.OpenWriter(file);
-            RefuseForeignPayloads(session, file);
             SqliteSchema.Migrate(session, file, migrations);
-            var moved = new CloneDetector(session, file).Enter(found);
             session.Files.Recover();
+            var moved = new CloneDetector(session, file).Enter(found);
             return new(file, session, moved);
         }
         catch (Exception e)
@@ -66,18 +65,5 @@ public sealed class SqliteStore : SqlStore
         await Writer.CloseAsync(session => new CloneDetector(session, _file).Leave())
             .ConfigureAwait(false);
         CloneDetector.Seal(_file);
-    }
-
-    /// <summary>A new store would delete them, and the one that was moved needs them.</summary>
-    private static void RefuseForeignPayloads(SqliteSession session, string file)
-    {
-        var folder = SegmentFile.FolderOf(file);
-        if (SegmentFile.AllIn(folder).Any() && !SqliteSchema.HasExtents(session))
-        {
-            throw new StoreException(
-                StoreFault.Corrupt,
-                $"'{folder}' holds payloads of a store that is not '{file}' any more. Put that "
-                + "store back, or move the folder away too.");
-        }
     }
 }
