@@ -47,7 +47,7 @@ namespace Gossip.Tests
             var references =
                 References.Of(typeof(IStateMachine).Assembly, "Gossip.Actors.Protocol");
             // The scan sees signatures and bodies: it finds what the protocol may use.
-            Assert.NotEmpty(References.To(references, typeof(SHA256).FullName!));
+            Assert.NotEmpty(References.To(references, typeof(IncrementalHash).FullName!));
             Assert.NotEmpty(References.To(references, "Gossip.Actors.Wire.Proto.Header"));
 
             var impure = References.To(references, Impure);
