@@ -5,8 +5,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Passes calls on to their topics, in order. A publish goes at once if its topic has none to
-/// answer; else it waits with others for the next answer, as in Nagle's algorithm. They would share
-/// a commit anyway, and so they share a message too.
+/// answer; else it waits with others until all are answered or they fill an entry, as in Nagle's
+/// algorithm. They would share a commit anyway, and so they share a message too.
 /// </summary>
 /// <param name="router">Reaches the topics.</param>
 /// <param name="calls">Takes their answers.</param>
@@ -16,8 +16,8 @@ internal sealed class PublishAccumulator(
 {
     private readonly Lock _gate = new();
 
-    /// <summary>What waits, by topic. A topic that is listed has a batch to answer.</summary>
-    private readonly Dictionary<TopicId, PublishBatch?> _waiting = [];
+    /// <summary>The topics that have batches to answer.</summary>
+    private readonly Dictionary<TopicId, Backlog> _backlogs = [];
 
     private volatile GossipException? _closed;
 
@@ -30,7 +30,7 @@ internal sealed class PublishAccumulator(
         lock (_gate)
         {
             _closed = reason;
-            _waiting.Keys.ToList().ForEach(Flush);
+            _backlogs.Keys.ToList().ForEach(Flush);
         }
     }
 
@@ -43,12 +43,13 @@ internal sealed class PublishAccumulator(
                 room.Release();
                 call.SetException(reason);
             }
-            else if (_waiting.GetValueOrDefault(topic)?.TryAdd(call, payloads) != true)
+            else if (!_backlogs.TryGetValue(topic, out var backlog)
+                || backlog.Unsent?.TryAdd(call, payloads) != true)
             {
                 Flush(topic);
-                var isIdle = !_waiting.ContainsKey(topic);
-                (_waiting[topic] = new()).TryAdd(call, payloads);
-                if (isIdle)
+                backlog = _backlogs[topic] = backlog ?? new();
+                (backlog.Unsent = new()).TryAdd(call, payloads);
+                if (backlog.Unanswered == 0)
                 {
                     Flush(topic);
                 }
@@ -74,9 +75,9 @@ internal sealed class PublishAccumulator(
 
     private void Flush(TopicId topic)
     {
-        if (_waiting.GetValueOrDefault(topic) is { } batch)
+        if (_backlogs.GetValueOrDefault(topic) is { Unsent: { } batch } backlog)
         {
-            _waiting[topic] = null;
+            (backlog.Unsent, backlog.Unanswered) = (null, backlog.Unanswered + 1);
             _ = SendAsync(
                 topic,
                 call => new Signal.Publish(topic, call, batch.Payloads),
@@ -97,13 +98,20 @@ internal sealed class PublishAccumulator(
     {
         lock (_gate)
         {
-            if (!answer.IsFaulted && _waiting.GetValueOrDefault(topic) is not null)
+            var backlog = _backlogs[topic];
+            if (answer.IsFaulted && backlog.Unsent is { } unsent)
+            {
+                backlog.Unsent = null;
+                End(unsent, answer);
+            }
+
+            if (--backlog.Unanswered == 0 && backlog.Unsent is null)
+            {
+                _backlogs.Remove(topic);
+            }
+            else if (backlog.Unanswered == 0)
             {
                 Flush(topic);
-            }
-            else if (_waiting.Remove(topic, out var unsent) && unsent is not null)
-            {
-                End(unsent, answer);
             }
         }
 
@@ -114,5 +122,12 @@ internal sealed class PublishAccumulator(
     {
         room.Release(batch.Calls);
         batch.End(answer);
+    }
+
+    private sealed class Backlog
+    {
+        public int Unanswered { get; set; }
+
+        public PublishBatch? Unsent { get; set; }
     }
 }

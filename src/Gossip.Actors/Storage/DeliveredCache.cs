@@ -11,9 +11,10 @@ namespace Gossip.Actors.Storage;
 internal sealed class DeliveredCache
 {
     /// <summary>
-    /// Limit over all topics: a few of the largest entries, or thousands of small ones.
+    /// Limit over all topics: two of the largest entries, or thousands of small ones. The last
+    /// commit comes on top: nobody has had time to read it.
     /// </summary>
-    private const long BytesMax = 4 * 1024 * 1024;
+    private const long BytesMax = 2 * 1024 * 1024;
 
     private readonly Lock _gate = new();
 
@@ -65,6 +66,7 @@ internal sealed class DeliveredCache
         var entries = commit.Entries.ToDictionary(e => e.Dot);
         lock (_gate)
         {
+            Evict();
             foreach (var placement in commit.Placements)
             {
                 if (entries.TryGetValue(placement.Dot, out var entry))
@@ -116,6 +118,10 @@ internal sealed class DeliveredCache
         cached[delivered.Position] = delivered;
         _all.Enqueue(delivered);
         _bytes += delivered.Entry.Size;
+    }
+
+    private void Evict()
+    {
         while (_bytes > BytesMax && _all.TryDequeue(out var oldest))
         {
             _bytes -= oldest.Entry.Size;

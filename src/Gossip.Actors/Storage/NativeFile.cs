@@ -45,11 +45,17 @@ internal static class NativeFile
         _ = IsLinux64 ? Fallocate(file, PunchAndKeepSize, start, length) : 0;
     }
 
-    /// <summary>Takes a file's first bytes out of the page cache, where the system can.</summary>
-    public static void Evict(SafeFileHandle file, long bytes)
+    /// <summary>Switches O_DIRECT on or off; false where the system has none.</summary>
+    public static bool TrySetDirect(SafeFileHandle file, bool isOn)
     {
-        const int DontNeed = 4;
-        _ = IsLinux64 && bytes > 0 ? Fadvise(file, 0, bytes, DontNeed) : 0;
+        const int SetFlags = 4;
+        var direct = RuntimeInformation.ProcessArchitecture switch
+        {
+            Architecture.X64 => 0x4000,
+            Architecture.Arm64 => 0x10000,
+            _ => 0,
+        };
+        return IsLinux64 && direct != 0 && Fcntl(file, SetFlags, isOn ? direct : 0) == 0;
     }
 
     private static IOException LastError(string what)
@@ -70,7 +76,7 @@ internal static class NativeFile
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static extern int Fallocate(SafeFileHandle file, int mode, long start, long length);
 
-    [DllImport("libc", EntryPoint = "posix_fadvise")]
+    [DllImport("libc", EntryPoint = "fcntl")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Fadvise(SafeFileHandle file, long start, long length, int advice);
+    private static extern int Fcntl(SafeFileHandle file, int command, long argument);
 }

@@ -22,9 +22,14 @@ internal static class PayloadCodec
     private static readonly byte NameTag = Tag(Proto.PayloadHeader.NameFieldNumber);
     private static readonly byte ValueTag = Tag(Proto.PayloadHeader.ValueFieldNumber);
 
-    public static byte[] Encode(Payload[] payloads)
+    public static byte[] Encode(ReadOnlySpan<Payload> payloads)
     {
-        var size = payloads.Sum(p => SizeOfBytes(SizeOf(p)));
+        var size = 0;
+        foreach (var payload in payloads)
+        {
+            size += SizeOfBytes(SizeOf(payload));
+        }
+
         var bytes = GC.AllocateUninitializedArray<byte>(size);
         var rest = bytes.AsSpan();
         foreach (var payload in payloads)
@@ -93,11 +98,34 @@ internal static class PayloadCodec
             && ShortField(all, payload, DataTag) is var data && data.End == end
             && end <= all.Length)
         {
-            payloads?.Add(new(bytes[data.Start..end]));
-            (count, at) = (count + 1, end);
+            var (head, step) = (data.Start - at, end - at);
+            var run = RunOf(all[at..], head, step, ProtocolLimits.PayloadsPerEntryMax - count);
+            for (var i = 0; payloads is not null && i < run; i++)
+            {
+                payloads.Add(new(bytes.Slice(at + i * step + head, step - head)));
+            }
+
+            (count, at) = (count + run, at + run * step);
         }
 
         return (count, at);
+    }
+
+    /// <summary>
+    /// Counts the payloads that have the size of the first, and so begin alike. The processor can
+    /// fetch many of those at once, where it must wait for each length that it has to follow.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static int RunOf(ReadOnlySpan<byte> list, int head, int step, int max)
+    {
+        var run = 1;
+        while (run < max && (run + 1) * step <= list.Length
+            && list.Slice(run * step, head).SequenceEqual(list[..head]))
+        {
+            run++;
+        }
+
+        return run;
     }
 
     /// <summary>Bounds of a field's value; zeros unless it has this tag and is short.</summary>

@@ -75,12 +75,15 @@ public sealed class DeliveredCacheTests
     }
 
     [Fact]
-    public void Its_memory_is_bounded_and_the_oldest_go_first()
+    public void It_keeps_the_last_commit_and_a_bounded_part_of_those_before()
     {
         _log.PayloadBytes = 512 * 1024;
-        _tail.Add(_log.Append(1, 40, position: 1));
-        Assert.Null(Read(after: 20));
-        Assert.Equal([40L], Read(after: 39)!);
+        _tail.Add(_log.Append(1, 9, position: 1));
+        Assert.Equal(9, Read(after: 0)!.Count());
+
+        _tail.Add(_log.Append(10, 10, position: 10));
+        Assert.Null(Read(after: 5));
+        Assert.Equal([7L, 8, 9, 10], Read(after: 6)!);
     }
 
     [Fact]

@@ -27,6 +27,19 @@ public sealed class PayloadFilesTests : SqliteTestBase
     }
 
     [Fact]
+    public async Task The_rest_of_a_block_holds_nothing_of_a_longer_list_before()
+    {
+        await FillAsync(1);
+        await using var store = await OpenAsync();
+        await store.CommitAsync(Log.Append(2, 2, 2), 1, Go);
+        Log.PayloadBytes = Large - 1000;
+        await store.CommitAsync(Log.Append(3, 3, 3), 1, Go);
+
+        Assert.Equal(3 * Large - 1000, File.ReadAllBytes(First.Path).AsSpan().Count((byte)7));
+        await AssertReadsAsync(store, 1, 3);
+    }
+
+    [Fact]
     public async Task What_a_crash_left_uncommitted_is_removed_at_the_next_opening()
     {
         await FillAsync(2);
@@ -251,7 +264,7 @@ public sealed class PayloadFilesTests : SqliteTestBase
         switch (how)
         {
             case "changed":
-                First.Wipe([(First.Length - 9, 1)]);
+                First.Wipe([(First.Length - (Large / 2), 1)]);
                 break;
             case "cut":
                 First.Truncate(First.Length - (Large / 2));

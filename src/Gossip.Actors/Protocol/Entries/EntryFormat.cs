@@ -70,7 +70,7 @@ public static class EntryFormat
     }
 
     public static byte[] EncodePayloads(IEnumerable<Payload> payloads) =>
-        PayloadCodec.Encode([.. payloads]);
+        PayloadCodec.Encode(payloads.ToArray());
 
     /// <summary>The payloads are slices of these bytes, which must not change any more.</summary>
     /// <exception cref="FormatException">The bytes are no payload list.</exception>

@@ -71,7 +71,8 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         VectorClock delivered, ClockReading now)
     {
         var publishes = TakePublishes();
-        var list = EntryFormat.EncodePayloads(publishes.SelectMany(p => p.Payloads));
+        var list = EntryFormat.EncodePayloads(
+            publishes is [var only] ? only.Payloads : publishes.SelectMany(p => p.Payloads));
         var state = topic.Logs.GetValueOrDefault(Log!) ?? new(Log!);
         var seq = state.Holdings.Last + 1;
         Invariant.Holds(state.Holdings.Islands.IsEmpty, $"our own log {Log} has a gap");

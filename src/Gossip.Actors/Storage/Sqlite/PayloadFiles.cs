@@ -32,6 +32,8 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
 
     private readonly string _folder = SegmentFile.FolderOf(database);
 
+    private readonly DirectWriter _blocks = new();
+
     /// <summary>The files that the transaction writes.</summary>
     private readonly Dictionary<SegmentFile, SafeFileHandle> _written = [];
 
@@ -79,7 +81,8 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
 
         session.Run(
             "INSERT INTO extents(log, segment, start, length, seq) VALUES(?1, ?2, ?3, ?4, ?5)",
-            log, file.Segment, Append(file, end, payloadList), payloadList.Length, seq);
+            log, file.Segment, end, payloadList.Length, seq);
+        Append(file, end, payloadList);
         return true;
     }
 
@@ -154,7 +157,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         return lost;
     }
 
-    private long Append(SegmentFile file, long end, ReadOnlySpan<byte> bytes)
+    private void Append(SegmentFile file, long end, ReadOnlySpan<byte> bytes)
     {
         if (end == 0)
         {
@@ -166,7 +169,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
             _written.Add(file, handle = file.Open(FileAccess.Write));
         }
 
-        return SegmentFile.Append(handle, end, bytes);
+        _blocks.Write(handle, bytes, end);
     }
 
     private void Release(string change, long log, long seq) => Release(session
@@ -226,7 +229,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         + $"{OfFile}) WHERE start < taken",
         file.Log, file.Segment) is null;
 
-    private long EndOf(SegmentFile file) => session.Scalar(
+    private long EndOf(SegmentFile file) => DirectWriter.Padded(session.Scalar(
         $"SELECT start + length {OfFile} AND {IsSound} ORDER BY start DESC LIMIT 1",
-        file.Log, file.Segment) as long? ?? 0;
+        file.Log, file.Segment) as long? ?? 0);
 }

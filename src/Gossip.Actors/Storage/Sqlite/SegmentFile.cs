@@ -5,18 +5,11 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// File with the large payload lists of one segment of a log, and nothing else. What is where
-/// stands in the table <c>extents</c>: see <see cref="PayloadFiles"/>.
+/// stands in the table <c>extents</c>: see <see cref="PayloadFiles"/>. Each list has blocks of its
+/// own, so that a torn or failed write cannot harm the one before it.
 /// </summary>
 internal readonly record struct SegmentFile(string Folder, long Log, long Segment)
 {
-    /// <summary>
-    /// Each list begins a block, so that a torn or failed write cannot harm the one before it.
-    /// </summary>
-    private const int BlockBytes = 4096;
-
-    /// <summary>Bytes at the end that stay in the page cache, for readers that lag.</summary>
-    private const int CachedBytes = 16 * 1024 * 1024;
-
     public string Path =>
         System.IO.Path.Combine(Folder, FormattableString.Invariant($"{Log}-{Segment}"));
 
@@ -48,15 +41,6 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
             part => long.TryParse(part, CultureInfo.InvariantCulture, out var number) ? number : -1)
         where numbers is [>= 0, >= 0]
         select new SegmentFile(folder, numbers[0], numbers[1]);
-
-    /// <summary>Writes after the end, and returns where; durable after a flush.</summary>
-    public static long Append(SafeFileHandle file, long end, ReadOnlySpan<byte> bytes)
-    {
-        var start = (end + BlockBytes - 1) / BlockBytes * BlockBytes;
-        NativeFile.Evict(file, start - CachedBytes);
-        RandomAccess.Write(file, bytes, start);
-        return start;
-    }
 
     /// <summary>Makes the file, with a name that is durable.</summary>
     public void Create()
