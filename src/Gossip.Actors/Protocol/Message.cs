@@ -68,6 +68,9 @@ public abstract record GossipMessage
         /// <summary>Whether the sender reads compressed frames; false if unset.</summary>
         public bool TakesCompressed { get; init; }
 
+        /// <summary>Whether it also reads those whose derivable hashes are masked.</summary>
+        public bool TakesMaskedHashes { get; init; }
+
         /// <summary>Whether the sender reads rounds with a key; false if unset.</summary>
         public bool TakesKeyedRounds { get; init; }
 

@@ -34,18 +34,21 @@ internal static class CompressedFrame
     private const int SampleBytes = 8 * 1024;
 
     /// <summary>Compresses a frame; returns it as it is where that gains nothing.</summary>
-    public static byte[] Of(byte[] frame)
+    /// <param name="frame">An encoded message; it is not changed.</param>
+    /// <param name="masksHashes">Whether the peer can remove a <see cref="HashMask"/>.</param>
+    public static byte[] Of(byte[] frame, bool masksHashes = false)
     {
         if (frame.Length < BytesMin || (frame.Length > 8 * SampleBytes && !SampleShrinks(frame)))
         {
             return frame;
         }
 
+        var input = masksHashes ? HashMask.Masked(frame) : frame;
         var buffer = ArrayPool<byte>.Shared.Rent(frame.Length);
         try
         {
             var room = buffer.AsSpan(0, frame.Length - OverheadBytes);
-            return BrotliEncoder.TryCompress(frame, room, out var bytes, Quality, Window)
+            return BrotliEncoder.TryCompress(input, room, out var bytes, Quality, Window)
                 && frame.Length <= (long)bytes * RatioMax
                 ? new Proto.Frame
                 {
@@ -53,6 +56,7 @@ internal static class CompressedFrame
                     {
                         Bytes = (uint)frame.Length,
                         Brotli = UnsafeByteOperations.UnsafeWrap(buffer.AsMemory(0, bytes)),
+                        HashesMasked = masksHashes,
                     },
                 }.ToByteArray()
                 : frame;
@@ -92,7 +96,7 @@ internal static class CompressedFrame
     /// <exception cref="FormatException">The frame is malformed, or too large.</exception>
     public static ReadOnlyMemory<byte> Open(ReadOnlyMemory<byte> frame, int bytesMax)
     {
-        var (size, compressed) = Read(frame);
+        var (size, compressed, isMasked) = Read(frame);
         if (size > bytesMax || size > (long)compressed.Length * RatioMax)
         {
             throw new FormatException(
@@ -104,7 +108,12 @@ internal static class CompressedFrame
         try
         {
             Decompress(compressed.Span, buffer.AsSpan(0, size));
-            ReadOnlyMemory<byte> opened = buffer.AsSpan(0, size).ToArray();
+            var opened = buffer.AsSpan(0, size).ToArray();
+            if (isMasked)
+            {
+                HashMask.Remove(opened);
+            }
+
             return IsOne(opened)
                 ? throw new FormatException("A frame is compressed twice.")
                 : opened;
@@ -162,12 +171,13 @@ internal static class CompressedFrame
         }
     }
 
-    private static (int Bytes, ReadOnlyMemory<byte> Compressed) Read(ReadOnlyMemory<byte> frame)
+    private static (int Bytes, ReadOnlyMemory<byte> Compressed, bool IsMasked) Read(
+        ReadOnlyMemory<byte> frame)
     {
         var outer = new ProtobufReader(frame);
         outer.Next();
         var inner = new ProtobufReader(outer.Bytes);
-        var bytes = 0UL;
+        var (bytes, isMasked) = (0UL, false);
         ReadOnlyMemory<byte> compressed = default;
         while (inner.Next())
         {
@@ -179,11 +189,14 @@ internal static class CompressedFrame
                 case Proto.Compressed.BrotliFieldNumber:
                     compressed = inner.Bytes;
                     break;
+                case Proto.Compressed.HashesMaskedFieldNumber:
+                    isMasked = inner.Varint != 0;
+                    break;
             }
         }
 
         return outer.IsAtEnd && bytes is > 0 and <= int.MaxValue
-            ? ((int)bytes, compressed)
+            ? ((int)bytes, compressed, isMasked)
             : throw new FormatException(
                 "A compressed frame says how many bytes it is, and stands alone.");
     }

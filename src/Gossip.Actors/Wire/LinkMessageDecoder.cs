@@ -13,7 +13,7 @@ internal static class LinkMessageDecoder
     {
         var (version, frameBytesMax, instance) = (0UL, 0UL, 0UL);
         var (takesCompressed, takesKeyedRounds, exchangesPeers) = (false, false, false);
-        var tracesEntries = false;
+        var (tracesEntries, takesMaskedHashes) = (false, false);
         ReadOnlyMemory<byte> network = default, key = default, nonce = default, address = default;
         ReadOnlyMemory<byte> region = default;
         var reader = new ProtobufReader(body);
@@ -57,6 +57,9 @@ internal static class LinkMessageDecoder
                 case Proto.Hello.TracesEntriesFieldNumber:
                     tracesEntries = reader.Varint != 0;
                     break;
+                case Proto.Hello.TakesMaskedHashesFieldNumber:
+                    takesMaskedHashes = reader.Varint != 0;
+                    break;
             }
         }
 
@@ -76,6 +79,7 @@ internal static class LinkMessageDecoder
                     + $"not {frameBytesMax}."))
         {
             TakesCompressed = takesCompressed,
+            TakesMaskedHashes = takesMaskedHashes,
             TakesKeyedRounds = takesKeyedRounds,
             ExchangesPeers = exchangesPeers,
             Region = Text(region, ProtocolLimits.RegionBytesMax),

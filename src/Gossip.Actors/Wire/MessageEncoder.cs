@@ -107,6 +107,7 @@ internal static class MessageEncoder
         TakesKeyedRounds = hello.TakesKeyedRounds,
         ExchangesPeers = hello.ExchangesPeers,
         Region = ByteString.CopyFromUtf8(hello.Region),
+        TakesMaskedHashes = hello.TakesMaskedHashes,
         TracesEntries = hello.TracesEntries,
     };
 

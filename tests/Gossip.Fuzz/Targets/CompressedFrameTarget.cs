@@ -36,6 +36,7 @@ internal sealed class CompressedFrameTarget() : ProtobufTarget(Proto.Frame.Descr
         {
             var frame = Frame(random);
             yield return CompressedFrame.Of(frame);
+            yield return CompressedFrame.Of(Page(random), masksHashes: true);
             yield return Compressed(
                 frame, random.Next(0, 6), random.Next(10, 25), frame.Length - random.Next(-1, 2));
         }
@@ -82,7 +83,9 @@ internal sealed class CompressedFrameTarget() : ProtobufTarget(Proto.Frame.Descr
     /// <summary>Asked of the BCL: it knows nothing of our limits.</summary>
     private string Checked(byte[] input, ReadOnlyMemory<byte> opened)
     {
-        if (!Opened(input).AsSpan().SequenceEqual(opened.Span))
+        var isMasked = Proto.Frame.Parser.ParseFrom(input).Compressed.HashesMasked;
+        if (!Opened(input).AsSpan().SequenceEqual(
+            isMasked ? HashMask.Masked(opened.ToArray()) : opened.Span))
         {
             throw new BrokenPromiseException("it opens to other bytes");
         }
@@ -130,6 +133,20 @@ internal sealed class CompressedFrameTarget() : ProtobufTarget(Proto.Frame.Descr
                 Brotli = ByteString.CopyFrom(buffer, 0, bytes),
             },
         }.ToByteArray();
+    }
+
+    /// <summary>As much of a pull response as a <see cref="HashMask"/> reads.</summary>
+    private static byte[] Page(Random random)
+    {
+        var page = new Proto.PullResponse();
+        page.Entries.AddRange(Enumerable.Range(0, random.Next(1, 9)).Select(_ => new Proto.Entry
+        {
+            Header = new Proto.Header { Prev = Bytes(32), PayloadHash = Bytes(32) }.ToByteString(),
+            Payloads = Bytes(random.Next(5000)),
+        }));
+        return new Proto.Frame { PullResponse = page }.ToByteArray();
+
+        ByteString Bytes(int count) => ByteString.CopyFrom(random.GetItems<byte>([0, 1], count));
     }
 
     /// <summary>Of some words, some noise and some zeros.</summary>

@@ -12,6 +12,7 @@ internal static class Handshake
         self.ListenAddress, options.Sizes.FrameBytesMax)
         {
             TakesCompressed = options.Compression != Compression.Off,
+            TakesMaskedHashes = true,
             TakesKeyedRounds = true,
             ExchangesPeers = options.Discovery.Exchange,
             Region = self.Region,

@@ -12,12 +12,14 @@ internal sealed class OutboundEncoder(Link link, GossipOptions options)
     private const int EnvelopeBytes = 16 * 1024;
 
     private bool _compresses;
+    private bool _masksHashes;
     private int _frameBytesMax = options.Sizes.FrameBytesMax;
 
     /// <summary>Applies the frame size and compression of the peer's hello.</summary>
     public void Heed(GossipMessage.Hello hello)
     {
         _compresses = hello.TakesCompressed && options.Compression != Compression.Off;
+        _masksHashes = hello.TakesMaskedHashes;
         _frameBytesMax = Math.Min(hello.FrameBytesMax, options.Sizes.FrameBytesMax);
     }
 
@@ -26,7 +28,7 @@ internal sealed class OutboundEncoder(Link link, GossipOptions options)
         var isWorthIt = _compresses
             && (options.Compression == Compression.All || message is GossipMessage.PullResponse);
         var frame = isWorthIt
-            ? CompressedFrame.Of(MessageCodec.Encode(Fitting(message), names))
+            ? CompressedFrame.Of(MessageCodec.Encode(Fitting(message), names), _masksHashes)
             : MessageEncoder.EncodeSharing(Fitting(message), names);
         outbox.Add(Effect.Transmit.Of(link, message, frame));
         MessageCounters.CountSent(message, frame.Length, outbox);
