@@ -103,6 +103,8 @@ public sealed partial class GossipNode : IAsyncDisposable
         var setup = GossipSetup.Take(system);
         try
         {
+            await ((setup.Ground.Transport as Transport.TcpTransport)?.Ready ?? Task.CompletedTask)
+                .ConfigureAwait(false);
             var running = await NodeCore
                 .StartAsync(system, setup, logs.CreateLogger(LogName), stop)
                 .ConfigureAwait(false);

@@ -23,13 +23,17 @@ internal static class Certificates
     private static readonly DateTimeOffset Begin = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly DateTimeOffset End = new(9999, 12, 31, 23, 59, 59, TimeSpan.Zero);
 
-    public static SslStreamCertificateContext SelfSigned(P256Signer keys)
+    /// <summary>
+    /// Makes this node's certificate, while the node goes on starting: .NET reads all of the
+    /// system's root certificates for it, although none is used.
+    /// </summary>
+    public static Task<SslStreamCertificateContext> SelfSignedAsync(P256Signer keys)
     {
         using var key = keys.CopyKey();
         var request = new CertificateRequest("CN=gossip", key, HashAlgorithmName.SHA256);
         var certificate = request.CreateSelfSigned(Begin, End);
-        return SslStreamCertificateContext.Create(
-            OperatingSystem.IsWindows() ? Reload(certificate) : certificate, null, offline: true);
+        var usable = OperatingSystem.IsWindows() ? Reload(certificate) : certificate;
+        return Task.Run(() => SslStreamCertificateContext.Create(usable, null, offline: true));
     }
 
     /// <summary>

@@ -23,7 +23,7 @@ internal sealed class TcpAcceptor : IListener
 
     private readonly IReadOnlyList<Socket> _sockets;
     private readonly ICarrier _carrier;
-    private readonly SslStreamCertificateContext _own;
+    private readonly Task<SslStreamCertificateContext> _own;
     private readonly GossipTimeoutOptions _times;
     private readonly GossipLimitOptions _sizes;
     private readonly TimeProvider _time;
@@ -43,7 +43,7 @@ internal sealed class TcpAcceptor : IListener
         IReadOnlyList<Socket> sockets,
         Address wanted,
         ICarrier carrier,
-        SslStreamCertificateContext own,
+        Task<SslStreamCertificateContext> own,
         GossipTimeoutOptions times,
         GossipLimitOptions sizes,
         TimeProvider time)
@@ -116,10 +116,11 @@ internal sealed class TcpAcceptor : IListener
             socket.NoDelay = true;
             var carried = await _carrier.AcceptAsync(socket, either.Token).ConfigureAwait(true);
             _door.Begin(accepted);
+            var own = await _own.ConfigureAwait(true);
             var duplexStream = await TlsHandshake.HandshakeAsync(
                 carried,
                 remote.ToString(),
-                (tls, s) => tls.AuthenticateAsServerAsync(Certificates.Server(_own), s),
+                (tls, s) => tls.AuthenticateAsServerAsync(Certificates.Server(own), s),
                 _time,
                 either.Token).ConfigureAwait(false);
             await ReceiveAsync(accepted, duplexStream).ConfigureAwait(false);

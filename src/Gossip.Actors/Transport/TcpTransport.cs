@@ -14,10 +14,13 @@ public sealed class TcpTransport(
     GossipLimitOptions sizes,
     TimeProvider time) : ITransport
 {
-    private readonly SslStreamCertificateContext _own = Certificates.SelfSigned(keys);
+    private readonly Task<SslStreamCertificateContext> _own = Certificates.SelfSignedAsync(keys);
 
     /// <summary>Whether TLS travels in a WebSocket, for where only HTTP gets through.</summary>
     public bool UsesWebSocket { get; init; }
+
+    /// <summary>Completes when handshakes can begin; fails if they never can.</summary>
+    internal Task Ready => _own;
 
     private ICarrier Carrier => UsesWebSocket ? new WebSocketCarrier() : new TcpCarrier(time);
 
@@ -50,6 +53,7 @@ public sealed class TcpTransport(
     public async Task<IConnection> DialAsync(string address, CancellationToken stop)
     {
         var wanted = Address.Parse(address);
+        var own = await _own.ConfigureAwait(false);
         using var late = new CancellationTokenSource(times.HandshakeTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
         try
@@ -57,7 +61,7 @@ public sealed class TcpTransport(
             var duplexStream = await TlsHandshake.HandshakeAsync(
                 await Carrier.DialAsync(wanted, ConnectAsync, either.Token).ConfigureAwait(false),
                 address,
-                (tls, s) => tls.AuthenticateAsClientAsync(Certificates.Client(_own), s),
+                (tls, s) => tls.AuthenticateAsClientAsync(Certificates.Client(own), s),
                 time,
                 either.Token).ConfigureAwait(false);
             return new FramedConnection(duplexStream, times, sizes, time);

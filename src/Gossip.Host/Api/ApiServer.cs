@@ -26,8 +26,9 @@ internal sealed class ApiServer : IAsyncDisposable
     private HistogramListener? _histograms;
     private volatile RequestDelegate? _routes;
 
+    /// <summary>Builds a server that does not listen yet.</summary>
     /// <exception cref="CommandException">Tokens or TLS cannot be used.</exception>
-    private ApiServer(Settings settings, ILoggerFactory logs, TimeProvider time)
+    public ApiServer(Settings settings, ILoggerFactory logs, TimeProvider time)
     {
         var http = settings.Http;
         var logger = logs.CreateLogger("Gossip.Host.Api");
@@ -79,26 +80,23 @@ internal sealed class ApiServer : IAsyncDisposable
         GossipNode node, Settings settings, ILoggerFactory logs, TimeProvider time,
         CancellationToken stop)
     {
-        var server = await OpenAsync(settings, logs, time, stop);
+        var server = await new ApiServer(settings, logs, time).ListenAsync(stop);
         server.Serve(node, settings.Options, time);
         return server;
     }
 
     /// <summary>Starts listening; reports "not ready" until <see cref="Serve"/>.</summary>
-    /// <exception cref="IOException">The address is taken.</exception>
-    /// <exception cref="CommandException">Tokens or TLS cannot be used.</exception>
-    public static async Task<ApiServer> OpenAsync(
-        Settings settings, ILoggerFactory logs, TimeProvider time, CancellationToken stop)
+    /// <exception cref="IOException">The address is taken; the server is disposed.</exception>
+    public async Task<ApiServer> ListenAsync(CancellationToken stop)
     {
-        var server = new ApiServer(settings, logs, time);
         try
         {
-            await server._app.StartAsync(stop);
-            return server;
+            await _app.StartAsync(stop);
+            return this;
         }
         catch
         {
-            await server.DisposeAsync();
+            await DisposeAsync();
             throw;
         }
     }

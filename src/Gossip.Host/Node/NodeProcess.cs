@@ -45,8 +45,9 @@ internal static class NodeProcess
         TelemetryExport? telemetry, Terminal terminal, TimeProvider time, CancellationToken stop)
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var building = Task.Run(() => new ApiServer(settings, logs, time), CancellationToken.None);
         var starting = StartNodeAsync(settings, actors, logs, time, abandon.Token);
-        await using var api = await StartApiAsync(starting, settings, logs, time, abandon);
+        await using var api = await StartApiAsync(building, starting, time, abandon);
         await using var node = await starting;
         api.Serve(node, settings.Options, time);
         StartupProfile.End(settings.Options.DataDirectory);
@@ -137,19 +138,20 @@ internal static class NodeProcess
     /// probes are answered. An early failure of the node is thrown first.
     /// </summary>
     private static async Task<ApiServer> StartApiAsync(
-        Task<GossipNode> starting, Settings settings, ILoggerFactory logs, TimeProvider time,
+        Task<ApiServer> building, Task<GossipNode> starting, TimeProvider time,
         CancellationTokenSource abandon)
     {
         await Task.WhenAny(starting, Task.Delay(QuickStart, time, abandon.Token));
         if (starting.IsFaulted)
         {
+            await DiscardAsync(building);
             await starting;
         }
 
         ApiServer? api = null;
         try
         {
-            return api = await ApiServer.OpenAsync(settings, logs, time, abandon.Token);
+            return api = await (await building).ListenAsync(abandon.Token);
         }
         catch (IOException e)
         {
@@ -161,12 +163,17 @@ internal static class NodeProcess
             if (api is null)
             {
                 await abandon.CancelAsync();
-                await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await (starting.IsCompletedSuccessfully
-                    ? (await starting).DisposeAsync()
-                    : default);
+                await DiscardAsync(starting);
             }
         }
+    }
+
+    /// <summary>Waits for what is being made, and disposes it unless that failed.</summary>
+    private static async Task DiscardAsync<T>(Task<T> making)
+        where T : IAsyncDisposable
+    {
+        await ((Task)making).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (making.IsCompletedSuccessfully ? (await making).DisposeAsync() : default);
     }
 
     private static void Announce(

@@ -11,9 +11,9 @@ public sealed class StartingTests
     public async Task A_node_that_starts_is_alive_and_not_ready()
     {
         var options = new GossipOptions { Network = "test", Listen = null, Cluster = false };
-        await using var server = await ApiServer.OpenAsync(
-            new(options, "127.0.0.1:0"), NullLoggerFactory.Instance,
-            TimeProvider.System, default);
+        await using var server = await new ApiServer(
+            new(options, "127.0.0.1:0"), NullLoggerFactory.Instance, TimeProvider.System)
+            .ListenAsync(default);
         using var client = new HttpClient { BaseAddress = new(server.Address) };
         Assert.Equal((200, ""), await AskAsync("/healthz"));
         Assert.Equal((503, ""), await AskAsync("/readyz"));

@@ -44,7 +44,7 @@ internal sealed class Crowd(GossipNode node, string from) : IDisposable
             await TryAsync(async () =>
             {
                 await tls.AuthenticateAsClientAsync(
-                    Certificates.Client(Certificates.SelfSigned(keys ?? own!)));
+                    Certificates.Client(await Certificates.SelfSignedAsync(keys ?? own!)));
                 _inside.Add(tls);
             });
         }
@@ -58,8 +58,8 @@ internal sealed class Crowd(GossipNode node, string from) : IDisposable
         using var wire = new Recorder();
         await using var tls = new SslStream(wire);
         using var keys = P256Signer.Generate();
-        await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync(
-            Certificates.Client(Certificates.SelfSigned(keys))));
+        var options = Certificates.Client(await Certificates.SelfSignedAsync(keys));
+        await Assert.ThrowsAnyAsync<IOException>(() => tls.AuthenticateAsClientAsync(options));
         return wire.Written.ToArray();
     }
 

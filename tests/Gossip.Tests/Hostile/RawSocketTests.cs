@@ -190,7 +190,7 @@ public sealed class RawSocketTests
             node.Address[(colon + 1)..], System.Globalization.CultureInfo.InvariantCulture));
         var tls = new SslStream(client.GetStream());
         await tls.AuthenticateAsClientAsync(
-            Certificates.Client(Certificates.SelfSigned(P256Signer.Generate())));
+            Certificates.Client(await Certificates.SelfSignedAsync(P256Signer.Generate())));
         return tls;
     }
 
