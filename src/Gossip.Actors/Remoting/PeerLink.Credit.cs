@@ -22,13 +22,13 @@ internal sealed partial class PeerLink
 
     /// <summary>
     /// Returns bytes of messages that are stored or refused. Thread-safe; the peer gets a window
-    /// update for half of its window at a time.
+    /// update for a quarter of its window at a time.
     /// </summary>
     public void GiveBack(long bytes)
     {
         Interlocked.Add(ref _owed, -bytes);
         Volatile.Read(ref _inbound)?.Window.GiveBack(bytes);
-        if (Interlocked.Add(ref _ungranted, bytes) >= sizes.CreditBytes / 2
+        if (Interlocked.Add(ref _ungranted, bytes) >= sizes.CreditBytes / 4
             && !_closed.Task.IsCompleted)
         {
             Grant();

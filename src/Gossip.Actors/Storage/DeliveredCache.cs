@@ -11,10 +11,13 @@ namespace Gossip.Actors.Storage;
 internal sealed class DeliveredCache
 {
     /// <summary>
-    /// Limit over all topics: two of the largest entries, or thousands of small ones. The last
-    /// commit comes on top: nobody has had time to read it.
+    /// Limit over all topics: room for the commit of one peer's whole credit, which nobody has had
+    /// time to read.
     /// </summary>
-    private const long BytesMax = 2 * 1024 * 1024;
+    private const long BytesMax = 8 * 1024 * 1024;
+
+    /// <summary>Kept of earlier commits: two large entries, or thousands of small ones.</summary>
+    private const long EarlierBytesMax = 2 * 1024 * 1024;
 
     private readonly Lock _gate = new();
 
@@ -66,7 +69,7 @@ internal sealed class DeliveredCache
         var entries = commit.Entries.ToDictionary(e => e.Dot);
         lock (_gate)
         {
-            Evict();
+            Evict(EarlierBytesMax);
             foreach (var placement in commit.Placements)
             {
                 if (entries.TryGetValue(placement.Dot, out var entry))
@@ -118,11 +121,12 @@ internal sealed class DeliveredCache
         cached[delivered.Position] = delivered;
         _all.Enqueue(delivered);
         _bytes += delivered.Entry.Size;
+        Evict(BytesMax);
     }
 
-    private void Evict()
+    private void Evict(long bytesMax)
     {
-        while (_bytes > BytesMax && _all.TryDequeue(out var oldest))
+        while (_bytes > bytesMax && _all.TryDequeue(out var oldest))
         {
             _bytes -= oldest.Entry.Size;
             var its = oldest.Entry.SignedHeader.Topic;

@@ -44,9 +44,10 @@ internal static class HashMask
     {
         var header = FieldOf(entry, Proto.Entry.HeaderFieldNumber);
         var hash = FieldOf(header, Proto.Header.PayloadHashFieldNumber);
-        if (hash.Length != Hash.Bytes)
+        var signature = FieldOf(entry, Proto.Entry.SignatureFieldNumber);
+        if (hash.Length != Hash.Bytes || signature.Length != SignedHeader.SignatureBytes)
         {
-            // No header: a million empty entries must not cost a hash each.
+            // No entry: what takes few bytes must not cost two hashes.
             return before;
         }
 

@@ -142,6 +142,7 @@ internal sealed class CompressedFrameTarget() : ProtobufTarget(Proto.Frame.Descr
         page.Entries.AddRange(Enumerable.Range(0, random.Next(1, 9)).Select(_ => new Proto.Entry
         {
             Header = new Proto.Header { Prev = Bytes(32), PayloadHash = Bytes(32) }.ToByteString(),
+            Signature = Bytes(64),
             Payloads = Bytes(random.Next(5000)),
         }));
         return new Proto.Frame { PullResponse = page }.ToByteArray();

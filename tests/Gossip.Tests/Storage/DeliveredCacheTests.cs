@@ -75,7 +75,7 @@ public sealed class DeliveredCacheTests
     }
 
     [Fact]
-    public void It_keeps_the_last_commit_and_a_bounded_part_of_those_before()
+    public void It_keeps_more_of_the_last_commit_than_of_earlier_ones_and_both_are_bounded()
     {
         _log.PayloadBytes = 512 * 1024;
         _tail.Add(_log.Append(1, 9, position: 1));
@@ -84,6 +84,10 @@ public sealed class DeliveredCacheTests
         _tail.Add(_log.Append(10, 10, position: 10));
         Assert.Null(Read(after: 5));
         Assert.Equal([7L, 8, 9, 10], Read(after: 6)!);
+
+        _tail.Add(_log.Append(11, 40, position: 11));
+        Assert.Null(Read(after: 20));
+        Assert.Equal([40L], Read(after: 39)!);
     }
 
     [Fact]

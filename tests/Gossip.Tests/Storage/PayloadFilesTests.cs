@@ -237,6 +237,74 @@ public sealed class PayloadFilesTests : SqliteTestBase
         Assert.Equal(2, Held);
     }
 
+    [Fact]
+    public async Task An_older_copy_of_the_database_removes_none()
+    {
+        await FillAsync(1);
+        File.Copy(DbFile, InDirectory("older"));
+        await using (var store = await OpenAsync())
+        {
+            await store.CommitAsync(Log.Append(2, 3, 2), 1, Go);
+        }
+
+        File.Move(DbFile, InDirectory("newer"));
+        File.Move(InDirectory("older"), DbFile);
+        await OpeningFailsAsync(StoreFault.Corrupt);
+        File.Move(InDirectory("newer"), DbFile, overwrite: true);
+
+        await using var again = await OpenAsync();
+        await AssertReadsAsync(again, 1, 3);
+    }
+
+    [Fact]
+    public async Task A_database_without_its_folder_opens_only_after_a_repair()
+    {
+        await FillAsync(2);
+        System.IO.Directory.Delete(First.Folder, recursive: true);
+
+        var failure = await OpeningFailsAsync(StoreFault.Corrupt);
+
+        Assert.Contains("gossip store repair", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(2, GossipStoreFile.Repair(Directory, force: false, null, Go).Missing);
+        await using var store = await OpenAsync();
+    }
+
+    [Fact]
+    public async Task Openings_that_die_before_the_folder_knows_of_them_do_no_harm()
+    {
+        await FillAsync(2);
+        var epoch = Path.Combine(First.Folder, "epoch");
+        var before = await File.ReadAllTextAsync(epoch, Go);
+        for (var i = 0; i < 3; i++)
+        {
+            await using var store = await OpenAsync();
+            await AssertReadsAsync(store, 1, 2);
+            await File.WriteAllTextAsync(epoch, before, Go);
+        }
+    }
+
+    [Fact]
+    public async Task Readers_that_began_after_an_erasure_do_not_hold_it_up()
+    {
+        await FillAsync(3);
+        await using var store = await OpenAsync();
+        using var early = SqliteSession.OpenReadOnly(DbFile);
+        using var late = SqliteSession.OpenReadOnly(DbFile);
+        early.Begin(writes: false);
+        SqlQueries.Topics(early);
+        await EraseAsync(store, 2);
+        late.Begin(writes: false);
+        SqlQueries.Topics(late);
+        await store.CommitAsync(Log.Append(4, 4, 4), 1, Go);
+        await SettleAsync(store);
+        Assert.Equal(4, Held);
+
+        early.Rollback();
+        await SettleAsync(store);
+
+        Assert.Equal(3, Held);
+    }
+
     /// <summary>The writer reclaims between two jobs.</summary>
     private static async Task SettleAsync(SqliteStore store)
     {
@@ -270,7 +338,7 @@ public sealed class PayloadFilesTests : SqliteTestBase
                 First.Truncate(First.Length - (Large / 2));
                 break;
             case "gone":
-                System.IO.Directory.Delete(First.Folder, recursive: true);
+                File.Delete(First.Path);
                 break;
             default:
                 Edit("UPDATE extents SET start = 1 << 60 WHERE seq = 2");

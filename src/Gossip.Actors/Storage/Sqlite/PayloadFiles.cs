@@ -17,9 +17,6 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     /// <summary>Files that one transaction writes: each costs up to three flushes.</summary>
     private const int WrittenMax = 8;
 
-    /// <summary>Key in the table meta of a database to which the folder belongs.</summary>
-    private const string OwnsFolder = "owns_payloads";
-
     /// <summary>Bytes of the list of a row of entries, and whether they are in a file.</summary>
     private const string ListBytes = "size - length(header) - length(signature)";
     private const string IsInFile = $"length(payloads) = 0 AND {ListBytes} > 0";
@@ -30,7 +27,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     private static readonly string IsSound = "e.start BETWEEN 0 AND 1 << 32 "
         + $"AND e.length BETWEEN 1 AND {ProtocolLimits.EntryBytesMax}";
 
-    private readonly string _folder = SegmentFile.FolderOf(database);
+    private readonly PayloadFolder _folder = new(session, database);
 
     private readonly DirectWriter _blocks = new();
 
@@ -43,25 +40,20 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     /// <summary>Whether a reader may still see such an entry.</summary>
     private bool _mayBeRead;
 
+    /// <summary>Length of the write-ahead log when that was first asked.</summary>
+    private long? _releasedAt;
+
     public string? Fault { get; private set; }
 
     /// <summary>Size from which a list is worth the flush of a second file.</summary>
     public int BytesMin { get; set; } = 128 * 1024;
 
     /// <summary>Finds what the last process left to reclaim.</summary>
-    /// <exception cref="StoreException">The files are those of another database.</exception>
+    /// <exception cref="StoreException">The files are not those of this database.</exception>
     public void Recover()
     {
-        Release(SegmentFile.AllIn(_folder));
-        if (session.GetMeta(OwnsFolder) is null && _reclaimable.Count > 0)
-        {
-            throw new StoreException(
-                StoreFault.Corrupt,
-                $"'{_folder}' holds payloads of a store that is not '{database}' any more. Put "
-                + "that store back, or move the folder away too.");
-        }
-
-        session.SetMeta(OwnsFolder, "yes");
+        _folder.Enter();
+        Release(SegmentFile.AllIn(_folder.Path));
     }
 
     public bool TryAdd(long log, long seq, ReadOnlySpan<byte> payloadList)
@@ -71,7 +63,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
             return false;
         }
 
-        var file = new SegmentFile(_folder, log, Segment.NumberOf(seq));
+        var file = new SegmentFile(_folder.Path, log, Segment.NumberOf(seq));
         var end = EndOf(file);
         if (file.Length != end)
         {
@@ -113,7 +105,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
             "SELECT log, segment, start, length FROM entries JOIN extents e USING(log, seq) "
             + $"WHERE number = ?1 AND {IsSound}",
             entry)
-        .Select(row => new SegmentFile(_folder, row.GetInt64(0), row.GetInt64(1))
+        .Select(row => new SegmentFile(_folder.Path, row.GetInt64(0), row.GetInt64(1))
             .Read(row.GetInt64(2), row.GetInt32(3)))
         .FirstOrDefault([]);
 
@@ -125,7 +117,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
 
     public bool Reclaim()
     {
-        _mayBeRead = _mayBeRead && session.HasOlderReaders();
+        _mayBeRead = _mayBeRead && session.HasReadersBefore(ref _releasedAt);
         if (!_mayBeRead && _reclaimable.Count > 0)
         {
             _reclaimable.RemoveWhere(TryReclaim);
@@ -153,7 +145,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         }
 
         session.Run("DELETE FROM extents");
-        session.SetMeta(OwnsFolder, null);
+        _folder.Leave();
         return lost;
     }
 
@@ -161,6 +153,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     {
         if (end == 0)
         {
+            _folder.Create();
             file.Create();
         }
 
@@ -174,14 +167,14 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
 
     private void Release(string change, long log, long seq) => Release(session
         .Rows($"{change} RETURNING segment", log, seq)
-        .Select(row => new SegmentFile(_folder, log, row.GetInt64(0))));
+        .Select(row => new SegmentFile(_folder.Path, log, row.GetInt64(0))));
 
     private void Release(IEnumerable<SegmentFile> files)
     {
         foreach (var file in files)
         {
             _reclaimable.Add(file);
-            _mayBeRead = true;
+            (_mayBeRead, _releasedAt) = (true, null);
         }
     }
 

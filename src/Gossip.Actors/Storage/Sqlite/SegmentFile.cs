@@ -45,10 +45,8 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
     /// <summary>Makes the file, with a name that is durable.</summary>
     public void Create()
     {
-        PrivateFile.CreateFolder(Folder);
         Open(FileAccess.Write, FileMode.OpenOrCreate).Dispose();
         NativeFile.FlushFolder(Folder);
-        NativeFile.FlushFolder(System.IO.Path.GetDirectoryName(Folder)!);
     }
 
     public SafeFileHandle Open(FileAccess access, FileMode mode = FileMode.Open) =>

@@ -118,19 +118,25 @@ internal sealed class SqliteSession : SqlSession
     }
 
     /// <summary>
-    /// Whether any reader, also in another process, may see an older state than the last commit: a
+    /// Whether any reader, also in another process, may see a state before some commit: a
     /// checkpoint stops short of such a one.
     /// </summary>
-    public bool HasOlderReaders()
+    /// <param name="frames">
+    /// Length of the write-ahead log after that commit. Null for the last commit; it is then set.
+    /// </param>
+    public bool HasReadersBefore(ref long? frames)
     {
         try
         {
-            return Rows("PRAGMA wal_checkpoint(PASSIVE)")
-                .Any(row => row.GetInt64(0) != 0 || row.GetInt64(1) != row.GetInt64(2));
+            var (isBusy, written, moved) = Rows("PRAGMA wal_checkpoint(PASSIVE)")
+                .Select(row => (row.GetBoolean(0), row.GetInt64(1), row.GetInt64(2))).Single();
+
+            // A log that is shorter has begun anew, which no reader allows.
+            return isBusy || (written >= (frames ??= written) && moved < frames);
         }
         catch (SqliteException e)
         {
-            // A full disk gets room only if files are deleted; at worst a read fails once.
+            // A full disk gets room only if files are deleted; a read or a backup may miss them.
             return e.SqliteErrorCode != raw.SQLITE_FULL;
         }
     }

@@ -1,0 +1,71 @@
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// Keeps a database and its folder of <see cref="PayloadFiles"/> a pair. Beside another database,
+/// or an older copy, the folder would lose all that this one does not name; without its folder a
+/// database would claim entries that it lacks.
+/// </summary>
+/// <remarks>
+/// Each opening draws an epoch, and writes it into the database, then into the folder. The database
+/// also keeps the one that it found in the folder, for a crash between the two.
+/// </remarks>
+internal sealed class PayloadFolder(SqliteSession session, string database)
+{
+    private const string Epoch = "payloads_epoch";
+    private const string EpochBefore = "payloads_epoch_before";
+
+    private readonly EpochFile _file = new(SegmentFile.FolderOf(database), "epoch");
+
+    public string Path => SegmentFile.FolderOf(database);
+
+    /// <summary>Records an opening for writing.</summary>
+    /// <exception cref="StoreException">The two do not belong together.</exception>
+    public void Enter()
+    {
+        var found = _file.Read();
+        var isOurs = found is not null
+            && (found == session.GetMeta(Epoch) || found == session.GetMeta(EpochBefore));
+        if (!isOurs && Mismatch() is { } advice)
+        {
+            throw new StoreException(StoreFault.Corrupt, advice);
+        }
+
+        session.Transact(() =>
+        {
+            session.SetMeta(EpochBefore, isOurs ? found : null);
+            session.SetMeta(Epoch, EpochFile.Draw());
+        });
+        if (isOurs)
+        {
+            Create();
+        }
+    }
+
+    /// <summary>Makes the folder with this epoch, durably. Call it before a file is made.</summary>
+    public void Create()
+    {
+        if (session.GetMeta(Epoch) is { } epoch && _file.Read() != epoch)
+        {
+            PrivateFile.CreateFolder(Path);
+            _file.Write(epoch);
+            NativeFile.FlushFolder(System.IO.Path.GetDirectoryName(Path)!);
+        }
+    }
+
+    /// <summary>Makes the session's database one that no folder belongs to.</summary>
+    public void Leave()
+    {
+        session.SetMeta(Epoch, null);
+        session.SetMeta(EpochBefore, null);
+    }
+
+    /// <summary>Advice on a folder that is not ours; null when nothing is at stake.</summary>
+    private string? Mismatch() =>
+        SqliteSchema.HasExtents(session) && session.Scalar("SELECT 1 FROM extents") is not null
+            ? $"'{database}' keeps large payloads in '{Path}', which is gone or of another copy. "
+                + "Put back the folder that belongs to it, or run 'gossip store repair'."
+        : SegmentFile.AllIn(Path).Any()
+            ? $"'{Path}' holds payloads of another store than '{database}', or of a newer copy. "
+                + "Put that back; or, after a restore or a repair, move the folder away."
+        : null;
+}
