@@ -34,7 +34,7 @@ internal sealed class RedisWorker : WorkerLoop
             {
                 var entries = (RedisResult[])read[0][1]!;
                 last = (string)entries[^1][0]!;
-                Receiver.Take(entries.Select(e => new ReadOnlyMemory<byte>((byte[]?)e[1][1])));
+                Receiver.Take(entries, entry => (byte[]?)entry[1][1]);
             }
         }
     }

@@ -84,7 +84,7 @@ internal sealed class NodeWorker : WorkerLoop
         {
             using var _ = CpuProfile.Measure(Stage.Deliver);
             _hops!.Add(delivered.Entry);
-            Receiver.Take(delivered.Entry.Payloads.Select(payload => payload.Data));
+            Receiver.Take(delivered.Entry.Payloads.AsSpan(), payload => payload.Data);
         }
     }
 

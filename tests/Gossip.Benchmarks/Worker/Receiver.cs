@@ -64,14 +64,14 @@ internal sealed class Receiver
     }
 
     /// <summary>Takes payloads that came together.</summary>
-    public void Take(IEnumerable<ReadOnlyMemory<byte>> payloads)
+    public void Take<T>(ReadOnlySpan<T> payloads, Func<T, ReadOnlyMemory<byte>> bytesOf)
     {
         var now = TimeProvider.System.GetTimestamp();
         lock (_gate)
         {
             foreach (var payload in payloads)
             {
-                Take(Sample.Read(payload.Span), now);
+                Take(Sample.Read(bytesOf(payload).Span), now);
             }
         }
     }
