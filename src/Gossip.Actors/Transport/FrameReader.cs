@@ -10,7 +10,7 @@ internal sealed class FrameReader(int frameBytesMax)
 {
     public const int PrefixBytes = 4;
 
-    /// <summary>Bytes of a frame that must arrive before more is allocated: a TLS record.</summary>
+    /// <summary>Bytes that a new peer gets for a frame on its word: a TLS record.</summary>
     private const int ClaimedBytesMax = 16 * 1024;
 
     /// <summary>Memory a peer gets for each byte that it has sent of a larger frame.</summary>
@@ -21,6 +21,9 @@ internal sealed class FrameReader(int frameBytesMax)
     /// <summary>Null while the prefix is read.</summary>
     private byte[]? _frame;
     private int _filled;
+
+    /// <summary>Allocated at once for a frame: as much as this peer has sent in one.</summary>
+    private int _trusted = ClaimedBytesMax;
 
     /// <summary>Where the next bytes of the stream belong; never empty.</summary>
     public Memory<byte> Buffer => (_frame ?? _prefix).AsMemory(_filled);
@@ -43,12 +46,12 @@ internal sealed class FrameReader(int frameBytesMax)
         var (length, read) = (ReadLength(), _frame ?? []);
         if (read.Length == length)
         {
-            (_frame, _filled) = (null, 0);
+            (_frame, _filled, _trusted) = (null, 0, Math.Max(_trusted, length));
             return read;
         }
 
         _frame = GC.AllocateUninitializedArray<byte>(
-            Math.Min(length, Math.Max(ClaimedBytesMax, GrowthMax * read.Length)));
+            Math.Min(length, Math.Max(_trusted, GrowthMax * read.Length)));
         read.CopyTo(_frame.AsSpan());
         _filled = read.Length;
         return null;

@@ -60,6 +60,17 @@ public sealed class FrameReaderTests
         Assert.InRange(reader.Buffer.Length, 1, FrameBytesMax / 32);
     }
 
+    [Fact]
+    public void A_peer_gets_as_much_at_once_as_it_has_sent_in_one_frame()
+    {
+        var reader = new FrameReader(FrameBytesMax);
+        Feed(reader, [0, 1, 0, 0, .. new byte[0x1_0000], 0, 0, 0, 1, 9]);
+
+        Feed(reader, [0, 0x10, 0, 0]);
+
+        Assert.Equal(0x1_0000, reader.Buffer.Length);
+    }
+
     [Theory]
     [Row("C7")]
     [InlineData(FrameBytesMax + 1u)]
