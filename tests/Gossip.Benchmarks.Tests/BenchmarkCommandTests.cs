@@ -37,11 +37,8 @@ public sealed class BenchmarkCommandTests
                 ["elements_differing"] = differing,
                 ["wire_bytes"] = 5000,
                 ["floor_bytes"] = 200,
-            }.ToJsonString();
-        using var figures = new StringReader(string.Join('\n', lines));
-        using var picture = new StringWriter();
-        Assert.Equal(0, Picture.Draw(figures, picture));
-        var texts = XDocument.Parse(picture.ToString()).Descendants()
+            };
+        var texts = XDocument.Parse(Picture.Of(lines)).Descendants()
             .Where(e => e.Name.LocalName == "text").Select(e => e.Value).ToArray();
         Assert.Empty(Methods.Append("minimum").Append("10 kB").Except(texts));
     }
@@ -49,38 +46,43 @@ public sealed class BenchmarkCommandTests
     [Fact]
     public void The_picture_of_a_comparison_shows_the_median_of_each_system()
     {
-        using var figures = new StringReader(string.Join('\n', "391".Select(thousands => $$"""
-            {"case": "compare", "system": "nats", "payloads_per_second": {{thousands}}000,
-            "cpu_seconds_per_1000_deliveries": 0.004, "p50_ms": 1}
-            """.ReplaceLineEndings(""))));
-        using var picture = new StringWriter();
-        Assert.Equal(0, Picture.Draw(figures, picture));
-        Assert.Matches("NATS core.*3,000.*4.0 µs", XDocument.Parse($"{picture}").Root!.Value);
+        var picture = Picture.Of("391".Select(digit => new JsonObject
+        {
+            ["case"] = "compare",
+            ["system"] = "nats",
+            ["payloads_per_second"] = (digit - '0') * 1000,
+            ["cpu_seconds_per_1000_deliveries"] = 0.004,
+            ["p50_ms"] = 1,
+        }));
+        Assert.Matches("NATS core.*3,000.*4.0 µs", XDocument.Parse(picture).Root!.Value);
     }
 
     /// <summary>With as many nodes as are simulated in a moment.</summary>
     [Fact]
     public async Task The_picture_of_scale_has_a_chart_for_each_cost()
     {
-        var (code, output, error) =
-            await BenchmarkProcess.RunAsync("scale", "--nodes", "8", "--json");
-        Assert.True(code == 0, error);
+        var file = Path.GetTempFileName();
+        var (code, _, error) =
+            await BenchmarkProcess.RunAsync("scale", "--nodes", "8", "--picture", file);
+        var picture = await File.ReadAllTextAsync(file);
+        File.Delete(file);
 
-        using var figures = new StringReader(output);
-        using var picture = new StringWriter();
-        Assert.Equal(0, Picture.Draw(figures, picture));
-        var svg = XDocument.Parse(picture.ToString()).Root!;
+        Assert.True(code == 0, error);
+        var svg = XDocument.Parse(picture).Root!;
         Assert.Equal(3, svg.Elements().Count(element => element.Name.LocalName == "g"));
         Assert.Contains("Memory of its protocol state", svg.Value, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task An_unknown_case_is_a_usage_error()
+    [Theory]
+    [InlineData("warp", "throughput")]
+    [InlineData("idle --picture a.svg", "compare")]
+    [InlineData("compare --picture no/such/folder.svg", "folder")]
+    public async Task What_cannot_be_done_is_a_usage_error(string arguments, string hint)
     {
-        var (code, output, error) = await BenchmarkProcess.RunAsync("warp");
+        var (code, output, error) = await BenchmarkProcess.RunAsync(arguments.Split(' '));
 
         Assert.Equal((2, ""), (code, output));
-        Assert.Contains("throughput", error, StringComparison.Ordinal);
+        Assert.Contains(hint, error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Benchmarks.Cases;
 using Gossip.Benchmarks.Cluster;
+using Gossip.Benchmarks.Pictures;
 
 namespace Gossip.Benchmarks;
 
@@ -110,6 +111,11 @@ internal static class BenchmarkCommand
         Description = "Where the nodes keep their data while it runs. Default: a temporary folder.",
     };
 
+    private static readonly Option<FileInfo?> PictureFile = new("--picture")
+    {
+        Description = $"{string.Join(", ", Picture.Cases)}: also draws the figures, as an SVG.",
+    };
+
     private static readonly Option<bool> Json = new("--json")
     {
         Description = "One JSON object a line.",
@@ -120,9 +126,18 @@ internal static class BenchmarkCommand
         var root = new RootCommand("Measures nodes in processes of their own.")
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
-            Publishers, Profile, PeersFolder, Against, Data, Json,
+            Publishers, Profile, PeersFolder, Against, Data, PictureFile, Json,
         };
         Case.AcceptOnlyFromAmong([.. Cases.Keys]);
+        PictureFile.Validators.Add(result =>
+        {
+            if (!Picture.Cases.Contains(result.GetResult(Case)?.Tokens.SingleOrDefault()?.Value)
+                || result.GetValueOrDefault<FileInfo?>()?.Directory?.Exists != true)
+            {
+                result.AddError("--picture takes a file in a folder that exists, and is for "
+                    + $"{string.Join(", ", Picture.Cases)}.");
+            }
+        });
         var parsed = root.Parse(args);
         if (parsed.Errors.Count > 0)
         {
@@ -146,6 +161,11 @@ internal static class BenchmarkCommand
         {
             var report = new Report(Console.Out, result.GetValue(Json));
             await Cases[result.GetValue(Case)!]().RunAsync(Read(result), report);
+            if (result.GetValue(PictureFile) is { } picture)
+            {
+                await File.WriteAllTextAsync(picture.FullName, Picture.Of(report.Figures));
+            }
+
             return 0;
         }
         catch (BenchmarkException e)

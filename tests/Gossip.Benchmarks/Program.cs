@@ -1,6 +1,5 @@
 using Gossip.Benchmarks;
 using Gossip.Benchmarks.Peers;
-using Gossip.Benchmarks.Pictures;
 using Gossip.Benchmarks.Worker;
 
 return args switch
@@ -8,6 +7,5 @@ return args switch
     [NodeWorker.Verb] => await new NodeWorker().RunAsync(Console.In, Console.Out),
     [ComparedSystem.Verb, var name] =>
         await ComparedSystem.Named(name).Worker().RunAsync(Console.In, Console.Out),
-    [Picture.Verb] => Picture.Draw(Console.In, Console.Out),
     _ => await BenchmarkCommand.RunAsync(args),
 };

@@ -5,38 +5,22 @@ namespace Gossip.Benchmarks.Pictures;
 /// <summary>Draws the figures of a case as an SVG.</summary>
 internal static class Picture
 {
-    public const string Verb = "picture";
+    public static readonly string[] Cases = ["compare", "reconcile", "scale"];
 
     private static readonly string[] Units = ["B", "kB", "MB", "GB"];
 
-    /// <summary>Reads the JSON lines of the cases compare, reconcile or scale.</summary>
-    public static int Draw(TextReader lines, TextWriter output)
+    /// <summary>Draws the lines that one of the <see cref="Cases"/> has reported.</summary>
+    public static string Of(IEnumerable<JsonObject> lines)
     {
-        var figures = new List<JsonNode>();
-        while (lines.ReadLine() is { } line)
-        {
-            figures.Add(JsonNode.Parse(line)!);
-        }
-
+        // Parsed numbers convert to any type; those in memory only to their own.
+        List<JsonNode> figures = [.. lines.Select(line => JsonNode.Parse(line.ToJsonString())!)];
         var systems = figures.Where(f => (string?)f["case"] == "compare")
             .ToLookup(f => (string)f["system"]!);
-        if (systems.Count > 0)
-        {
-            output.WriteLine(Svg(
+        return systems.Count > 0
+            ? Svg(
                 ComparisonBars.Width, ComparisonBars.HeightOf(systems.Count),
-                "Rate, CPU and latency beside other systems", ComparisonBars.Draw(systems)));
-            return 0;
-        }
-
-        Chart[] charts = [.. ReconciliationChart.Of(figures), .. ScaleCharts.Of(figures)];
-        if (charts.Length == 0)
-        {
-            Console.Error.WriteLine("Expected the JSON lines of compare, reconcile or scale.");
-            return 2;
-        }
-
-        output.WriteLine(Draw(charts));
-        return 0;
+                "Rate, CPU and latency beside other systems", ComparisonBars.Draw(systems))
+            : Draw([.. ReconciliationChart.Of(figures), .. ScaleCharts.Of(figures)]);
     }
 
     public static string Bytes(double bytes)
@@ -68,5 +52,5 @@ internal static class Picture
         $"""<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" """
         + $"""font-family="system-ui, sans-serif" font-size="13" fill="{Chart.Grey}" """
         + $"""role="img" aria-label="{label}">"""
-        + $"\n{string.Join('\n', shapes)}\n</svg>";
+        + $"\n{string.Join('\n', shapes)}\n</svg>\n";
 }
