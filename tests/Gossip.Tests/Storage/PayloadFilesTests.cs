@@ -270,6 +270,21 @@ public sealed class PayloadFilesTests : SqliteTestBase
     }
 
     [Fact]
+    public async Task A_folder_whose_payloads_peers_have_mended_is_not_missed()
+    {
+        await FillAsync(1);
+        await using (var store = await OpenAsync())
+        {
+            System.IO.Directory.Delete(First.Folder, recursive: true);
+            await store.RestoreAsync(Log[1], Go);
+        }
+
+        await using var again = await OpenAsync();
+        await again.CommitAsync(Log.Append(2, 2, 2), 1, Go);
+        await AssertReadsAsync(again, 1, 2);
+    }
+
+    [Fact]
     public async Task Openings_that_die_before_the_folder_knows_of_them_do_no_harm()
     {
         await FillAsync(2);

@@ -14,6 +14,10 @@ internal sealed class PayloadFolder(SqliteSession session, string database)
     private const string Epoch = "payloads_epoch";
     private const string EpochBefore = "payloads_epoch_before";
 
+    /// <summary>Entries that need the folder; one that a peer has mended lies in its row.</summary>
+    private const string InFiles =
+        "SELECT 1 FROM extents CROSS JOIN entries USING(log, seq) WHERE length(payloads) = 0";
+
     private readonly EpochFile _file = new(SegmentFile.FolderOf(database), "epoch");
 
     public string Path => SegmentFile.FolderOf(database);
@@ -61,7 +65,7 @@ internal sealed class PayloadFolder(SqliteSession session, string database)
 
     /// <summary>Advice on a folder that is not ours; null when nothing is at stake.</summary>
     private string? Mismatch() =>
-        SqliteSchema.HasExtents(session) && session.Scalar("SELECT 1 FROM extents") is not null
+        SqliteSchema.HasExtents(session) && session.Scalar(InFiles) is not null
             ? $"'{database}' keeps large payloads in '{Path}', which is gone or of another copy. "
                 + "Put back the folder that belongs to it, or run 'gossip store repair'."
         : SegmentFile.AllIn(Path).Any()
