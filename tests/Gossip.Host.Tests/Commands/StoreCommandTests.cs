@@ -16,7 +16,13 @@ public sealed class StoreCommandTests
         {
             string Path(string name) => System.IO.Path.Combine(folder.FullName, name);
             await using (await GossipNode.StartAsync(
-                new() { Network = "test", DataDirectory = Path("node"), Topics = [new("news")] },
+                new()
+                {
+                    Network = "test",
+                    DataDirectory = Path("node"),
+                    Listen = null,
+                    Topics = [new("news")],
+                },
                 NullLoggerFactory.Instance, TimeProvider.System, default))
             {
                 await ExpectFileAsync("backup.zip", "backup", Path("backup.zip"), Path("node"));

@@ -62,6 +62,11 @@ public abstract class AccessSuite
 
         await owner.Policies.InviteAsync(topic.Name, ann.Did, new(), Go);
         await HoldsAsync(ann, topic, "before anyone", "ann was here", "without ann");
+
+        // The owner lets her read at once; she writes by her own copy of the policy.
+        await Cluster.UntilAsync(
+            async () => (await StatusAsync(ann, topic)).Policy!.MayWrite,
+            () => "ann never heard that she was invited again");
         await PublishAsync(ann, topic, "back again");
         await HoldsAsync(
             owner, topic, "before anyone", "ann was here", "without ann", "back again");

@@ -34,6 +34,7 @@ public sealed class WrongClockTests
         GossipNode.StartAsync(
             new()
             {
+                Listen = null,
                 Topics = [Cluster.Topic],
                 Retention = new()
                 {
