@@ -142,7 +142,8 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
             && RemoteAddress.ListenAddressOf(member.Address) is { } address)
         {
             _known.Add(address);
-            _node.PeerAdministration.Discover(address);
+            _node.PeerAdministration.Discover(
+                address, holder: _connections.MemberAt(member.Address));
         }
     }
 

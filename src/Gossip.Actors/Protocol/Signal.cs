@@ -127,7 +127,9 @@ public abstract record Signal
     public sealed record Unblocked(Did Did) : Signal;
 
     /// <summary>Discovery, for example by a cluster, found the address of a peer.</summary>
-    public sealed record Discovered(string Address) : Signal;
+    /// <param name="Address">HOST:PORT.</param>
+    /// <param name="Holder">Who listens there, if the source can be trusted to know.</param>
+    public sealed record Discovered(string Address, Did? Holder = null) : Signal;
 
     /// <summary>Discovery reports that no peer is at this address any more.</summary>
     public sealed record AddressExpired(string Address) : Signal;

@@ -70,6 +70,11 @@ internal sealed class PeerConnections(
         .Where(association => association is { IsOpen: true, IsMember: true })
         .Select(association => association.RemoteAddress);
 
+    /// <summary>The key of the member that is connected with this address; else null.</summary>
+    public Did? MemberAt(AkkaAddress address) => _associations.Values.FirstOrDefault(
+        association => association is { IsOpen: true, IsMember: true }
+            && association.RemoteAddress.WithProtocol(address.Protocol).Equals(address))?.Peer;
+
     /// <summary>Begins to accept peers.</summary>
     public void Accept() => _accepting.TrySetResult();
 

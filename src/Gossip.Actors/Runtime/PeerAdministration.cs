@@ -41,11 +41,11 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
 
     /// <summary>Adds a discovered address; also known to a restarted peer book.</summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
-    public void Discover(string address, object? source = null)
+    public void Discover(string address, object? source = null, Did? holder = null)
     {
         var canonical = Canonical(address);
         _discovered[(canonical, source ?? this)] = true;
-        router.Tell(new Signal.Discovered(canonical));
+        router.Tell(new Signal.Discovered(canonical, holder));
     }
 
     /// <summary>Removes an address, unless another source reports it, too.</summary>

@@ -34,7 +34,8 @@ internal static class SyncCommand
                     answer.Results, call.Result.GetValue(explain), call.Terminal));
             return rounds.Results.Length == 0
                 ? throw CommandException.Failed("nobody-connected",
-                    "Nobody is connected, so there was nothing to compare; see: gossip peers")
+                    "Nobody is connected that shares a topic with this node, so there was nothing "
+                    + "to compare; see: gossip peers")
                 : rounds.Results.All(round => round.Equal) ? ExitCode.Done
                 : ExitCode.Failed;
         });

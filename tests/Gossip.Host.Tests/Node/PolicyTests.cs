@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Node;
 
@@ -78,7 +79,13 @@ public sealed class PolicyTests : IDisposable
         await JsonAsync(["topics", "join", Text(made, "ref"), "--data", b]);
         await JsonAsync(["topic", "appoint", name, heir.Did, "delegate", "--data", a]);
         await JsonAsync(["topic", "appoint", name, heir.Did, "successor", "--data", a]);
-        await JsonAsync(["sync", "--data", b]);
+
+        // Nothing says that the two are connected yet; and an invitation is offered in its time.
+        var policy = "";
+        await Cluster.UntilAsync(
+            async () => (policy = (await InProcess.RunAsync("topic", "policy", name, "--data", b))
+                .Output).Contains("successor", StringComparison.Ordinal),
+            () => policy);
 
         var taken = await InProcess.RunAsync("topic", "take-over", name, "--data", b);
         Assert.True(taken.Code == 0, taken.Error);
@@ -96,7 +103,7 @@ public sealed class PolicyTests : IDisposable
     private static async Task<JsonElement> JsonAsync(string[] arguments)
     {
         var run = await InProcess.RunAsync([.. arguments, "--json"]);
-        Assert.True(run.Code == 0, run.Error);
+        Assert.True(run.Code == 0, run.Error + run.Output);
         using var document = JsonDocument.Parse(run.Output);
         return document.RootElement.Clone();
     }

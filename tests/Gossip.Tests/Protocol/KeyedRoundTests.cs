@@ -46,6 +46,19 @@ public sealed class KeyedRoundTests
     }
 
     [Fact]
+    public void A_sync_covers_what_was_written_since_the_running_round_began()
+    {
+        var rig = new RoundRig("auto");
+        rig.Share(Topic, [], []);
+        rig.Begin();
+        rig.Advance(Topic, DigestOf(1, IntervalSet.UpTo(3)));
+
+        rig.Round();
+
+        Assert.Equal([(true, 0L), (true, 3L)], rig.Results.Select(r => (r.IsEqual, r.Sent)));
+    }
+
+    [Fact]
     public void A_peer_of_the_version_before_gets_rounds_without_a_key()
     {
         foreach (var method in GossipAntiEntropyOptions.MethodNames)

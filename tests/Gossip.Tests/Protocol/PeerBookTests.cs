@@ -61,6 +61,32 @@ public sealed class PeerBookTests
                 .Select(effect => ((NodeEvent.DialFailed)effect.Event).Reason));
     }
 
+    /// <summary>Anybody can claim an address: only the link of its holder counts.</summary>
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    [InlineData(0, true)]
+    public void An_address_is_not_dialled_while_its_holder_is_connected(byte holder, bool isDialled)
+    {
+        Ask(new Signal.PeerUp(new(1), new(Some.Author(2), 7, "peer:1", null)));
+        var effects = Ask(
+            new Signal.Discovered("peer:1", holder == 0 ? null : Some.Author(holder)));
+
+        Assert.Equal(isDialled, effects.OfType<Effect.Dial>().Any());
+    }
+
+    [Fact]
+    public void A_connected_member_of_a_topic_is_dialled_once_its_link_has_ended()
+    {
+        var effects = Ask(
+            new Signal.PeerUp(new(1), new(Some.Author(2), 7, "peer:1", null)),
+            new Signal.MemberAddresses(default, [(Some.Author(2), "peer:1")]));
+        Assert.Empty(effects.OfType<Effect.Dial>());
+
+        effects = Ask(new Signal.PeerDown(new(1), "gone"), new Signal.RedialDue("peer:1", 1));
+        Assert.Equal("peer:1", effects.OfType<Effect.Dial>().Single().Address);
+    }
+
     private static IEnumerable<Signal> Discovered(int first, int count) =>
         Enumerable.Range(first, count).Select(i => new Signal.Discovered($"peer:{i}"));
 

@@ -68,6 +68,21 @@ internal sealed class RoundRig
         return Results[^1];
     }
 
+    /// <summary>Begins a round, and stops when its first message is about to be sent.</summary>
+    public void Begin()
+    {
+        Tell(_sides[0], new Signal.SyncAsked(new(2), null));
+        while (_effects.Peek().Effect is not Effect.Tell(Signal.Send))
+        {
+            var (from, effect) = _effects.Dequeue();
+            Do(from, effect);
+        }
+    }
+
+    /// <summary>The first node comes to hold this.</summary>
+    public void Advance(TopicName topic, LogDigest digest) =>
+        Tell(_sides[0], new Signal.Advanced(TopicId.OfPublic(topic), digest));
+
     private void Run()
     {
         while (_effects.TryDequeue(out var next))

@@ -37,7 +37,7 @@ internal sealed class DialTarget(string address)
 
     public int Attempts { get; set; }
 
-    public int Successes { get; set; }
+    public int Successes { get; private set; }
 
     public long LastSeen { get; set; }
 
@@ -45,4 +45,12 @@ internal sealed class DialTarget(string address)
 
     /// <summary>Reasons of failed dials since the last success.</summary>
     public HashSet<string> Failures { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Records that its peer is connected, since this time in Unix milliseconds.</summary>
+    public void Reach(long since)
+    {
+        (State, Attempts, LastError, LastSeen) = (TargetState.Connected, 0, null, since);
+        Successes++;
+        Failures.Clear();
+    }
 }

@@ -55,8 +55,8 @@ public sealed class PeerBook(
             case Signal.MemberAddresses(_, var members):
                 DialMembers(members, outbox);
                 break;
-            case Signal.Discovered(var address):
-                DialDiscovered(address, outbox);
+            case Signal.Discovered(var address, var holder):
+                DialDiscovered(address, holder, outbox);
                 break;
             case Signal.AddressExpired(var address):
                 if (_targets.TryGetValue(address, out var target) && IsDiscovered(target))
@@ -90,14 +90,14 @@ public sealed class PeerBook(
             Dial(new(address), outbox);
         }
 
-        discovered.ToList().ForEach(address => DialDiscovered(address, outbox));
+        discovered.ToList().ForEach(address => DialDiscovered(address, null, outbox));
     }
 
     /// <summary>
     /// Dials a discovered address. When there are as many targets as connections allowed, it takes
     /// the place of the discovered one that failed most often.
     /// </summary>
-    private void DialDiscovered(string address, Outbox outbox)
+    private void DialDiscovered(string address, Did? holder, Outbox outbox)
     {
         if (_targets.Count >= options.Sizes.ConnectionsMax
             && !_targets.ContainsKey(address)
@@ -109,7 +109,7 @@ public sealed class PeerBook(
 
         if (_targets.Count < options.Sizes.ConnectionsMax || _targets.ContainsKey(address))
         {
-            Dial(new(address), outbox);
+            Dial(new(address) { Peer = ConnectedAt(address, holder) }, outbox);
         }
         else
         {
@@ -131,7 +131,7 @@ public sealed class PeerBook(
         {
             if (!did.Equals(self.Did) && _targets.Count < options.Sizes.ConnectionsMax)
             {
-                Dial(new(address) { Wanted = did }, outbox);
+                Dial(new(address) { Wanted = did, Peer = ConnectedAt(address, did) }, outbox);
             }
         }
     }
@@ -172,9 +172,19 @@ public sealed class PeerBook(
             return;
         }
 
+        // A second link may replace the first, and ends what is under way there.
+        if (_links.Values.FirstOrDefault(l => target.IsAt(l.Peer)) is (not null, var since))
+        {
+            target.Reach(since);
+            return;
+        }
+
         target.State = TargetState.Dialing;
         outbox.Add(new Effect.Dial(target.Address));
     }
+
+    private Peer? ConnectedAt(string address, Did? holder) =>
+        Connected.FirstOrDefault(peer => peer.Did.Equals(holder) && peer.ListenAddress == address);
 
     private void Meet(Link link, Peer peer, ClockReading now, Outbox outbox)
     {
@@ -231,10 +241,7 @@ public sealed class PeerBook(
 
         foreach (var target in TargetsAt(peer))
         {
-            (target.State, target.Attempts, target.LastError) = (TargetState.Connected, 0, null);
-            target.Successes++;
-            target.Failures.Clear();
-            target.LastSeen = now.UnixMilliseconds;
+            target.Reach(now.UnixMilliseconds);
         }
     }
 

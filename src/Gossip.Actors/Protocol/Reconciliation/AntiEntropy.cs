@@ -238,8 +238,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             _rounds.Remove((link, id.IsOurs));
             if (id.IsOurs)
             {
-                _peers[link].Note(isAnswered: true);
-                Report(link, outcome, now, outbox);
+                Report(link, outcome, isAnswered: true, now, outbox);
             }
             else if (outcome.IsEqual && _peers.TryGetValue(link, out var peer))
             {
@@ -275,21 +274,21 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
 
         _rounds.Remove((link, true));
         _awaited.Remove((link, true));
-        var peer = _peers[link];
-        peer.Note(isAnswered: false);
 
         // It may have ended before it came to a topic: the next one goes on where this should have.
-        var next = peer.Resume.RemoveRange(round.ShownToEnd).SetItems(round.Next);
-        Report(link, new(false, why, 0, 0) { Resume = next }, now, outbox);
+        var next = _peers[link].Resume.RemoveRange(round.ShownToEnd).SetItems(round.Next);
+        Report(link, new(false, why, 0, 0) { Resume = next }, isAnswered: false, now, outbox);
     }
 
     /// <summary>
     /// Reports how a round of ours ended. If there was more to compare than fits a round, the next
     /// one goes on at once, and callers wait for the last.
     /// </summary>
-    private void Report(Link link, RoundOutcome outcome, ClockReading now, Outbox outbox)
+    private void Report(
+        Link link, RoundOutcome outcome, bool isAnswered, ClockReading now, Outbox outbox)
     {
         var peer = _peers[link];
+        peer.Note(isAnswered);
         outcome.Count(outbox);
         var result = peer.Add(outcome, now);
         if (outcome.IsEqual && peer.HasMore)
@@ -306,7 +305,15 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
 
         foreach (var call in _calls.ToArray())
         {
-            Answer(call, link, result, outbox);
+            if (call.Busy.Remove(link) && isAnswered && peer.Topics.Count > 0)
+            {
+                Begin(link, now, outbox, call.Method);
+            }
+            else if (call.Waiting.Remove(link))
+            {
+                call.Results.Add(result);
+                FinishIfDone(call, outbox);
+            }
         }
     }
 
@@ -341,23 +348,15 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             .Where(p => p.Value.Topics.Count > 0 && (did is null || p.Value.Did.Equals(did)))
             .Select(p => p.Key)
             .ToArray();
+        var call = new Call(
+            id, method, [.. links], [.. links.Where(link => _rounds.ContainsKey((link, true)))]);
         foreach (var link in links)
         {
             Begin(link, now, outbox, method);
         }
 
-        var call = new Call(id, [.. links], []);
         _calls.Add(call);
         FinishIfDone(call, outbox);
-    }
-
-    private void Answer(Call call, Link link, SyncResult result, Outbox outbox)
-    {
-        if (call.Waiting.Remove(link))
-        {
-            call.Results.Add(result);
-            FinishIfDone(call, outbox);
-        }
     }
 
     private void FinishIfDone(Call call, Outbox outbox)
@@ -369,6 +368,12 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         }
     }
 
-    /// <summary>A caller that waits for the rounds with these links to end.</summary>
-    private sealed record Call(CallId Id, HashSet<Link> Waiting, List<SyncResult> Results);
+    /// <summary>
+    /// A caller that waits for rounds with some links. With the <c>Busy</c> ones a round ran when
+    /// it asked; that compares what was held before, so the caller waits for the one after it.
+    /// </summary>
+    private sealed record Call(CallId Id, string? Method, HashSet<Link> Waiting, HashSet<Link> Busy)
+    {
+        public List<SyncResult> Results { get; } = [];
+    }
 }
