@@ -9,6 +9,9 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
 {
     public string Name => file;
 
+    /// <summary>The same words, whichever of the store's files meets the full disk first.</summary>
+    private string NoRoom => $"No room is left for '{file}'. Free space on its disk";
+
     /// <summary>
     /// After a failed fsync Linux shows pages that it will never write. They are all in the
     /// write-ahead log, so what was committed before is moved out, and the log begins anew.
@@ -53,8 +56,10 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
         SqliteException sqlite => ToStoreException(sqlite),
         FormatException or InvalidCastException or OverflowException =>
             Corrupt($"a stored value cannot be read ({e.Message})", e),
+        IOException and not StoreException when PrivateFile.IsDiskFull(e) =>
+            new StoreException(StoreFault.Full, $"{NoRoom} ({e.Message}).", inner: e),
         _ when IsOfPayloadFile(e) => new StoreException(
-            PrivateFile.IsDiskFull(e) ? StoreFault.Full : StoreFault.Io,
+            StoreFault.Io,
             $"The payloads of '{file}' cannot be read or written: "
             + PrivateFile.Explain(e, "Check their permissions, the disk and the system's log"),
             inner: e),
@@ -77,8 +82,7 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
         {
             raw.SQLITE_BUSY or raw.SQLITE_LOCKED => (StoreFault.Locked,
                 $"'{file}' is locked by another program. Close it (a database browser, a backup)"),
-            raw.SQLITE_FULL => (StoreFault.Full,
-                $"No room is left for '{file}'. Free space on its disk"),
+            raw.SQLITE_FULL => (StoreFault.Full, NoRoom),
             raw.SQLITE_READONLY or raw.SQLITE_CANTOPEN or raw.SQLITE_PERM or raw.SQLITE_AUTH => (
                 StoreFault.ReadOnly,
                 $"'{file}' cannot be opened for writing. Check that its directory exists, the "
