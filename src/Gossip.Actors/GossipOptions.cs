@@ -265,7 +265,10 @@ public sealed record GossipTimeoutOptions
     /// </summary>
     public TimeSpan HeadsInterval { get; init; } = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Wait before pulling what a peer announced: a push may be on its way.</summary>
+    /// <summary>
+    /// Wait before pulling what a peer announced: a push may be on its way. Large entries after the
+    /// last one here wait as long again for each 64 KiB.
+    /// </summary>
     public TimeSpan PullGrace { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Time after which an unanswered pull is given up and sent to another peer.</summary>

@@ -27,6 +27,42 @@ public sealed class PullSchedulerTests
         FirstPull([.. Enumerable.Range(1, 4).Select(author => Lacking(author, 100_000))]),
         want => Assert.Equal(Page / 4, want.Entries.Slots));
 
+    /// <summary>Slot 2 was dropped on its way; slot 4 may still be on it.</summary>
+    [Theory]
+    [InlineData(true, 100, 0)]
+    [InlineData(true, 200_000, 3)]
+    [InlineData(false, 200_000, 3)]
+    public void The_push_of_a_large_entry_gets_time_by_its_size(bool isRound, int bytes, int graces)
+    {
+        var (author, rig) = (new ReplicaRig(ReplicaRig.Name, new(1)), new ReplicaRig());
+        Enumerable.Range(0, 3).ToList().ForEach(_ => author.Publish(new string('x', bytes)));
+        rig.Announce(author.Written[0], author.Written[2]);
+        RoundId? round = isRound ? new(1, true) : null;
+        var shown = Lacking(1, 4) with { Log = author.Written[0].Header.Log };
+        foreach (var link in Enumerable.Range(1, 5).Select(number => new Link(number)))
+        {
+            rig.Tell(new Signal.Subscribed(link, Some.Author(2), Topic, true));
+            rig.Tell(new Signal.DigestsReceived(link, Topic, round, [shown]));
+        }
+
+        var askedAfter = new Dictionary<long, int>();
+        for (var waited = isRound ? 0 : -1; waited <= graces; waited++)
+        {
+            rig.Tell(new Signal.PullDue(Topic));
+            Requested(rig).ForEach(seq => askedAfter.TryAdd(seq, waited));
+            rig.Now += rig.Options.Times.PullGrace;
+        }
+
+        Assert.Equal(new() { [2] = 0, [4] = graces }, askedAfter);
+    }
+
+    private static List<long> Requested(ReplicaRig rig) =>
+    [
+        .. rig.Told.OfType<Signal.Send>().Select(sent => sent.Message)
+            .OfType<GossipMessage.PullRequest>().SelectMany(pull => pull.Wants)
+            .SelectMany(want => want.Entries).Select(range => range.Last),
+    ];
+
     private static LogDigest Lacking(int author, long entries) => new(
         Some.Log(author), new(1, entries, IntervalSet.Empty), 7, null, 7);
 

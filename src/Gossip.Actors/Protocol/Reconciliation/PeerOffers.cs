@@ -5,6 +5,14 @@ namespace Gossip.Actors.Protocol;
 /// <summary>Offers of one peer in one topic, and the request that runs with it.</summary>
 internal sealed class PeerOffers
 {
+    /// <summary>Logs that one peer may offer at once; a round brings the rest.</summary>
+    private const int OffersMax = 65_536;
+
+    /// <summary>
+    /// Ranges above gaps that are kept, divided among the logs of a peer: 16 bytes each.
+    /// </summary>
+    public const int RangesMax = 1 << 18;
+
     public SortedDictionary<LogId, IntervalSet> Offers { get; } = [];
 
     /// <summary>Logs of which the peer announced a head that we lacked.</summary>
@@ -34,6 +42,28 @@ internal sealed class PeerOffers
 
     public bool IsOverdue(TimeSpan now) =>
         Running is { IsSmall: true } pull && now >= pull.LateAt;
+
+    /// <summary>Records the slots of a digest up to this one, and its closure if it is news.
+    /// </summary>
+    public void Add(LogDigest digest, long last, TopicState topic)
+    {
+        if (Offers.Count >= OffersMax && !Offers.ContainsKey(digest.Log))
+        {
+            return;
+        }
+
+        // A head that waited for its grace may be older than what a round showed since.
+        var rangesMax = RangesMax / (Offers.Count + 1);
+        var held = digest.Holdings.Lowest(rangesMax);
+        var slots = held.Held.Within(1, last);
+        var offered = Offers.GetValueOrDefault(digest.Log, IntervalSet.Empty)
+            .Within(held.Floor, Dot.SeqMax).Union(slots);
+        Offers[digest.Log] = offered.Count > rangesMax ? slots : offered;
+        if (digest.ClosedAt is { } slot && slot < topic.EndOf(digest.Log))
+        {
+            Proofs[digest.Log] = slot;
+        }
+    }
 
     /// <summary>All offers; those after the last log that was asked for come first.</summary>
     public KeyValuePair<LogId, IntervalSet>[] InTurn()

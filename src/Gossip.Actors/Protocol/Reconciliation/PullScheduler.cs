@@ -16,18 +16,8 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// </summary>
     private const int ProbesMax = 16;
 
-    /// <summary>
-    /// Heads that wait for their grace period; a round makes up for those dropped.
-    /// </summary>
-    private const int GracedMax = 65_536;
-
-    /// <summary>Logs that one peer may offer at once; a round brings the rest.</summary>
-    private const int OffersMax = 65_536;
-
-    /// <summary>
-    /// Ranges above gaps that are kept, divided among the logs of a peer: 16 bytes each.
-    /// </summary>
-    private const int RangesMax = 1 << 18;
+    /// <summary>Bytes of an entry for which its push gets one more grace period.</summary>
+    private const int BytesPerGrace = 64 * 1024;
 
     /// <summary>Late answers that are counted: more would come after the timeout.</summary>
     private const int PatienceShiftMax = 16;
@@ -43,7 +33,8 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
 
     private readonly SortedDictionary<Link, PeerOffers> _sources = [];
     private PeerOffers[] _offers = [];
-    private readonly Queue<(TimeSpan Due, Link Link, LogDigest Row)> _graced = [];
+    private readonly WaitingOffers _heads = new();
+    private readonly WaitingOffers _large = new();
     private long _request;
 
     /// <summary>True for links that get no requests now, since others offer the same.</summary>
@@ -68,13 +59,8 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     }
 
     /// <summary>Requests slots that the peer did not offer but may hold, without blame.</summary>
-    public void Hope(Link link, LogId log, IntervalSet slots)
-    {
-        if (_sources.TryGetValue(link, out var offers))
-        {
-            offers.Speculative.Add(log, slots);
-        }
-    }
+    public void Hope(Link link, LogId log, IntervalSet slots) =>
+        _sources.GetValueOrDefault(link)?.Speculative.Add(log, slots);
 
     public void Drop(Link link)
     {
@@ -82,48 +68,34 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         _offers = [.. _sources.Values];
     }
 
-    /// <summary>Records what the peer showed in a round, to be requested at once.</summary>
-    public void Offer(Link link, LogDigest digest)
+    /// <summary>
+    /// Records what the peer holds, to be requested at once. But where entries are large, those
+    /// after the last one here are most likely still being pushed, and a copy would only slow that
+    /// down: they wait. False then.
+    /// </summary>
+    public bool Offer(Link link, LogDigest digest, ClockReading now, Outbox outbox)
     {
-        if (_sources.TryGetValue(link, out var offers)
-            && (offers.Offers.Count < OffersMax || offers.Offers.ContainsKey(digest.Log)))
+        var wait = options.Times.PullGrace * ((topic.RecentEntryBytes ?? 0) / BytesPerGrace);
+        var last = topic.Logs.GetValueOrDefault(digest.Log)?.Holdings.Last ?? Dot.SeqMax;
+        var waits = options.Push && wait > TimeSpan.Zero && digest.Holdings.Last > last;
+        _sources.GetValueOrDefault(link)?.Add(digest, waits ? last : Dot.SeqMax, topic);
+        if (waits && _large.Add(now.Elapsed + wait, link, digest))
         {
-            // A head that waited for its grace may be older than what a round showed since.
-            var offered = offers.Offers.GetValueOrDefault(digest.Log, IntervalSet.Empty);
-            var rangesMax = RangesMax / (offers.Offers.Count + 1);
-            var held = digest.Holdings.Lowest(rangesMax);
-            offered = offered.Within(held.Floor, Dot.SeqMax).Union(held.Held);
-            offers.Offers[digest.Log] = offered.Count > rangesMax ? held.Held : offered;
-            if (digest.ClosedAt is { } slot && slot < topic.EndOf(digest.Log))
-            {
-                offers.Proofs[digest.Log] = slot;
-            }
+            outbox.After(wait, new Signal.PullDue(topic.Id));
         }
+
+        return !waits;
     }
 
     /// <summary>Requests a log's closure proof, and revocations past its end.</summary>
-    public void AskProof(Link link, LogId log)
-    {
-        if (_sources.TryGetValue(link, out var offers))
-        {
-            offers.Proofs[log] = 0;
-        }
-    }
+    public void AskProof(Link link, LogId log) =>
+        _sources.GetValueOrDefault(link)?.Proofs[log] = 0;
 
     /// <summary>
     /// Records an announced head; the author's own push gets a moment to arrive first.
     /// </summary>
-    public void OfferLater(Link link, LogDigest digest, ClockReading now)
-    {
-        if (_graced.Count < GracedMax)
-        {
-            var kept = digest with
-            {
-                Holdings = digest.Holdings.Lowest(RangesMax / (_graced.Count + 1)),
-            };
-            _graced.Enqueue((now.Elapsed + options.Times.PullGrace, link, kept));
-        }
-    }
+    public void OfferLater(Link link, LogDigest digest, ClockReading now) =>
+        _heads.Add(now.Elapsed + options.Times.PullGrace, link, digest);
 
     /// <summary>
     /// Requests headers between a slot that differs from ours and the last one known to be equal.
@@ -189,17 +161,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// <summary>Sends the requests that are possible now.</summary>
     public void Ask(ClockReading now, Outbox outbox)
     {
-        while (_graced.TryPeek(out var next) && next.Due <= now.Elapsed)
-        {
-            var (_, link, digest) = _graced.Dequeue();
-            Offer(link, digest);
-            if (!Lacking(digest.Log, digest.Holdings.Held).IsEmpty)
-            {
-                _sources.GetValueOrDefault(link)?.Announced.Add(digest.Log);
-                lanes.Miss(link, digest, outbox);
-            }
-        }
-
+        EndWaits(now, outbox);
         if (Array.TrueForAll(_offers, offers => offers.IsIdle))
         {
             return; // Called for every signal.
@@ -240,6 +202,32 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         }
     }
 
+    private void EndWaits(ClockReading now, Outbox outbox)
+    {
+        while (_heads.TakeDue(now.Elapsed) is var (_, link, digest))
+        {
+            if (Offer(link, digest, now, outbox))
+            {
+                Miss(link, digest, outbox);
+            }
+        }
+
+        while (_large.TakeDue(now.Elapsed) is var (_, link, digest))
+        {
+            _sources.GetValueOrDefault(link)?.Add(digest, Dot.SeqMax, topic);
+            Miss(link, digest, outbox);
+        }
+    }
+
+    private void Miss(Link link, LogDigest digest, Outbox outbox)
+    {
+        if (!Lacking(digest.Log, digest.Holdings.Held).IsEmpty)
+        {
+            _sources.GetValueOrDefault(link)?.Announced.Add(digest.Log);
+            lanes.Miss(link, digest, outbox);
+        }
+    }
+
     /// <summary>
     /// Time after which another peer is asked too: four times that of the one before, since on a
     /// slow line more answers only delay. Small entries fill no line.
@@ -270,22 +258,12 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     }
 
     /// <summary>Requests again what the answer to a speculative request had no room for.</summary>
-    public void Renew(Link link, PendingPull pull, ImmutableArray<Entry> answer)
-    {
-        if (_sources.TryGetValue(link, out var offers))
-        {
-            offers.Speculative.Renew(pull.Wants, answer);
-        }
-    }
+    public void Renew(Link link, PendingPull pull, ImmutableArray<Entry> answer) =>
+        _sources.GetValueOrDefault(link)?.Speculative.Renew(pull.Wants, answer);
 
     /// <summary>Repeats a speculative request that was not answered, a few times.</summary>
-    public void Retry(Link link, PendingPull pull)
-    {
-        if (_sources.TryGetValue(link, out var offers))
-        {
-            offers.Speculative.Retry(pull.Wants);
-        }
-    }
+    public void Retry(Link link, PendingPull pull) =>
+        _sources.GetValueOrDefault(link)?.Speculative.Retry(pull.Wants);
 
     /// <summary>
     /// Drops the offers of a peer that did not serve them: it must repeat them first.

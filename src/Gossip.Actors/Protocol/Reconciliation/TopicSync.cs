@@ -146,7 +146,7 @@ internal sealed class TopicSync
             return;
         }
 
-        rows.ToList().ForEach(digest => Pulls.Offer(link, digest));
+        rows.ToList().ForEach(digest => Pulls.Offer(link, digest, now, outbox));
         _unavailable.Note(link, rows, now);
         var catchUp = new RoundCatchUp(_topic, Pulls, link, round, rows);
         _catchUps[(link, round.IsOurs)] = catchUp;
