@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
@@ -118,9 +119,11 @@ internal static class PayloadCodec
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static int RunOf(ReadOnlySpan<byte> list, int head, int step, int max)
     {
-        var run = 1;
-        while (run < max && (run + 1) * step <= list.Length
-            && list.Slice(run * step, head).SequenceEqual(list[..head]))
+        // A head has six bytes at most.
+        var (run, mask) = (1, (1UL << (8 * head)) - 1);
+        max = step < sizeof(ulong) ? 1 : Math.Min(max, list.Length / step);
+        while (run < max && ((BinaryPrimitives.ReadUInt64LittleEndian(list[(run * step)..])
+            ^ BinaryPrimitives.ReadUInt64LittleEndian(list)) & mask) == 0)
         {
             run++;
         }

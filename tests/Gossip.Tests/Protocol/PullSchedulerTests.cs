@@ -29,17 +29,19 @@ public sealed class PullSchedulerTests
 
     /// <summary>Slot 2 was dropped on its way; slot 4 may still be on it.</summary>
     [Theory]
-    [InlineData(true, 100, 0)]
-    [InlineData(true, 200_000, 3)]
-    [InlineData(false, 200_000, 3)]
-    public void The_push_of_a_large_entry_gets_time_by_its_size(bool isRound, int bytes, int graces)
+    [InlineData(true, 100, 1, 0)]
+    [InlineData(true, 200_000, 1, 3)]
+    [InlineData(false, 200_000, 2, 3)]
+    [InlineData(false, 200_000, 1, 0)] // The peer that pushes: its head came after slot 4.
+    public void The_push_of_a_large_entry_gets_time_by_its_size(
+        bool isRound, int bytes, int firstLink, int graces)
     {
         var (author, rig) = (new ReplicaRig(ReplicaRig.Name, new(1)), new ReplicaRig());
         Enumerable.Range(0, 3).ToList().ForEach(_ => author.Publish(new string('x', bytes)));
         rig.Announce(author.Written[0], author.Written[2]);
         RoundId? round = isRound ? new(1, true) : null;
         var shown = Lacking(1, 4) with { Log = author.Written[0].Header.Log };
-        foreach (var link in Enumerable.Range(1, 5).Select(number => new Link(number)))
+        foreach (var link in Enumerable.Range(firstLink, 5).Select(number => new Link(number)))
         {
             rig.Tell(new Signal.Subscribed(link, Some.Author(2), Topic, true));
             rig.Tell(new Signal.DigestsReceived(link, Topic, round, [shown]));

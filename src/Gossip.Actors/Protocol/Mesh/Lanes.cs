@@ -384,7 +384,8 @@ internal sealed class Lanes(
         }
     }
 
-    private MeshLink? SourceOf(LogId log) =>
+    /// <summary>The link that was first with the last entries of a log; else null.</summary>
+    public MeshLink? SourceOf(LogId log) =>
         _sources.TryGetValue(log, out var source) && IsInMesh(source.Link)
             ? mesh.Find(source.Link)
             : null;

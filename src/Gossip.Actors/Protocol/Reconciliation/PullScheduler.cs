@@ -206,7 +206,8 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     {
         while (_heads.TakeDue(now.Elapsed) is var (_, link, digest))
         {
-            if (Offer(link, digest, now, outbox))
+            // The head of the peer that pushes the log comes the same way: its push was dropped.
+            if (lanes.SourceOf(digest.Log)?.Link == link || Offer(link, digest, now, outbox))
             {
                 Miss(link, digest, outbox);
             }
@@ -214,13 +215,13 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
 
         while (_large.TakeDue(now.Elapsed) is var (_, link, digest))
         {
-            _sources.GetValueOrDefault(link)?.Add(digest, Dot.SeqMax, topic);
             Miss(link, digest, outbox);
         }
     }
 
     private void Miss(Link link, LogDigest digest, Outbox outbox)
     {
+        _sources.GetValueOrDefault(link)?.Add(digest, Dot.SeqMax, topic);
         if (!Lacking(digest.Log, digest.Holdings.Held).IsEmpty)
         {
             _sources.GetValueOrDefault(link)?.Announced.Add(digest.Log);
