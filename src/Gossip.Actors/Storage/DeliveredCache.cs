@@ -11,12 +11,15 @@ namespace Gossip.Actors.Storage;
 internal sealed class DeliveredCache
 {
     /// <summary>
-    /// Limit over all topics: room for the commit of one peer's whole credit, which nobody has had
-    /// time to read.
+    /// Limit over all topics: room for a few commits of one peer's whole credit, which a consumer
+    /// has not had time to read.
     /// </summary>
-    private const long BytesMax = 8 * 1024 * 1024;
+    private const long BytesMax = 16 * 1024 * 1024;
 
-    /// <summary>Kept of earlier commits: two large entries, or thousands of small ones.</summary>
+    /// <summary>
+    /// Kept of earlier commits that nobody is about to read: two large entries, or thousands of
+    /// small ones.
+    /// </summary>
     private const long EarlierBytesMax = 2 * 1024 * 1024;
 
     private readonly Lock _gate = new();
@@ -26,6 +29,10 @@ internal sealed class DeliveredCache
 
     private readonly Queue<DeliveredEntry> _all = [];
     private readonly Dictionary<(TopicId Topic, LogId Log), long> _floors = [];
+
+    /// <summary>The position after the last page that was read of each topic.</summary>
+    private readonly Dictionary<TopicId, long> _next = [];
+
     private long _bytes;
 
     /// <summary>
@@ -69,7 +76,7 @@ internal sealed class DeliveredCache
         var entries = commit.Entries.ToDictionary(e => e.Dot);
         lock (_gate)
         {
-            Evict(EarlierBytesMax);
+            Evict(EarlierBytesMax, sparesNext: true);
             foreach (var placement in commit.Placements)
             {
                 if (entries.TryGetValue(placement.Dot, out var entry))
@@ -94,9 +101,15 @@ internal sealed class DeliveredCache
     {
         lock (_gate)
         {
-            return _topics.TryGetValue(topic, out var cached) && cached.ContainsKey(after + 1)
-                ? [.. Following(cached, after).Page(d => d.Entry.Size, entriesMax, bytesMax)]
-                : null;
+            if (!_topics.TryGetValue(topic, out var cached) || !cached.ContainsKey(after + 1))
+            {
+                return null;
+            }
+
+            ImmutableArray<DeliveredEntry> page =
+                [.. Following(cached, after).Page(d => d.Entry.Size, entriesMax, bytesMax)];
+            _next[topic] = after + page.Length + 1;
+            return page;
         }
     }
 
@@ -121,15 +134,24 @@ internal sealed class DeliveredCache
         cached[delivered.Position] = delivered;
         _all.Enqueue(delivered);
         _bytes += delivered.Entry.Size;
-        Evict(BytesMax);
+        Evict(BytesMax, sparesNext: false);
     }
 
-    private void Evict(long bytesMax)
+    /// <summary>
+    /// Drops the oldest entries. It may stop at one that a consumer reads next: reading from the
+    /// disk is slower, so one that has to falls behind for good.
+    /// </summary>
+    private void Evict(long bytesMax, bool sparesNext)
     {
-        while (_bytes > bytesMax && _all.TryDequeue(out var oldest))
+        while (_bytes > bytesMax && _all.TryPeek(out var oldest))
         {
-            _bytes -= oldest.Entry.Size;
             var its = oldest.Entry.SignedHeader.Topic;
+            if (sparesNext && _next.GetValueOrDefault(its) == oldest.Position)
+            {
+                return;
+            }
+
+            _bytes -= _all.Dequeue().Entry.Size;
             if (_topics.TryGetValue(its, out var old) && old.Remove(oldest.Position)
                 && old.Count == 0)
             {

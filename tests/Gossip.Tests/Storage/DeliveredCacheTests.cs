@@ -85,9 +85,22 @@ public sealed class DeliveredCacheTests
         Assert.Null(Read(after: 5));
         Assert.Equal([7L, 8, 9, 10], Read(after: 6)!);
 
-        _tail.Add(_log.Append(11, 40, position: 11));
+        _tail.Add(_log.Append(11, 60, position: 11));
         Assert.Null(Read(after: 20));
-        Assert.Equal([40L], Read(after: 39)!);
+        Assert.Equal([60L], Read(after: 59)!);
+    }
+
+    [Fact]
+    public void It_keeps_what_a_consumer_has_still_to_read_over_several_commits()
+    {
+        _log.PayloadBytes = 512 * 1024;
+        _tail.Add(_log.Append(1, 8, position: 1));
+        Assert.Equal([1L, 2], Read(after: 0, entriesMax: 2)!);
+
+        _tail.Add(_log.Append(9, 16, position: 9));
+        _tail.Add(_log.Append(17, 24, position: 17));
+        Assert.Null(Read(after: 1));
+        Assert.Equal(22, Read(after: 2)!.Count());
     }
 
     [Fact]
