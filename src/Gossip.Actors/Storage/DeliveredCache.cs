@@ -30,7 +30,7 @@ internal sealed class DeliveredCache
     private readonly Queue<DeliveredEntry> _all = [];
     private readonly Dictionary<(TopicId Topic, LogId Log), long> _floors = [];
 
-    /// <summary>The position after the last page that was read of each topic.</summary>
+    /// <summary>The position after each topic's last page, whichever consumer read it.</summary>
     private readonly Dictionary<TopicId, long> _next = [];
 
     private long _bytes;

@@ -280,11 +280,7 @@ public sealed class LanesTests
         new(link), Topic, null, [new(First.Header.Log, Slots(head), 7, null, 7)]));
 
     /// <summary>For as long as a push may take.</summary>
-    private void Wait()
-    {
-        _rig.Now += new GossipTimeoutOptions().PullGrace;
-        _rig.Tell(new Signal.PullDue(Topic));
-    }
+    private void Wait() => _rig.Pass(new GossipTimeoutOptions().PullGrace);
 
     /// <summary>The links on which such messages were sent since the last time.</summary>
     private long[] Receivers<T>()

@@ -76,6 +76,17 @@ public sealed class PeerBookTests
     }
 
     [Fact]
+    public void A_member_that_did_not_answer_and_then_dialled_in_is_not_dialled_again()
+    {
+        Ask([.. Discovered(1, 1), Failed("peer:1")]);
+        var effects = Ask(
+            new Signal.PeerUp(new(1), new(Some.Author(2), 7, "peer:1", null)),
+            new Signal.Discovered("peer:1", Some.Author(2)), new Signal.RedialDue("peer:1", 1));
+
+        Assert.Empty(effects.OfType<Effect.Dial>());
+    }
+
+    [Fact]
     public void A_connected_member_of_a_topic_is_dialled_once_its_link_has_ended()
     {
         var effects = Ask(

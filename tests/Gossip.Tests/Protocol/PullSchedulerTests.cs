@@ -50,12 +50,28 @@ public sealed class PullSchedulerTests
         var askedAfter = new Dictionary<long, int>();
         for (var waited = isRound ? 0 : -1; waited <= graces; waited++)
         {
-            rig.Tell(new Signal.PullDue(Topic));
             Requested(rig).ForEach(seq => askedAfter.TryAdd(seq, waited));
-            rig.Now += rig.Options.Times.PullGrace;
+            rig.Pass(rig.Options.Times.PullGrace);
         }
 
         Assert.Equal(new() { [2] = 0, [4] = graces }, askedAfter);
+    }
+
+    [Fact]
+    public void A_peer_that_fills_the_queue_of_waiting_offers_keeps_no_other_from_being_asked()
+    {
+        var (author, rig) = (new ReplicaRig(ReplicaRig.Name, new(1)), new ReplicaRig());
+        author.Publish(new string('x', 200_000));
+        rig.Announce(author.Written[0]);
+        var shown = Lacking(1, 2) with { Log = author.Written[0].Header.Log };
+        rig.Tell(new Signal.Subscribed(new(2), Some.Author(2), Topic, true));
+        rig.Tell(new Signal.DigestsReceived(
+            new(2), Topic, null, [.. Enumerable.Repeat(shown, 65_536)]));
+        rig.Pass(rig.Options.Times.PullGrace);
+        Assert.Empty(Requested(rig));
+
+        rig.Tell(new Signal.DigestsReceived(new(1), Topic, new RoundId(1, true), [shown]));
+        Assert.Equal([2L], Requested(rig));
     }
 
     private static List<long> Requested(ReplicaRig rig) =>

@@ -19,6 +19,7 @@ internal sealed class ReplicaRig
     private readonly Queue<Signal> _signals = [];
     private readonly Queue<TopicCommit> _waiting = [];
     private readonly SortedDictionary<LogId, LogDigest> _rows = [];
+    private readonly PriorityQueue<Signal, TimeSpan> _timers = new();
     private readonly TopicRef _topic;
     private readonly SimulatedKeys _keys;
     private TopicReplica _machine = null!;
@@ -158,6 +159,16 @@ internal sealed class ReplicaRig
     /// <summary>Since the node began.</summary>
     public TimeSpan Now { get; set; } = TimeSpan.FromSeconds(1);
 
+    /// <summary>Lets time pass, and fires the timers that are due by then.</summary>
+    public void Pass(TimeSpan time)
+    {
+        Now += time;
+        while (_timers.TryPeek(out _, out var due) && due <= Now)
+        {
+            Tell(_timers.Dequeue());
+        }
+    }
+
     /// <summary>Commits wait until this is false again.</summary>
     public bool IsDiskBusy
     {
@@ -201,6 +212,9 @@ internal sealed class ReplicaRig
                 break;
             case Effect.Show(StatusView.Policy policy):
                 Policy = policy.Said;
+                break;
+            case Effect.After(var delay, var signal):
+                _timers.Enqueue(signal, Now + delay);
                 break;
             case Effect.ShowLanes(_, var lanes):
                 Lanes = lanes;

@@ -47,8 +47,9 @@ internal sealed class DialTarget(string address)
     public HashSet<string> Failures { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Records that its peer is connected, since this time in Unix milliseconds.</summary>
-    public void Reach(long since)
+    public void Reach(Peer peer, long since)
     {
+        Peer ??= peer;
         (State, Attempts, LastError, LastSeen) = (TargetState.Connected, 0, null, since);
         Successes++;
         Failures.Clear();

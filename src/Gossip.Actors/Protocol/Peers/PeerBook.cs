@@ -161,6 +161,7 @@ public sealed class PeerBook(
         {
             // From now on it is dialled for ever.
             _targets[target.Address].Record = null;
+            _targets[target.Address].Peer ??= target.Peer;
         }
     }
 
@@ -173,9 +174,10 @@ public sealed class PeerBook(
         }
 
         // A second link may replace the first, and ends what is under way there.
-        if (_links.Values.FirstOrDefault(l => target.IsAt(l.Peer)) is (not null, var since))
+        if (_links.Values.FirstOrDefault(l => target.IsAt(l.Peer)) is ({ } peer, var since)
+            && (target.Wanted ?? peer.Did) == peer.Did)
         {
-            target.Reach(since);
+            target.Reach(peer, since);
             return;
         }
 
@@ -241,7 +243,7 @@ public sealed class PeerBook(
 
         foreach (var target in TargetsAt(peer))
         {
-            target.Reach(now.UnixMilliseconds);
+            target.Reach(peer, now.UnixMilliseconds);
         }
     }
 

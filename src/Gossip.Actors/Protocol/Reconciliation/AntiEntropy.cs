@@ -346,15 +346,10 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         var (id, did, method) = asked;
         var links = _peers
             .Where(p => p.Value.Topics.Count > 0 && (did is null || p.Value.Did.Equals(did)))
-            .Select(p => p.Key)
-            .ToArray();
+            .Select(p => p.Key).ToArray();
         var call = new Call(
             id, method, [.. links], [.. links.Where(link => _rounds.ContainsKey((link, true)))]);
-        foreach (var link in links)
-        {
-            Begin(link, now, outbox, method);
-        }
-
+        Array.ForEach(links, link => Begin(link, now, outbox, method));
         _calls.Add(call);
         FinishIfDone(call, outbox);
     }
@@ -370,7 +365,8 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
 
     /// <summary>
     /// A caller that waits for rounds with some links. With the <c>Busy</c> ones a round ran when
-    /// it asked; that compares what was held before, so the caller waits for the one after it.
+    /// it asked; that compares what was held before, so the caller waits for the one after it,
+    /// unless the peer does not answer.
     /// </summary>
     private sealed record Call(CallId Id, string? Method, HashSet<Link> Waiting, HashSet<Link> Busy)
     {

@@ -40,6 +40,10 @@ internal sealed class PeerOffers
     public bool IsIdle => Running is not null
         || (Offers.Count == 0 && Proofs.Count == 0 && Probes.Count == 0 && Speculative.IsEmpty);
 
+    /// <summary>Whether the running request wants any of these slots.</summary>
+    public bool IsAsked(LogId log, IntervalSet slots) =>
+        Running?.Overlaps([WantedEntries.EntriesOf(log, slots)]) == true;
+
     public bool IsOverdue(TimeSpan now) =>
         Running is { IsSmall: true } pull && now >= pull.LateAt;
 

@@ -69,22 +69,23 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     }
 
     /// <summary>
-    /// Records what the peer holds, to be requested at once. But where entries are large, those
-    /// after the last one here are most likely still being pushed, and a copy would only slow that
-    /// down: they wait. False then.
+    /// Records what a peer holds, to be requested at once; but see <see cref="WaitOf"/>.
     /// </summary>
-    public bool Offer(Link link, LogDigest digest, ClockReading now, Outbox outbox)
+    public void Offer(Offer offer, ClockReading now, Outbox outbox)
     {
-        var wait = options.Times.PullGrace * ((topic.RecentEntryBytes ?? 0) / BytesPerGrace);
-        var last = topic.Logs.GetValueOrDefault(digest.Log)?.Holdings.Last ?? Dot.SeqMax;
-        var waits = options.Push && wait > TimeSpan.Zero && digest.Holdings.Last > last;
-        _sources.GetValueOrDefault(link)?.Add(digest, waits ? last : Dot.SeqMax, topic);
-        if (waits && _large.Add(now.Elapsed + wait, link, digest))
+        var wait = WaitOf(offer);
+        if (wait == TimeSpan.Zero)
+        {
+            Accept(offer, outbox);
+            return;
+        }
+
+        var last = topic.Logs[offer.Digest.Log].Holdings.Last;
+        _sources.GetValueOrDefault(offer.Link)?.Add(offer.Digest, last, topic);
+        if (_large.Add(now.Elapsed + wait, offer))
         {
             outbox.After(wait, new Signal.PullDue(topic.Id));
         }
-
-        return !waits;
     }
 
     /// <summary>Requests a log's closure proof, and revocations past its end.</summary>
@@ -92,10 +93,11 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         _sources.GetValueOrDefault(link)?.Proofs[log] = 0;
 
     /// <summary>
-    /// Records an announced head; the author's own push gets a moment to arrive first.
+    /// Records an announced head; the author's own push gets a moment to arrive first. A round
+    /// makes up for heads that find no room.
     /// </summary>
     public void OfferLater(Link link, LogDigest digest, ClockReading now) =>
-        _heads.Add(now.Elapsed + options.Times.PullGrace, link, digest);
+        _heads.Add(now.Elapsed + options.Times.PullGrace, new(link, digest, IsHead: true));
 
     /// <summary>
     /// Requests headers between a slot that differs from ours and the last one known to be equal.
@@ -137,9 +139,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// <summary>True while a peer offers any of these slots or has still to answer for them.
     /// </summary>
     public bool IsAwaited(LogId log, IntervalSet slots) => _sources.Any(s =>
-        s.Value.Speculative.Has(log, slots)
-        || (s.Value.Running?.Wants.Any(
-            w => w.Log == log && !w.Entries.Intersect(slots).IsEmpty) ?? false)
+        s.Value.Speculative.Has(log, slots) || s.Value.IsAsked(log, slots)
         || (!IsPassedOver(s.Key) && s.Value.Offers.TryGetValue(log, out var offered)
             && !offered.Intersect(slots).IsEmpty));
 
@@ -147,11 +147,8 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// </summary>
     public (long Offered, Link? Asked) Trace(Dot dot) => (
         _sources.Values.Max(s => s.Offers.TryGetValue(dot.Log, out var o) ? o.Last : (long?)0) ?? 0,
-        _sources
-            .Where(s => s.Value.Running?.Wants.Any(
-                w => w.Log == dot.Log && w.Entries.Contains(dot.Seq)) ?? false)
-            .Select(s => (Link?)s.Key)
-            .FirstOrDefault());
+        _sources.Where(s => s.Value.IsAsked(dot.Log, IntervalSet.Of([new(dot.Seq, dot.Seq)])))
+            .Select(s => (Link?)s.Key).FirstOrDefault());
 
     /// <summary>Whether a peer announced what is requested of this log, outside any round.
     /// </summary>
@@ -161,7 +158,16 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// <summary>Sends the requests that are possible now.</summary>
     public void Ask(ClockReading now, Outbox outbox)
     {
-        EndWaits(now, outbox);
+        while (_heads.TakeDue(now.Elapsed) is { } head)
+        {
+            Offer(head, now, outbox);
+        }
+
+        while (_large.TakeDue(now.Elapsed) is { } offer)
+        {
+            Accept(offer, outbox);
+        }
+
         if (Array.TrueForAll(_offers, offers => offers.IsIdle))
         {
             return; // Called for every signal.
@@ -202,27 +208,30 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         }
     }
 
-    private void EndWaits(ClockReading now, Outbox outbox)
+    /// <summary>
+    /// Time for which the slots after the last one here are left to their push. Large entries are
+    /// long on their way, and a copy would only slow them down. Not so a policy, which comes first;
+    /// a closed log, whose end would be taken for lost; and a head of the peer that pushes: it came
+    /// the same way, so the push was dropped.
+    /// </summary>
+    private TimeSpan WaitOf(Offer offer)
     {
-        while (_heads.TakeDue(now.Elapsed) is var (_, link, digest))
-        {
-            // The head of the peer that pushes the log comes the same way: its push was dropped.
-            if (lanes.SourceOf(digest.Log)?.Link == link || Offer(link, digest, now, outbox))
-            {
-                Miss(link, digest, outbox);
-            }
-        }
-
-        while (_large.TakeDue(now.Elapsed) is var (_, link, digest))
-        {
-            Miss(link, digest, outbox);
-        }
+        var (link, digest, isHead) = offer;
+        var wait = options.Times.PullGrace * ((topic.RecentEntryBytes ?? 0) / BytesPerGrace);
+        var waitMax = options.Times.RoundTimeout / 4;
+        var isPushed = options.Push && !_large.IsFull
+            && topic.Logs.TryGetValue(digest.Log, out var state)
+            && digest.Holdings.Last > state.Holdings.Last
+            && (digest.ClosedAt ?? state.ClosedAt) is null && !topic.IsPolicyLog(digest.Log)
+            && !(isHead && lanes.SourceOf(digest.Log)?.Link == link);
+        return !isPushed ? TimeSpan.Zero : wait < waitMax ? wait : waitMax;
     }
 
-    private void Miss(Link link, LogDigest digest, Outbox outbox)
+    private void Accept(Offer offer, Outbox outbox)
     {
+        var (link, digest, isHead) = offer;
         _sources.GetValueOrDefault(link)?.Add(digest, Dot.SeqMax, topic);
-        if (!Lacking(digest.Log, digest.Holdings.Held).IsEmpty)
+        if (isHead && !Lacking(digest.Log, digest.Holdings.Held).IsEmpty)
         {
             _sources.GetValueOrDefault(link)?.Announced.Add(digest.Log);
             lanes.Miss(link, digest, outbox);

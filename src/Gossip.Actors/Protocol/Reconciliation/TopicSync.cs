@@ -6,29 +6,18 @@ namespace Gossip.Actors.Protocol;
 /// Synchronises one topic with peers: requests what they showed and we lack, answers their
 /// requests, and reports when all that a round showed is held.
 /// </summary>
-internal sealed class TopicSync
+internal sealed class TopicSync(
+    TopicState topic, GossipOptions options, EntryIngest ingest, Lanes lanes, EntryRefetch refetch)
 {
-    private readonly TopicState _topic;
-    private readonly GossipOptions _options;
-    private readonly EntryIngest _ingest;
-    private readonly Lanes _lanes;
-    private readonly EntryRefetch _refetch;
     private readonly SortedDictionary<Link, Did> _subscribers = [];
     private readonly SortedDictionary<(Link Link, bool IsOurs), RoundCatchUp> _catchUps = [];
+    private readonly UnavailableSlotSearch _unavailable =
+        new(2 * options.Times.RoundInterval, topic);
+
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
-    private readonly UnavailableSlotSearch _unavailable;
 
-    public TopicSync(
-        TopicState topic, GossipOptions options, EntryIngest ingest, Lanes lanes,
-        EntryRefetch refetch)
-    {
-        _refetch = refetch;
-        (_topic, _options, _ingest, _lanes) = (topic, options, ingest, lanes);
-        _unavailable = new(2 * options.Times.RoundInterval, topic);
-        Pulls = new(topic, options, lanes) { IsPassedOver = IsPassedOver };
-    }
-
-    public PullScheduler Pulls { get; }
+    public PullScheduler Pulls =>
+        field ??= new(topic, options, lanes) { IsPassedOver = IsPassedOver };
 
     /// <summary>The links whose peers carry this topic.</summary>
     public IReadOnlyCollection<Link> Subscribers => _subscribers.Keys;
@@ -49,11 +38,11 @@ internal sealed class TopicSync
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Refetch(_, var damaged):
-                _refetch.Ask(damaged, Subscribers, outbox);
+                refetch.Ask(damaged, Subscribers, outbox);
                 break;
             case Signal.Received(var link, _, GossipMessage.PullResponse said, var bytes)
                 when said.Request == EntryRefetch.Request:
-                _refetch.Take(said.Entries, outbox);
+                refetch.Take(said.Entries, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.Received(var link, _, GossipMessage.PullResponse said, var bytes):
@@ -93,7 +82,7 @@ internal sealed class TopicSync
             _unavailable.Meet(link, Pulls);
 
             // After a restart nothing else tells of the gaps that were there before.
-            Review(_topic.Logs.Keys, now, outbox);
+            Review(topic.Logs.Keys, now, outbox);
         }
         else
         {
@@ -142,13 +131,13 @@ internal sealed class TopicSync
         if (id is not { } round)
         {
             rows.ToList().ForEach(digest => Pulls.OfferLater(link, digest, now));
-            outbox.After(_options.Times.PullGrace, new Signal.PullDue(_topic.Id));
+            outbox.After(options.Times.PullGrace, new Signal.PullDue(topic.Id));
             return;
         }
 
-        rows.ToList().ForEach(digest => Pulls.Offer(link, digest, now, outbox));
+        rows.ToList().ForEach(digest => Pulls.Offer(new(link, digest, IsHead: false), now, outbox));
         _unavailable.Note(link, rows, now);
-        var catchUp = new RoundCatchUp(_topic, Pulls, link, round, rows);
+        var catchUp = new RoundCatchUp(topic, Pulls, link, round, rows);
         _catchUps[(link, round.IsOurs)] = catchUp;
         catchUp.Judge([.. catchUp.Open]);
         FinishIfDone(catchUp, outbox);
@@ -195,10 +184,10 @@ internal sealed class TopicSync
             return;
         }
 
-        _ingest.TakeHeaders(link, said.Headers, outbox);
-        var before = _topic.Next.Entries.Count;
-        _ingest.Take(link, said.Entries, said.Proofs, bytes, outbox);
-        _lanes.Take(link, [.. _topic.Next.Entries.Skip(before)], now, outbox);
+        ingest.TakeHeaders(link, said.Headers, outbox);
+        var before = topic.Next.Entries.Count;
+        ingest.Take(link, said.Entries, said.Proofs, bytes, outbox);
+        lanes.Take(link, [.. topic.Next.Entries.Skip(before)], now, outbox);
         Assess(link, pull, said, outbox);
     }
 
@@ -255,7 +244,7 @@ internal sealed class TopicSync
         var revocations = ImmutableArray.CreateBuilder<Entry>();
         foreach (var want in said.Wants)
         {
-            if (_topic.Logs.TryGetValue(want.Log, out var state))
+            if (topic.Logs.TryGetValue(want.Log, out var state))
             {
                 wants.Add(want with
                 {
@@ -269,13 +258,13 @@ internal sealed class TopicSync
                         proofs.Add(closure.Proof);
                     }
 
-                    revocations.AddRange(_topic.Policy.DisputedOf(state));
+                    revocations.AddRange(topic.Policy.DisputedOf(state));
                 }
             }
         }
 
         outbox.Add(new Effect.ServePull(
-            link, _topic.Id, said.Request, wants.DrainToImmutable(), proofs.DrainToImmutable())
+            link, topic.Id, said.Request, wants.DrainToImmutable(), proofs.DrainToImmutable())
         {
             Revocations = revocations.DrainToImmutable(),
         });
@@ -288,7 +277,7 @@ internal sealed class TopicSync
     {
         if (_unavailable.Review(changed, now))
         {
-            outbox.After(_unavailable.Patience, new Signal.PullDue(_topic.Id));
+            outbox.After(_unavailable.Patience, new Signal.PullDue(topic.Id));
         }
     }
 
@@ -297,7 +286,7 @@ internal sealed class TopicSync
         if (catchUp.IsDone)
         {
             _catchUps.Remove((catchUp.Link, catchUp.Round.IsOurs));
-            outbox.Tell(new Signal.CaughtUp(catchUp.Link, _topic.Id, catchUp.Round));
+            outbox.Tell(new Signal.CaughtUp(catchUp.Link, topic.Id, catchUp.Round));
         }
     }
 
@@ -305,6 +294,6 @@ internal sealed class TopicSync
         _restrictions.PassesOver(_subscribers[link], _subscribers.Values);
 
     private bool IsHeld(Entry entry) =>
-        _topic.Logs.TryGetValue(entry.Header.Log, out var state)
+        topic.Logs.TryGetValue(entry.Header.Log, out var state)
         && state.Holds(entry.Header.Seq);
 }
