@@ -44,7 +44,8 @@ internal sealed class GossipProcess : IDisposable
 
         if (arguments is ["seed" or "member", ..])
         {
-            // How long a stop takes on a busy machine is no test's business.
+            // How long a stop or an acknowledgement takes on a busy machine is no test's business.
+            start.Environment["GOSSIP_TIMES_ACKS_TIMEOUT"] = "1 m";
             start.Environment["GOSSIP_TIMES_STOP_TIMEOUT"] = "1 m";
         }
 

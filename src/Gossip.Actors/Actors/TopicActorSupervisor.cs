@@ -231,14 +231,13 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         if (resume.Skip && failedAt is { } position)
         {
             _beginning = _beginning with { Skipped = (position, resume.Done) };
-        }
-        else
-        {
-            _beginning = resume.Skip ? new(IsAnew: true) : _beginning;
-            resume.Done.SetResult();
+            Begin();
+            return;
         }
 
+        _beginning = resume.Skip ? new(IsAnew: true) : _beginning;
         Begin();
+        resume.Done.SetResult(); // Only now does the caller no longer find it parked.
     }
 
     private static string ErrorOf(Exception fault) => $"{fault.GetType().Name}: {fault.Message}";

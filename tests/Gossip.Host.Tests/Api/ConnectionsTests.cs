@@ -141,7 +141,7 @@ public sealed class ConnectionsTests
     public async Task A_head_that_does_not_end_is_cut_off()
     {
         await using var rig = await ApiRig.StartAsync(
-            new() { HeadTimeout = TimeSpan.FromMilliseconds(100) });
+            new() { HeadTimeout = TimeSpan.FromSeconds(5) }); // It holds for the test's client too.
         Assert.Contains("408", await rig.RawAsync("GET /status HT"), StringComparison.Ordinal);
         await Cluster.UntilAsync(
             async () => await rig.RejectedAsync("slow") == 1, () => "not counted");

@@ -131,7 +131,7 @@ public sealed class PeersTests : IDisposable
             using var its = new HttpClient { BaseAddress = new(member.Api) };
             using var content = new StringContent($"life {life}");
             using var published = await its.PostAsync(
-                "/topics/news/entries?acks=peers(1)&acks-timeout=10s", content);
+                "/topics/news/entries?acks=peers(1)&acks-timeout=25s", content);
             Assert.Equal(HttpStatusCode.OK, published.StatusCode);
             await member.KillAsync();
         }

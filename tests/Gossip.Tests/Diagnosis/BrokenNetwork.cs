@@ -62,7 +62,9 @@ public sealed class BrokenNetwork : IAsyncLifetime
             },
             Relay, Outsider, Faulty, blocked, gone);
         await Cluster.UntilAsync(
-            () => Task.FromResult(Author.Status().PeersConnected == 5), () => "not connected");
+            async () => Author.Status().PeersConnected == 5
+                && (await Cluster.StatusAsync(Author)).Lags.Length == 5,
+            () => "not connected, or not subscribed");
         await _cluster.StopAsync(gone);
         await Author.BlockAsync(Blocked, "noisy", Go);
         First = await Author.PublishAsync(Cluster.Topic, "first"u8.ToArray(), Go);

@@ -143,7 +143,20 @@ public sealed class MisconductTests
     }
 
     [Fact]
-    public async Task A_pardon_lets_in_again_and_time_does_too()
+    public async Task A_pardon_lets_in_again()
+    {
+        await using var siege = await Siege.BeginAsync();
+        var keys = P256Signer.Generate();
+        await OffendAsync(siege.Target, keys);
+        await StandsAsync(siege.Target, keys, ReputationLevel.Banned);
+        var before = await siege.Target.PardonAsync(keys.Self, Go);
+        Assert.Equal(ReputationLevel.Banned, before.Level);
+        await StandsAsync(siege.Target, keys, ReputationLevel.Good);
+        await (await HostilePeer.MeetAsync(siege.Target, keys)).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Time_lets_in_again()
     {
         await using var siege = await Siege.BeginAsync(o => o with
         {
@@ -155,12 +168,6 @@ public sealed class MisconductTests
             },
         });
         var keys = P256Signer.Generate();
-        await OffendAsync(siege.Target, keys);
-        var before = await siege.Target.PardonAsync(keys.Self, Go);
-        Assert.Equal(ReputationLevel.Banned, before.Level);
-        await StandsAsync(siege.Target, keys, ReputationLevel.Good);
-        await (await HostilePeer.MeetAsync(siege.Target, keys)).DisposeAsync();
-
         await OffendAsync(siege.Target, keys);
         await StandsAsync(siege.Target, keys, ReputationLevel.Good);
         await (await HostilePeer.MeetAsync(siege.Target, keys)).DisposeAsync();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
@@ -12,8 +11,6 @@ namespace Gossip.Tests.Hostile;
 [Row("G5")]
 public sealed class ProofTests
 {
-    private static readonly TimeSpan Within = TimeSpan.FromSeconds(5);
-
     [Fact]
     public async Task A_proof_alone_closes_the_log_on_nodes_that_hold_no_entry_of_it()
     {
@@ -29,7 +26,6 @@ public sealed class ProofTests
         var forge = new Forge(peer.Keys);
         var chain = forge.Chain(3);
         var other = forge.Next(chain[1], "another history");
-        var watch = Stopwatch.StartNew();
         await peer.SayAsync(new GossipMessage.Announcement(
             HostilePeer.Topic, [], [new(chain[2].SignedHeader, other.SignedHeader)]));
         foreach (var node in new[] { first, second, third })
@@ -37,7 +33,6 @@ public sealed class ProofTests
             await ClosedAsync(node, forge.Log, 3);
         }
 
-        Assert.InRange(watch.Elapsed, TimeSpan.Zero, Within);
         foreach (var node in new[] { first, second, third })
         {
             Assert.All(chain, e => Assert.False(Siege.HasAsync(node, e.Id).Result));

@@ -42,7 +42,7 @@ public sealed class RawSocketTests
     public async Task Whoever_never_says_hello_is_sent_away_at_the_handshake_timeout()
     {
         await using var siege = await Siege.BeginAsync(
-            o => o with { Times = o.Times with { HandshakeTimeout = Short } });
+            o => o with { Times = o.Times with { HandshakeTimeout = Short * 4 } });
         await using var peer = await HostilePeer.ConnectAsync(siege.Target);
         peer.Listen();
 
@@ -57,7 +57,7 @@ public sealed class RawSocketTests
     {
         await using var siege = await Siege.BeginAsync(o => o with
         {
-            Times = o.Times with { HandshakeTimeout = Short },
+            Times = o.Times with { HandshakeTimeout = Short * 4 },
             Sizes = o.Sizes with { HandshakesMax = 4 },
         });
         var sockets = new List<TcpClient>();

@@ -56,7 +56,7 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
             Topics = [Topic],
             Cluster = false,
             Discovery = new() { Exchange = false }, // A test says who is connected with whom.
-            Times = new() { RoundInterval = TimeSpan.FromMilliseconds(200) },
+            Times = new() { RoundInterval = TimeSpan.FromSeconds(0.2), AcksTimeout = Deadline },
         };
         options = Tune(name, with is null ? options : with(options));
         var parts = new GossipDependencies { Akka = Akka, Messages = Messages, Store = store };
@@ -132,6 +132,11 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
             },
             () => string.Join("; ", statuses.Select(s => $"{s.Statistics.Payloads} {s.Root}")));
     }
+
+    /// <summary>Runs rounds until so many peers share a topic, and all were equal.</summary>
+    public static Task CompareAsync(GossipNode node, int peers) => UntilAsync(
+        async () => (await node.SyncAsync(null, default)).Count(round => round.IsEqual) == peers,
+        () => $"not equal with {peers} peers");
 
     public static async Task UntilAsync(Func<Task<bool>> condition, Func<string> describe)
     {

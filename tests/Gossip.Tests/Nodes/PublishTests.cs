@@ -89,11 +89,11 @@ public sealed class PublishTests
         var b = await cluster.StartAsync("b", null, a);
         await Cluster.PublishAsync(a, "first");
         await Cluster.ConvergeAsync(1, a, b);
-        var options = new PublishOptions
-        {
-            Acks = Acks.Peers(2),
-            AcksTimeout = TimeSpan.FromSeconds(1),
-        };
+
+        // A retry: that b holds the entry is known before the time begins to run.
+        var options = new PublishOptions { Acks = Acks.Peers(1), Key = new("second") };
+        await a.PublishAsync(Cluster.Topic, Payloads("second"), options, Go);
+        options = options with { Acks = Acks.Peers(2), AcksTimeout = TimeSpan.FromSeconds(0.1) };
         var missing = await Assert.ThrowsAsync<AcknowledgementException>(
             () => a.PublishAsync(Cluster.Topic, Payloads("second"), options, Go));
         Assert.Equal("acks-missing", missing.Code);

@@ -25,8 +25,14 @@ public sealed class RevokedLogTests
             await owner.Policies.InviteAsync(topic.Name, node.Did, new(), Go);
         }
 
-        await Cluster.UntilAsync(
-            async () => (await StatusAsync(ann, topic)).Policy!.MayWrite, () => "not invited");
+        // Each has to know of the other before the owner goes.
+        foreach (var node in new[] { ann, bob })
+        {
+            await Cluster.UntilAsync(
+                async () => (await StatusAsync(node, topic)).Policy!.Members.Length == 2,
+                () => "not both invited");
+        }
+
         await PublishAsync(ann, topic, "seen");
         await HoldsAsync(owner, topic, 1);
 

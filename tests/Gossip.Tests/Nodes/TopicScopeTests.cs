@@ -50,7 +50,7 @@ public sealed class TopicScopeTests
         await Cluster.ConvergeAsync(nodes.Count, [.. nodes]);
         foreach (var node in nodes)
         {
-            Assert.Equal(nodes.Count - 1, (await node.SyncAsync(null, Go)).Length);
+            await Cluster.CompareAsync(node, nodes.Count - 1);
         }
 
         Assert.Equal(["01", "01", "23", "23", "4"], await HeldAsync(Regional));
@@ -89,7 +89,7 @@ public sealed class TopicScopeTests
         await Cluster.UntilAsync(
             async () => !(await near.ReadAsync(topic.Name, 0, 1, Go)).IsEmpty,
             () => "nothing came");
-        Assert.Equal(2, (await far.SyncAsync(null, Go)).Length);
+        await Cluster.CompareAsync(far, 2);
         Assert.Empty(await far.ReadAsync(topic.Name, 0, 1, Go));
 
         var refused = await Assert.ThrowsAsync<GossipException>(async () =>

@@ -9,19 +9,21 @@ public static class AcknowledgeSample
     {
         await using var seed = await Samples.StartAsync(stop);
         await using var member = await Samples.StartAsync(stop, seed);
+        var patient = new PublishOptions { Acks = Acks.Peers(1), Key = new("order-17") };
         var receipts = await seed.PublishAsync(
-            Samples.Topic, [Samples.Text("important")], new() { Acks = Acks.Peers(1) }, stop);
+            Samples.Topic, [Samples.Text("important")], patient, stop);
         await output.WriteLineAsync(
             $"held by the member: {receipts[0].Holders.Contains(member.Did)}");
 
-        var impatient = new PublishOptions
+        // With the same key nothing is written again: this asks more of the same entry.
+        var impatient = patient with
         {
             Acks = Acks.Peers(2),
             AcksTimeout = TimeSpan.FromMilliseconds(100),
         };
         try
         {
-            await seed.PublishAsync(Samples.Topic, [Samples.Text("too much")], impatient, stop);
+            await seed.PublishAsync(Samples.Topic, [Samples.Text("important")], impatient, stop);
         }
         catch (AcknowledgementException missing)
         {

@@ -77,9 +77,9 @@ internal sealed class PartitionDetector(TimeSpan threshold)
         {
             silence.IsSuspected = true;
             outbox.Count(Counter.PartitionsSuspected);
+            Show(outbox); // Before the event: who hears it finds it in the status.
             outbox.Add(new Effect.RaiseEvent(
                 new NodeEvent.PartitionSuspected(peer, silence.Since.UnixMilliseconds)));
-            Show(outbox);
         }
     }
 
@@ -89,9 +89,9 @@ internal sealed class PartitionDetector(TimeSpan threshold)
         if (_silent.Remove(peer, out var silence))
         {
             outbox.Count(Counter.PartitionsHealed);
+            Show(outbox);
             outbox.Add(new Effect.RaiseEvent(
                 new NodeEvent.PartitionHealed(peer, now.Elapsed - silence.Since.Elapsed)));
-            Show(outbox);
         }
     }
 

@@ -7,6 +7,9 @@ internal static class CommitReport
     public static void Acknowledge(
         PendingCommit stored, PublishDeduplication deduplication, Outbox outbox)
     {
+        // Before the answers: a caller then finds its publish counted.
+        outbox.Count(Counter.PayloadsPublished, stored.Publishes.Sum(p => p.Entry.PayloadCount));
+        outbox.Count(Counter.EntriesPublished, stored.Publishes.Count);
         foreach (var (publish, place) in stored.Published())
         {
             deduplication.Acknowledge(publish, place, outbox);
@@ -17,8 +20,6 @@ internal static class CommitReport
             outbox.Add(new Effect.Acknowledge(call, ends));
         }
 
-        outbox.Count(Counter.PayloadsPublished, stored.Publishes.Sum(p => p.Entry.PayloadCount));
-        outbox.Count(Counter.EntriesPublished, stored.Publishes.Count);
         if (stored.Placements.Count > 0)
         {
             outbox.Add(new Effect.ReportDelivered([.. stored.Placements]));

@@ -53,7 +53,7 @@ internal static class HttpRows
             s.Http with { Certificate = tls.Certificate, CertificateKey = tls.Key },
             rig => SilentAsync(rig, "", Long))),
         new("http.head-timeout", "100 ms", "cut off", s => AskAsync(s.Http, rig =>
-            SilentAsync(rig, "GET / HT", 9))),
+            SilentAsync(rig, "GET / HT", s.Http.HeadTimeout.TotalSeconds < 1 ? Long : 3))),
         new("http.keep-alive-timeout", "100 ms", "cut off", s => AskAsync(s.Http, rig =>
             SilentAsync(rig, "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n", Long))),
         new("http.head-bytes-max", "1 KiB", "RequestHeaderFieldsTooLarge", s =>
@@ -84,7 +84,8 @@ internal static class HttpRows
             })),
         new("http.rate-bytes-min", "1048576", "cut off", s => AskAsync(
             s.Http with { RateGrace = TimeSpan.FromSeconds(2) },
-            rig => SilentAsync(rig, Post(200_000), Long, TimeSpan.FromMilliseconds(100)))),
+            rig => SilentAsync(
+                rig, Post(200_000) + new string('x', 1000), Long, TimeSpan.FromSeconds(0.1)))),
         new("http.rate-grace", "60 s", "still there", s => AskAsync(s.Http, rig =>
             SilentAsync(rig, Post(4000), Long))),
         new("http.requests-per-second", "1", "few of 60", s => AskAsync(
