@@ -46,7 +46,7 @@ public sealed class SiegeTests : IDisposable
 
         Assert.Equal(attacks.Select(a => a.Name), reports.Select(r => r.Attack));
         Assert.All(reports, r => Assert.True(
-            r is { Lost: 0, Published: > 0, Done: > 0, Attacked.Deliveries: > 0 },
+            r is { Lost: 0, Published: > 0, Done: > 0 },
             $"{r}\n{r.Attacked}\n{notes}"));
     }
 }

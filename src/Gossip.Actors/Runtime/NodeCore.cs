@@ -231,8 +231,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _isStopping, 1) == 0)
         {
-            await StopAsync().ConfigureAwait(false);
-            _stopped.SetResult();
+            _ = StopAsync().ContinueWith(_stopped.SetFromTask, TaskScheduler.Default);
         }
 
         await _stopped.Task.ConfigureAwait(false);

@@ -10,7 +10,6 @@ namespace Gossip.Adversary.Connections;
 /// <summary>A good handshake and opening, and then no hello that a node could accept.</summary>
 internal static class FrameCases
 {
-    private static readonly TimeSpan Trickle = TimeSpan.FromMilliseconds(1);
     private static readonly TopicId Topic = TopicId.OfPublic(new("news"));
 
     public static IEnumerable<ConnectionCase> All =>
@@ -75,7 +74,6 @@ internal static class FrameCases
             foreach (var part in s.Introduction().Chunk(1))
             {
                 await s.Tls.SendAsync(part);
-                await Task.Delay(Trickle, TimeProvider.System);
             }
         }),
     ];

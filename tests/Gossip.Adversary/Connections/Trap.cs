@@ -21,8 +21,8 @@ internal sealed class Trap : IDisposable
     /// <summary>The next dial; what waited from before is sent away.</summary>
     public async Task<Ending> AnswerAsync(Func<Socket, CancellationToken, Task<Ending>> answerAsync)
     {
+        await _turn.WaitAsync();
         using var late = new CancellationTokenSource(Patience, TimeProvider.System);
-        await _turn.WaitAsync(late.Token);
         try
         {
             while (_listener.Pending())

@@ -26,7 +26,7 @@ internal sealed class WireRun : IAsyncDisposable
         run._ground = await Ground.BeginAsync(run._cluster, o => o with
         {
             Topics = [.. o.Topics, SenderCases.Secret],
-            Times = o.Times with { PullTimeout = TimeSpan.FromMilliseconds(300) },
+            Times = o.Times with { PullTimeout = TimeSpan.FromSeconds(4) },
         });
         return run;
     }

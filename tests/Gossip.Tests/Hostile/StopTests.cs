@@ -1,7 +1,10 @@
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Tests.Hostile;
 
@@ -9,6 +12,35 @@ namespace Gossip.Tests.Hostile;
 public sealed class StopTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task A_stop_whose_actors_outlast_its_timeout_answers_callers_and_ends()
+    {
+        using var keys = P256Signer.Generate();
+        var signer = new SlowSigner(keys);
+        var options = new GossipOptions
+        {
+            Listen = null,
+            Discovery = new() { Exchange = false },
+            Topics = [Cluster.Topic],
+            Times = new() { StopTimeout = TimeSpan.FromMilliseconds(100) },
+        };
+        var transport = new MemoryTransport(
+            new(), "node", keys.Self, options.Times, options.Sizes, TimeProvider.System);
+        var parts = new GossipDependencies { Signer = signer, Transport = transport };
+        var node = await GossipNode.StartAsync(
+            options, parts, NullLoggerFactory.Instance, TimeProvider.System, default);
+        var publishing = Cluster.PublishAsync(node, "held up");
+        await signer.Asked.Task.WaitAsync(Deadline);
+
+        var stopping = node.DisposeAsync().AsTask();
+        var refused = await Record.ExceptionAsync(() => publishing.WaitAsync(Deadline));
+        signer.Ready.SetResult();
+
+        Assert.Equal("stopped", Assert.IsType<GossipException>(refused).Code);
+        await stopping.WaitAsync(Deadline);
+        await node.DisposeAsync().AsTask().WaitAsync(Deadline);
+    }
 
     [Theory]
     [InlineData(8192)]
@@ -74,5 +106,26 @@ public sealed class StopTests
         {
             return e.Code;
         }
+    }
+
+    /// <summary>Holds up the actor that signs, as a slow key store would.</summary>
+    private sealed class SlowSigner(ISigner keys) : ISigner
+    {
+        public TaskCompletionSource Asked { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Ready { get; } = new();
+
+        public Did Self => keys.Self;
+
+        public byte[] Sign(EntryId id)
+        {
+            Asked.TrySetResult();
+            Ready.Task.Wait();
+            return keys.Sign(id);
+        }
+
+        public bool Verify(Did author, EntryId id, ReadOnlySpan<byte> signature) =>
+            keys.Verify(author, id, signature);
     }
 }

@@ -60,10 +60,10 @@ public sealed class RestartingActorTests : TestKit
             _node.Router.TellOne(AntiEntropy, new Signal.RoundDue(i));
         }
 
-        ExpectMsg<Signal.Started>();
+        ExpectMsg<Signal.Started>(TimeSpan.FromMinutes(1));
         for (var i = 0; i < 500; i++)
         {
-            Assert.Equal(i, ExpectMsg<Signal.RoundDue>().Round);
+            Assert.Equal(i, ExpectMsg<Signal.RoundDue>(TimeSpan.FromMinutes(1)).Round);
         }
 
         Assert.Empty(restated);
@@ -82,9 +82,8 @@ public sealed class RestartingActorTests : TestKit
         });
         _node.Router.TellOne(AntiEntropy, Due);
 
-        await UntilAsync(() => Volatile.Read(ref restated) == 1);
+        await UntilAsync(() => Volatile.Read(ref restated) == 1 && !_actors.Faults.Any());
         Assert.Equal([(1, null), (2, "it broke")], generations);
-        Assert.Empty(_actors.Faults);
         Assert.Equal(1, _outputs.Status.Counters["restarts"]);
     }
 

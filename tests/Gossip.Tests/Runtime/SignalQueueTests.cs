@@ -18,7 +18,7 @@ public sealed class SignalQueueTests : TestKit
         var queue = new SignalQueue(2, Sys.EventStream);
         var frame = new Signal.Frame(new(1), new byte[1]);
         Tell(queue, frame, frame, frame);
-        Assert.Same(frame, ExpectMsg<AllDeadLetters>().Message);
+        Assert.Same(frame, ExpectMsg<AllDeadLetters>(TimeSpan.FromMinutes(1)).Message);
         Assert.Equal([frame, frame], Read(queue));
     }
 

@@ -18,24 +18,29 @@ public sealed class TcpTransportTests : TransportContract
         new TcpTransport(keys, times ?? Times, Sizes, TimeProvider.System);
 
     [Fact]
-    public async Task Half_open_connections_delay_nobody_and_end_at_the_deadline()
+    public async Task Half_open_connections_delay_nobody()
     {
-        var times = Times with { HandshakeTimeout = TimeSpan.FromSeconds(3) };
+        // Their deadline lies after that of the test: they cannot hold every place until then.
+        var times = Times with { HandshakeTimeout = TimeSpan.FromMinutes(10) };
         await using var listener = await Transport(Other, times).ListenAsync(Free, Stop);
         var strangers = await Task.WhenAll(
             Enumerable.Range(0, Sizes.HandshakesMax + 6).Select(_ => KnockAsync(listener)));
 
-        // Sooner than the strangers' own deadline: they cannot hold every place until then.
-        var patience = Times with { HandshakeTimeout = TimeSpan.FromSeconds(2.9) };
-        await using var dialled = await Transport(One, patience).DialAsync(listener.Address, Stop);
+        await using var dialled = await Transport(One).DialAsync(listener.Address, Stop);
         await using var accepted = await listener.AcceptAsync(Stop);
 
         Assert.Equal(One.Self, accepted.Peer);
-        foreach (var stranger in strangers)
-        {
-            await ExpectHangupAsync(stranger);
-            stranger.Dispose();
-        }
+        Array.ForEach(strangers, stranger => stranger.Dispose());
+    }
+
+    [Fact]
+    public async Task A_half_open_connection_ends_at_the_deadline()
+    {
+        var times = Times with { HandshakeTimeout = TimeSpan.FromMilliseconds(200) };
+        await using var listener = await Transport(Other, times).ListenAsync(Free, Stop);
+        using var stranger = await KnockAsync(listener);
+
+        await ExpectHangupAsync(stranger);
     }
 
     [Fact]

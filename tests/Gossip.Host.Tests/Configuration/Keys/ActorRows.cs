@@ -63,7 +63,7 @@ internal static class ActorRows
             var time = new Bench.RecordingTime();
             var store = DispatchProxy.Create<IEntryStore, Forgetful>();
             await WithActorAsync(
-                s, new() { Answers = true }, new(store, time),
+                Bench.WithoutRounds(s), new() { Answers = true }, new(store, time),
                 _ => time.Saw(TimeSpan.FromMilliseconds(77))
                     || time.Saw(new GossipTimeoutOptions().ActorRetry),
                 _ => "");

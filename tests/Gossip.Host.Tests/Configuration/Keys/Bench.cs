@@ -4,6 +4,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Wire;
+using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
 
@@ -66,6 +67,16 @@ internal static class Bench
     {
         public override double NextDouble() => 0.5;
     }
+
+    /// <summary>The first round comes after a random time: it could be any that is looked for.
+    /// </summary>
+    public static Settings WithoutRounds(Settings s) => s with
+    {
+        Options = s.Options with
+        {
+            Times = s.Options.Times with { RoundInterval = TimeSpan.FromHours(1) },
+        },
+    };
 
     /// <summary>Remembers how long every timer was to run.</summary>
     public sealed class RecordingTime : TimeProvider

@@ -114,17 +114,18 @@ internal static class NodeRows
         {
             using var enough = new CancellationTokenSource(
                 TimeSpan.FromMilliseconds(500), TimeProvider.System);
+            var stop = s.Options.Times.AcksTimeout.TotalSeconds < 1 ? default : enough.Token;
             try
             {
                 await node.PublishAsync(
-                    Cluster.Topic, Payloads(1), new() { Acks = Acks.Peers(1) }, enough.Token);
+                    Cluster.Topic, Payloads(1), new() { Acks = Acks.Peers(1) }, stop);
             }
             catch (Exception e) when (e is AcknowledgementException or OperationCanceledException)
             {
                 // Nobody is there to hold it.
             }
         })),
-        new("times.stop-timeout", "100 ms", "waits 75 ms", s => TimedAsync(s, 75, node =>
+        new("times.stop-timeout", "100 s", "waits 75000 ms", s => TimedAsync(s, 75_000, node =>
             node.DisposeAsync().AsTask())),
         new("times.write-timeout", "77 ms", "waits 77 ms", async s =>
         {
@@ -221,7 +222,7 @@ internal static class NodeRows
     {
         var time = new Bench.RecordingTime();
         await using var node = await GossipNode.StartAsync(
-            s.Options, NullLoggerFactory.Instance, time, default);
+            Bench.WithoutRounds(s).Options, NullLoggerFactory.Instance, time, default);
         await doAsync(node);
         return time.Saw(TimeSpan.FromMilliseconds(milliseconds))
             ? $"waits {milliseconds} ms"
