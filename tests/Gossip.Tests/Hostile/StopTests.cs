@@ -17,7 +17,8 @@ public sealed class StopTests
     public async Task A_stop_whose_actors_outlast_its_timeout_answers_callers_and_ends()
     {
         using var keys = P256Signer.Generate();
-        var signer = new SlowSigner(keys);
+        using var ready = new ManualResetEventSlim();
+        var signer = new SlowSigner(keys, ready);
         var options = new GossipOptions
         {
             Listen = null,
@@ -35,7 +36,7 @@ public sealed class StopTests
 
         var stopping = node.DisposeAsync().AsTask();
         var refused = await Record.ExceptionAsync(() => publishing.WaitAsync(Deadline));
-        signer.Ready.SetResult();
+        ready.Set();
 
         Assert.Equal("stopped", Assert.IsType<GossipException>(refused).Code);
         await stopping.WaitAsync(Deadline);
@@ -109,19 +110,17 @@ public sealed class StopTests
     }
 
     /// <summary>Holds up the actor that signs, as a slow key store would.</summary>
-    private sealed class SlowSigner(ISigner keys) : ISigner
+    private sealed class SlowSigner(ISigner keys, ManualResetEventSlim ready) : ISigner
     {
         public TaskCompletionSource Asked { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        public TaskCompletionSource Ready { get; } = new();
 
         public Did Self => keys.Self;
 
         public byte[] Sign(EntryId id)
         {
             Asked.TrySetResult();
-            Ready.Task.Wait();
+            ready.Wait();
             return keys.Sign(id);
         }
 
