@@ -9,6 +9,7 @@ using Gossip.Host.Api;
 using Gossip.Host.Commands;
 using Gossip.Tests;
 using Gossip.Tests.Hostile;
+using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Node;
@@ -171,6 +172,12 @@ public sealed class PeersTests : IDisposable
         await UntilAsync(node, peer => peer is { State: "connected", Member.Status: "up" });
         await RunAsync(ExitCode.Refused, "peers", "remove", member.Listen, "--api", api.Address);
 
+        // Up here says nothing of the member: one that has not read its welcome just joins again.
+        using var its = new HttpClient { BaseAddress = new(member.Api) };
+        await Cluster.UntilAsync(
+            async () => (await its.GetFromJsonAsync<JsonElement>("/peers"))
+                .GetProperty("cluster").GetString() == "up",
+            () => "it does not know that it is up");
         await member.SignalAsync("STOP");
         await UntilAsync(node, peer => peer.State != "connected");
         var removed = JsonDocument.Parse(await RunAsync(

@@ -39,7 +39,11 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
         // Larger than what failed: a small one fits the room that this left in the log.
         var tooMuch = new string('z', 200_000);
-        Assert.Contains(await TryPutAsync(keys, tooMuch), new[] { "store-full", "topic-busy" });
+
+        // The topic and the entities' actor restart on a full disk, and may be met doing so.
+        Assert.Contains(
+            await TryPutAsync(keys, tooMuch),
+            new[] { "store-full", "topic-busy", "entity-restarted" });
         Assert.Contains(small.Status().NotReady, r => r.Contains("No room is left"));
         Assert.NotEmpty(await Cluster.ReadAllAsync(small));
         await Siege.HoldsAsync(peer, acknowledged[^1]);
