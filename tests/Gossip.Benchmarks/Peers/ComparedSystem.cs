@@ -27,6 +27,7 @@ internal sealed record ComparedSystem(
         new("jetstream", "JetStream R3: files", () => new JetStreamWorker(), Brokers.NatsAsync),
         new("redis", "Redis stream, replica: files", () => new RedisWorker(), Brokers.RedisAsync),
         new("pubsub", "DistributedPubSub: nothing kept", () => new PubSubWorker()),
+        new("baseline", "Fsync, signatures, TLS alone", () => new BaselineWorker()),
     ];
 
     /// <summary>Publish calls that are open at once; null: many.</summary>
