@@ -115,7 +115,7 @@ internal sealed class SessionActor : MachineActor
         {
             case SessionMessage.WindowUpdate:
                 message.Discard();
-                if (_link.Extend(message.Body.Join()))
+                if (_link.Extend(message.Body.Join(), Node.Clock.Now.Elapsed))
                 {
                     Timers.Cancel(nameof(Stalled)); // The peer is slow, and not gone.
                 }

@@ -17,7 +17,7 @@ internal sealed partial class PeerLink(
     /// </summary>
     private const int InitialWindow = Wire.WireLimits.FrameBytesMin;
 
-    private readonly SendQueue _queue = new(sizes.SendQueueBytesMax);
+    private readonly SendQueue _queue = new(sizes.SendQueueBytesMax, sizes.BurstBytesMax);
     private readonly TaskCompletionSource _closed =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -26,6 +26,7 @@ internal sealed partial class PeerLink(
     private Association? _outbound;
     private Association? _inbound;
     private long _window = InitialWindow;
+    private long _inFlight;
     private volatile bool _isLost;
     private volatile bool _isSilent;
 
@@ -85,12 +86,18 @@ internal sealed partial class PeerLink(
     /// <summary>
     /// Adds the bytes of a window update, and sends what waited for them; false if nothing did.
     /// </summary>
-    public bool Extend(ReadOnlyMemory<byte> windowUpdate)
+    public bool Extend(ReadOnlyMemory<byte> windowUpdate, TimeSpan now)
     {
         var bytes = windowUpdate.Length == sizeof(long)
-            ? BinaryPrimitives.ReadInt64LittleEndian(windowUpdate.Span)
+            ? Math.Clamp(BinaryPrimitives.ReadInt64LittleEndian(windowUpdate.Span), 0, int.MaxValue)
             : 0;
-        _window = Math.Min(_window + Math.Max(bytes, 0), int.MaxValue);
+        _window = Math.Min(_window + bytes, int.MaxValue);
+
+        // The first update opens the window: it says nothing about the peer's speed.
+        var taken = Math.Min(bytes, _inFlight);
+        _inFlight -= taken;
+        _queue.NoteTaken(taken, now);
+
         var before = _window;
         while (_window > 0 && _queue.TryTake(onlyControl: false, out var next))
         {
@@ -165,7 +172,8 @@ internal sealed partial class PeerLink(
 
     private void Tell(SessionMessage message)
     {
-        _window -= Signal.Frame.CostOf(message.Body);
+        var cost = Signal.Frame.CostOf(message.Body);
+        (_window, _inFlight) = (_window - cost, _inFlight + cost);
         _recipient.Tell(message with { Link = this }, _session);
     }
 }

@@ -8,14 +8,24 @@ namespace Gossip.Actors.Remoting;
 /// busy publisher must still answer pulls. Each priority is bounded in bytes, so a slow peer costs
 /// no more memory and delays no other. Not thread-safe, except <see cref="MostBytes"/>.
 /// </summary>
-internal sealed class SendQueue(int bytesMax)
+/// <param name="bytesMax">Limit of each priority.</param>
+/// <param name="burstBytesMax">
+/// Most bytes of own entries beyond that, which a peer earns by taking as many. A dropped push
+/// leaves a gap that holds up all later entries until it is pulled, so a fast peer is waited for.
+/// On a slow line a long queue would only bring what the peer has pulled meanwhile.
+/// </param>
+internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
 {
+    /// <summary>Fades more slowly than a busy peer pauses: for up to a second.</summary>
+    private readonly DecayingScore _taken = new(halfLife: TimeSpan.FromSeconds(2));
+
     private readonly Queue<SessionMessage>[] _messages = [new(), new(), new()];
     private readonly long[] _bytes = new long[3];
+    private long _burstBytes;
     private bool _isRelayedNext;
 
-    /// <summary>Bytes in the fullest priority: each has its own limit.</summary>
-    public long MostBytes => _bytes.Max();
+    /// <summary>Bytes in the fullest priority, up to the limit that each has.</summary>
+    public long MostBytes => Math.Min(_bytes.Max(), bytesMax);
 
     public bool IsEmpty => _messages.All(queue => queue.Count == 0);
 
@@ -24,11 +34,7 @@ internal sealed class SendQueue(int bytesMax)
     {
         var index = (int)priority;
         var cost = CostOf(message);
-
-        // What others wrote leaves room for answers and heads: nobody sends those again by itself.
-        var max = priority == SendPriority.Relayed
-            && message.Name == nameof(GossipMessage.Announcement) ? bytesMax / 2 : bytesMax;
-        if (_bytes[index] > 0 && _bytes[index] + cost > max)
+        if (_bytes[index] > 0 && _bytes[index] + cost > LimitOf(message, priority))
         {
             return false;
         }
@@ -36,6 +42,13 @@ internal sealed class SendQueue(int bytesMax)
         _messages[index].Enqueue(message);
         _bytes[index] += cost;
         return true;
+    }
+
+    /// <summary>Notes that the peer has stored or refused so many bytes.</summary>
+    public void NoteTaken(long bytes, TimeSpan now)
+    {
+        _taken.Add(bytes, burstBytesMax, now);
+        _burstBytes = (long)_taken.At(now);
     }
 
     /// <summary>Takes the next message, or only a control message, by priority.</summary>
@@ -59,6 +72,16 @@ internal sealed class SendQueue(int bytesMax)
         message = null;
         return false;
     }
+
+    private long LimitOf(SessionMessage message, SendPriority priority) => priority switch
+    {
+        SendPriority.Own => bytesMax + _burstBytes,
+
+        // What others wrote leaves room for answers and heads: nobody sends those again by itself.
+        SendPriority.Relayed when message.Name == nameof(GossipMessage.Announcement) =>
+            bytesMax / 2,
+        _ => bytesMax,
+    };
 
     /// <summary>Memory of a message; a small one takes more than its bytes.</summary>
     private static int CostOf(SessionMessage message) => Math.Max(message.Body.Length, 256);

@@ -28,7 +28,7 @@ public sealed class SendQueueTests
         Assert.False(queue.TryAdd(Message(1), SendPriority.Own));
         Assert.True(queue.TryAdd(Message(50_000), SendPriority.Relayed));
         Assert.True(queue.TryAdd(Message(1), SendPriority.Control));
-        Assert.Equal(50_000, queue.MostBytes);
+        Assert.Equal(10_000, queue.MostBytes);
     }
 
     /// <summary>Else nobody could fetch what the queue had to drop.</summary>

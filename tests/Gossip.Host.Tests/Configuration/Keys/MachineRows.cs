@@ -84,16 +84,14 @@ internal static class MachineRows
             }.Window.Left)),
         // One more goes out at once: every peer takes so much.
         new("sizes.send-queue-bytes-max", "2 MiB", "3 frames", s =>
+            Fill(LinkOf(s), SendPriority.Relayed)),
+        // The frame that the peer took makes room for one in the window, and none beyond.
+        new("sizes.burst-bytes-max", "0 B", "5 frames", s =>
         {
-            var link = new PeerLink(
-                Bench.Link, Bench.Theirs.Self, "", ActorRefs.Nobody, s.Options.Sizes);
-            var count = 0;
-            while (link.Send(new("Heads", new byte[1024 * 1024]), SendPriority.Relayed))
-            {
-                count++;
-            }
-
-            return $"{count} frames";
+            var link = LinkOf(s);
+            link.Send(Mebibyte, SendPriority.Own);
+            link.Extend(BitConverter.GetBytes((long)Mebibyte.Body.Length), default);
+            return Fill(link, SendPriority.Own);
         }),
         new("sizes.mailbox-max", "77", "77 signals", s =>
             $"{NodeSystem.ConfigOf(s.Options, "").GetInt(SignalMailbox.Path + ".signals-max")} "
@@ -106,6 +104,14 @@ internal static class MachineRows
         new(Bench.Link, Bench.Theirs.Self, Bench.Topic, true);
 
     private static Signal[] Known => [new Signal.TopicCarried(Bench.Topic, Bench.Name), Subscribed];
+
+    private static SessionMessage Mebibyte => new("Heads", new byte[1024 * 1024]);
+
+    private static PeerLink LinkOf(Settings s) =>
+        new(Bench.Link, Bench.Theirs.Self, "", ActorRefs.Nobody, s.Options.Sizes);
+
+    private static string Fill(PeerLink link, SendPriority priority) =>
+        $"{Enumerable.Range(0, 99).TakeWhile(_ => link.Send(Mebibyte, priority)).Count()} frames";
 
     private static PeerBook Book(Settings s) => new(Bench.Self, s.Options, new Bench.Middle(), []);
 
