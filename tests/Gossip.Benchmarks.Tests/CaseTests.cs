@@ -15,7 +15,8 @@ public sealed class CaseTests
     [InlineData("verify --count 3000", "entries damaged seconds cpu_seconds memory_bytes_max")]
     [InlineData("repair --count 2000", "entries differences seconds metadata_bytes_max")]
     [InlineData("idle", "memory_bytes_per_node cpu_percent_per_node idle_bytes_per_second")]
-    [InlineData("compare --count 50 --against pubsub", "system payloads_per_second p50_ms ratio")]
+    [InlineData(
+        "compare --count 50 --against pubsub,baseline", "system payloads_per_second p50_ms ratio")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]
     [InlineData(

@@ -41,10 +41,16 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         var tooMuch = new string('z', 200_000);
 
         // The topic and the entities' actor restart on a full disk, and may be met doing so.
-        Assert.Contains(
-            await TryPutAsync(keys, tooMuch),
-            new[] { "store-full", "topic-busy", "entity-restarted" });
-        Assert.Contains(small.Status().NotReady, r => r.Contains("No room is left"));
+        // A small commit of theirs that fits ends the fault, until the next write fails.
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                Assert.Contains(
+                    await TryPutAsync(keys, tooMuch),
+                    new[] { "store-full", "topic-busy", "entity-restarted" });
+                return small.Status().NotReady.Any(r => r.Contains("No room is left"));
+            },
+            () => "the status does not name the full disk");
         Assert.NotEmpty(await Cluster.ReadAllAsync(small));
         await Siege.HoldsAsync(peer, acknowledged[^1]);
         await Cluster.PublishAsync(peer, new string('x', 100_000));

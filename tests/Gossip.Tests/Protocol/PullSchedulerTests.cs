@@ -57,6 +57,28 @@ public sealed class PullSchedulerTests
         Assert.Equal(new() { [2] = 0, [4] = graces }, askedAfter);
     }
 
+    [Theory]
+    [InlineData(null, 1)]
+    [InlineData(3L, 0)]
+    public void The_wait_leaves_a_round_most_of_its_time_and_spares_a_closed_log(
+        long? closedAt, int graces)
+    {
+        var (author, rig) = (new ReplicaRig(ReplicaRig.Name, new(1)), new ReplicaRig());
+        var grace = rig.Options.Times.PullGrace;
+        rig.Options = rig.Options with { Times = new() { RoundTimeout = 4 * grace } };
+        rig.Restart();
+        author.Publish(new string('x', 200_000));
+        rig.Announce(author.Written[0]);
+        var shown = Lacking(1, 2) with { Log = author.Written[0].Header.Log, ClosedAt = closedAt };
+        rig.Tell(new Signal.Subscribed(new(2), Some.Author(2), Topic, true));
+
+        rig.Tell(new Signal.DigestsReceived(new(2), Topic, new RoundId(1, true), [shown]));
+
+        Assert.Equal(graces == 0, Requested(rig).Contains(2));
+        rig.Pass(graces * grace);
+        Assert.Contains(2, Requested(rig));
+    }
+
     [Fact]
     public void A_peer_that_fills_the_queue_of_waiting_offers_keeps_no_other_from_being_asked()
     {

@@ -39,6 +39,19 @@ public sealed class PayloadFilesTests : SqliteTestBase
         await AssertReadsAsync(store, 1, 3);
     }
 
+    /// <summary>A start within a block stands in for a disk with larger blocks.</summary>
+    [Fact]
+    public void A_direct_write_that_the_system_refuses_goes_through_the_page_cache()
+    {
+        var path = InDirectory("blocks");
+        using (var file = File.OpenHandle(path, FileMode.Create, FileAccess.Write))
+        {
+            new DirectWriter().Write(file, [1, 2, 3], start: 1);
+        }
+
+        Assert.Equal([0, 1, 2, 3, 0], File.ReadAllBytes(path)[..5]);
+    }
+
     [Fact]
     public async Task What_a_crash_left_uncommitted_is_removed_at_the_next_opening()
     {

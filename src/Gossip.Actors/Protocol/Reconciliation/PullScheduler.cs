@@ -212,7 +212,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// Time for which the slots after the last one here are left to their push. Large entries are
     /// long on their way, and a copy would only slow them down. Not so a policy, which comes first;
     /// a closed log, whose end would be taken for lost; and a head of the peer that pushes: it came
-    /// the same way, so the push was dropped.
+    /// the same way, so the push was dropped, unless it waits in a long queue there.
     /// </summary>
     private TimeSpan WaitOf(Offer offer)
     {
