@@ -38,11 +38,11 @@ public sealed record GossipLimitOptions
     public int SendQueueBytesMax { get; init; } = 4 * 1024 * 1024;
 
     /// <summary>
-    /// Bytes of own entries that may be queued beyond that, for a peer that took as many in the
-    /// last few seconds; large ones are in memory once for all peers. The default is half a second
-    /// of a flood, since a peer's disk or collector may pause so long. 0: none.
+    /// Bytes of own entries that may be queued beyond that, for a second; large ones are in memory
+    /// once for all peers. The default is half a second of a flood, since a peer's disk or
+    /// collector may pause so long. 0: none.
     /// </summary>
-    public int BurstBytesMax { get; init; } = 32 * 1024 * 1024;
+    public int SendBurstBytesMax { get; init; } = 32 * 1024 * 1024;
 
     /// <summary>Signals waiting in one actor's mailbox.</summary>
     public int MailboxMax { get; init; } = 8192;
@@ -139,7 +139,7 @@ public sealed record GossipLimitOptions
         ("credit-bytes", CreditBytes, FrameBytesMax, 1 << 30),
         ("received-bytes-max", ReceivedBytesMax, CreditBytes, 1 << 30),
         ("send-queue-bytes-max", SendQueueBytesMax, FrameBytesMax, 1 << 30),
-        ("burst-bytes-max", BurstBytesMax, 0, 1 << 30),
+        ("send-burst-bytes-max", SendBurstBytesMax, 0, 1 << 30),
         ("mailbox-max", MailboxMax, 64, 1 << 20),
         ("connections-max", ConnectionsMax, 1, 65_536),
         ("connections-per-address-max", ConnectionsPerAddressMax, 1, 65_536),

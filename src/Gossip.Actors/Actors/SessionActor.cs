@@ -76,14 +76,13 @@ internal sealed class SessionActor : MachineActor
             _isOver = true;
             Context.Stop(Self);
         }
-        else if (!_link.IsStalled)
+        else if (_link.IsStalled)
+        {
+            LimitWait(Node.Clock.Now.Elapsed);
+        }
+        else
         {
             Timers.Cancel(nameof(Stalled));
-        }
-        else if (!Timers.IsTimerActive(nameof(Stalled)))
-        {
-            var stalled = new Stalled(Node.Clock.Now.Elapsed + _writeTimeout);
-            Timers.StartSingleTimer(nameof(Stalled), stalled, _writeTimeout);
         }
     }
 
@@ -101,6 +100,21 @@ internal sealed class SessionActor : MachineActor
         Node.ConnectionTable.Remove(_link);
     }
 
+    /// <summary>Bounds the time for which messages wait for the peer's window.</summary>
+    private void LimitWait(TimeSpan now)
+    {
+        if (_link.DropOverdue(now) is > 0 and var dropped)
+        {
+            Node.Reports.CountDropped(_link, SendPriority.Own, dropped);
+        }
+
+        if (!Timers.IsTimerActive(nameof(Stalled)))
+        {
+            var stalled = new Stalled(now + _writeTimeout);
+            Timers.StartSingleTimer(nameof(Stalled), stalled, _writeTimeout);
+        }
+    }
+
     private void Hear(SessionMessage message, IActorRef sender)
     {
         if (!_link.Accepts(message, sender))
@@ -115,7 +129,7 @@ internal sealed class SessionActor : MachineActor
         {
             case SessionMessage.WindowUpdate:
                 message.Discard();
-                if (_link.Extend(message.Body.Join(), Node.Clock.Now.Elapsed))
+                if (_link.Extend(message.Body.Join()))
                 {
                     Timers.Cancel(nameof(Stalled)); // The peer is slow, and not gone.
                 }

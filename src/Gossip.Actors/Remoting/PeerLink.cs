@@ -17,7 +17,7 @@ internal sealed partial class PeerLink(
     /// </summary>
     private const int InitialWindow = Wire.WireLimits.FrameBytesMin;
 
-    private readonly SendQueue _queue = new(sizes.SendQueueBytesMax, sizes.BurstBytesMax);
+    private readonly SendQueue _queue = new(sizes.SendQueueBytesMax, sizes.SendBurstBytesMax);
     private readonly TaskCompletionSource _closed =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -26,7 +26,6 @@ internal sealed partial class PeerLink(
     private Association? _outbound;
     private Association? _inbound;
     private long _window = InitialWindow;
-    private long _inFlight;
     private volatile bool _isLost;
     private volatile bool _isSilent;
 
@@ -51,7 +50,7 @@ internal sealed partial class PeerLink(
     public void Open(IActorRef session) => _session = session;
 
     /// <summary>Sends or queues a message; false when it is dropped: the queue is full.</summary>
-    public bool Send(SessionMessage message, SendPriority priority)
+    public bool Send(SessionMessage message, SendPriority priority, TimeSpan now)
     {
         if (_window > 0 && _queue.IsEmpty)
         {
@@ -59,8 +58,11 @@ internal sealed partial class PeerLink(
             return true;
         }
 
-        return _queue.TryAdd(message, priority);
+        return _queue.TryAdd(message, priority, now);
     }
+
+    /// <inheritdoc cref="SendQueue.DropOverdue"/>
+    public int DropOverdue(TimeSpan now) => _queue.DropOverdue(now);
 
     /// <summary>
     /// Whether a message comes from the peer's session: by the connection of its first message.
@@ -86,18 +88,12 @@ internal sealed partial class PeerLink(
     /// <summary>
     /// Adds the bytes of a window update, and sends what waited for them; false if nothing did.
     /// </summary>
-    public bool Extend(ReadOnlyMemory<byte> windowUpdate, TimeSpan now)
+    public bool Extend(ReadOnlyMemory<byte> windowUpdate)
     {
         var bytes = windowUpdate.Length == sizeof(long)
-            ? Math.Clamp(BinaryPrimitives.ReadInt64LittleEndian(windowUpdate.Span), 0, int.MaxValue)
+            ? BinaryPrimitives.ReadInt64LittleEndian(windowUpdate.Span)
             : 0;
-        _window = Math.Min(_window + bytes, int.MaxValue);
-
-        // The first update opens the window: it says nothing about the peer's speed.
-        var taken = Math.Min(bytes, _inFlight);
-        _inFlight -= taken;
-        _queue.NoteTaken(taken, now);
-
+        _window = Math.Min(_window + Math.Max(bytes, 0), int.MaxValue);
         var before = _window;
         while (_window > 0 && _queue.TryTake(onlyControl: false, out var next))
         {
@@ -172,8 +168,7 @@ internal sealed partial class PeerLink(
 
     private void Tell(SessionMessage message)
     {
-        var cost = Signal.Frame.CostOf(message.Body);
-        (_window, _inFlight) = (_window - cost, _inFlight + cost);
+        _window -= Signal.Frame.CostOf(message.Body);
         _recipient.Tell(message with { Link = this }, _session);
     }
 }

@@ -6,31 +6,36 @@ namespace Gossip.Actors.Remoting;
 /// <summary>
 /// Messages that wait for the peer's window: control first, then own and relayed ones in turn, as a
 /// busy publisher must still answer pulls. Each priority is bounded in bytes, so a slow peer costs
-/// no more memory and delays no other. Not thread-safe, except <see cref="MostBytes"/>.
+/// only so much memory and delays no other. Not thread-safe, except <see cref="MostBytes"/>.
 /// </summary>
 /// <param name="bytesMax">Limit of each priority.</param>
 /// <param name="burstBytesMax">
-/// Most bytes of own entries beyond that, which a peer earns by taking as many. A dropped push
-/// leaves a gap that holds up all later entries until it is pulled, so a fast peer is waited for.
-/// On a slow line a long queue would only bring what the peer has pulled meanwhile.
+/// Own entries beyond that, for <see cref="BurstTime"/>. A dropped push leaves a gap that holds up
+/// all later entries until it is pulled, so a peer that only pauses is waited for.
 /// </param>
 internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
 {
-    /// <summary>Fades more slowly than a busy peer pauses: for up to a second.</summary>
-    private readonly DecayingScore _taken = new(halfLife: TimeSpan.FromSeconds(2));
+    /// <summary>
+    /// Longer than a busy peer's disk or collector pauses. After it the peer pulls what it lacks,
+    /// and a push would bring a copy.
+    /// </summary>
+    public static readonly TimeSpan BurstTime = TimeSpan.FromSeconds(1);
 
-    private readonly Queue<SessionMessage>[] _messages = [new(), new(), new()];
+    private const int Own = (int)SendPriority.Own;
+
+    private readonly Queue<(SessionMessage Message, TimeSpan Added)>[] _messages =
+        [new(), new(), new()];
+
     private readonly long[] _bytes = new long[3];
-    private long _burstBytes;
     private bool _isRelayedNext;
 
-    /// <summary>Bytes in the fullest priority, up to the limit that each has.</summary>
-    public long MostBytes => Math.Min(_bytes.Max(), bytesMax);
+    /// <summary>Bytes in the fullest priority: each has its own limit.</summary>
+    public long MostBytes => _bytes.Max();
 
     public bool IsEmpty => _messages.All(queue => queue.Count == 0);
 
     /// <summary>Adds a message; false when its priority is full. One message always fits.</summary>
-    public bool TryAdd(SessionMessage message, SendPriority priority)
+    public bool TryAdd(SessionMessage message, SendPriority priority, TimeSpan now = default)
     {
         var index = (int)priority;
         var cost = CostOf(message);
@@ -39,16 +44,25 @@ internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
             return false;
         }
 
-        _messages[index].Enqueue(message);
+        _messages[index].Enqueue((message, now));
         _bytes[index] += cost;
         return true;
     }
 
-    /// <summary>Notes that the peer has stored or refused so many bytes.</summary>
-    public void NoteTaken(long bytes, TimeSpan now)
+    /// <summary>
+    /// Ends a burst that the peer does not take in time, oldest first, as CoDel does (RFC 8289).
+    /// So all peers' bursts are of the same new entries. Returns how many were dropped.
+    /// </summary>
+    public int DropOverdue(TimeSpan now)
     {
-        _taken.Add(bytes, burstBytesMax, now);
-        _burstBytes = (long)_taken.At(now);
+        var before = _messages[Own].Count;
+        while (_bytes[Own] > bytesMax && _messages[Own].Count > 1
+            && now - _messages[Own].Peek().Added >= BurstTime)
+        {
+            Dequeue(Own);
+        }
+
+        return before - _messages[Own].Count;
     }
 
     /// <summary>Takes the next message, or only a control message, by priority.</summary>
@@ -59,9 +73,9 @@ internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
             : [SendPriority.Control, SendPriority.Own, SendPriority.Relayed];
         foreach (var priority in order)
         {
-            if (_messages[(int)priority].TryDequeue(out message))
+            if (_messages[(int)priority].Count > 0)
             {
-                _bytes[(int)priority] -= CostOf(message);
+                message = Dequeue((int)priority);
                 _isRelayedNext = priority == SendPriority.Control
                     ? _isRelayedNext
                     : priority == SendPriority.Own;
@@ -73,9 +87,16 @@ internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
         return false;
     }
 
+    private SessionMessage Dequeue(int index)
+    {
+        var (message, _) = _messages[index].Dequeue();
+        _bytes[index] -= CostOf(message);
+        return message;
+    }
+
     private long LimitOf(SessionMessage message, SendPriority priority) => priority switch
     {
-        SendPriority.Own => bytesMax + _burstBytes,
+        SendPriority.Own => (long)bytesMax + burstBytesMax,
 
         // What others wrote leaves room for answers and heads: nobody sends those again by itself.
         SendPriority.Relayed when message.Name == nameof(GossipMessage.Announcement) =>

@@ -120,13 +120,13 @@ internal sealed partial class EffectRunner
     private void Transmit(Effect.Transmit transmit)
     {
         var (id, frame, priority, name) = transmit;
-        if (ConnectionTable.Find(id) is not { } link || link.Send(new(name, frame), priority))
+        if (ConnectionTable.Find(id) is not { } link
+            || link.Send(new(name, frame), priority, Clock.Now.Elapsed))
         {
             return;
         }
 
-        Reports.Exceed(LimitKind.SendQueue, 1, $"{priority} to {link.RemoteAddress}");
-        Reports.Refuse(RefusalCode.QueueFull, $"{id}: {priority} to {link.RemoteAddress}");
+        Reports.CountDropped(link, priority, 1);
         if (priority == SendPriority.Control)
         {
             // After a dropped control message the two sides would disagree about their state.

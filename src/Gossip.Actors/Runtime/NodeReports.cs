@@ -1,5 +1,6 @@
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
 using Gossip.Actors.Threading;
 using Microsoft.Extensions.Logging;
 
@@ -79,6 +80,13 @@ internal sealed class NodeReports(
             Refuse(RefusalCode.LimitReached, $"{NodeReadModel.Kebab(limit)}: {detail}");
         }
     }
+
+    /// <summary>Counts and logs messages for which a send queue had no room.</summary>
+    public void CountDropped(PeerLink link, SendPriority priority, int messages) => Exceed(
+        LimitKind.SendQueue,
+        messages,
+        $"{link.Peer.Tail} at {link.RemoteAddress} takes too little, and "
+        + (priority == SendPriority.Control ? "is disconnected" : "has to pull what it misses"));
 
     /// <summary>Logs and publishes an event; wakes readers if entries were removed.</summary>
     public void Raise(NodeEvent happened)

@@ -56,7 +56,7 @@ internal static class Schema
         new("sizes.credit-bytes", Bytes(MiB, GiB)),
         new("sizes.received-bytes-max", Bytes(MiB, GiB)),
         new("sizes.send-queue-bytes-max", Bytes(MiB, GiB)),
-        new("sizes.burst-bytes-max", Bytes(0, GiB)),
+        new("sizes.send-burst-bytes-max", Bytes(0, GiB)),
         new("sizes.mailbox-max", Count(64, MiB)),
         new("sizes.connections-max", Count(1, 64 * KiB)),
         new("sizes.connections-per-address-max", Count(1, 64 * KiB)),

@@ -73,7 +73,9 @@ internal static class Units
         if (!decimal.TryParse(trimmed[..digits], NumberStyles.AllowDecimalPoint,
             CultureInfo.InvariantCulture, out var number))
         {
-            throw new FormatException($"'{text}' does not begin with a number");
+            throw new FormatException(trimmed is ['-', >= '0' and <= '9', ..]
+                ? $"'{text}' is negative"
+                : $"'{text}' does not begin with a number");
         }
 
         var name = trimmed[digits..].Trim();

@@ -23,8 +23,6 @@ internal sealed class BaselineBatch : IDisposable
 
     public ReadOnlyMemory<byte> Bytes => _buffer.AsMemory(0, _length);
 
-    public bool IsEmpty => _length == HeadBytes;
-
     private Span<byte> Signature => _buffer.AsSpan(sizeof(int)..HeadBytes);
 
     private EntryId Id => new(Hash.OfBytes(Bytes.Span[HeadBytes..]));

@@ -12,9 +12,10 @@ using Gossip.Benchmarks.Worker;
 namespace Gossip.Benchmarks.Peers;
 
 /// <summary>
-/// Does only what our promises ask of any implementation, and so shows what a machine allows: the
-/// first process hashes, signs and flushes a batch, then sends it to each other over TLS, which
-/// verifies, flushes and delivers it. It has no actors, index, repair or second publisher.
+/// Does only what our promises ask of any implementation, in the plain way: the first process
+/// hashes, signs and flushes a batch, then sends it to each other over TLS, which verifies, flushes
+/// and delivers it. It has no actors, index, repair or second publisher. Its figures show about
+/// what a machine allows; they prove no bound.
 /// </summary>
 internal sealed class BaselineWorker : WorkerLoop
 {
@@ -23,7 +24,10 @@ internal sealed class BaselineWorker : WorkerLoop
 
     private readonly P256Signer _key = P256Signer.Generate();
     private readonly Lock _gate = new();
+
+    /// <summary>Complete before the first publish.</summary>
     private readonly List<SslStream> _subscribers = [];
+
     private readonly Channel<BaselineBatch> _unstored = Channel.CreateUnbounded<BaselineBatch>();
     private readonly Channel<BaselineBatch> _stored =
         Channel.CreateBounded<BaselineBatch>(QueueLength);
@@ -35,9 +39,8 @@ internal sealed class BaselineWorker : WorkerLoop
     {
         var folder = Directory.CreateDirectory(question["directory"]!.GetValue<string>());
         var certificate = await Certificates.SelfSignedAsync(_key);
-        Receiver.Following = Task.WhenAny(
-            StoreAsync(Path.Combine(folder.FullName, "log"), signs: others is []), DeliverAsync())
-            .Unwrap();
+        Run(StoreAsync(Path.Combine(folder.FullName, "log"), signs: others is []));
+        Run(DeliverAsync());
         if (others is [var publisher, ..])
         {
             var client = new TcpClient { NoDelay = true };
@@ -45,13 +48,13 @@ internal sealed class BaselineWorker : WorkerLoop
             var stream = new SslStream(client.GetStream());
             await stream.AuthenticateAsClientAsync(Certificates.Client(certificate));
             await stream.ReadExactlyAsync(new byte[1]);
-            Receiver.Following = Task.WhenAny(Receiver.Following, ReceiveAsync(stream)).Unwrap();
+            Receiver.Following = ReceiveAsync(stream);
             return publisher;
         }
 
         var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        _ = AcceptAsync(listener, certificate);
+        Run(AcceptAsync(listener, certificate));
         return $"{listener.LocalEndpoint}";
     }
 
@@ -67,13 +70,23 @@ internal sealed class BaselineWorker : WorkerLoop
         {
             if (_open?.TryAdd(payload) != true)
             {
-                (_open = new()).TryAdd(payload);
-                _unstored.Writer.TryWrite(_open);
+                _unstored.Writer.TryWrite((_open = new()).TryAdd(payload)
+                    ? _open
+                    : throw new BenchmarkException("A payload is larger than a batch."));
             }
 
             return _open.Stored.Task;
         }
     }
+
+    /// <summary>Ends the process if a stage fails: publishes would wait for ever.</summary>
+    private static void Run(Task stage) => stage.ContinueWith(
+        failed =>
+        {
+            Console.Error.WriteLine(failed.Exception!.GetBaseException().Message);
+            Environment.Exit(1);
+        },
+        default, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
     private async Task AcceptAsync(TcpListener listener, SslStreamCertificateContext certificate)
     {
@@ -123,9 +136,9 @@ internal sealed class BaselineWorker : WorkerLoop
             }
 
             NativeFile.Flush(file, path);
+            group.ForEach(batch => batch.Stored.SetResult());
             foreach (var batch in group)
             {
-                batch.Stored.SetResult();
                 await _stored.Writer.WriteAsync(batch);
             }
         }

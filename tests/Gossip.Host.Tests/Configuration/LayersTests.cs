@@ -108,6 +108,7 @@ public sealed class LayersTests : IDisposable
     [InlineData("gossip.times.pull-grace = 2h", "1 ms to 1 h; found 2h.")]
     [InlineData("gossip.times.pull-grace = 0", "1 ms to 1 h; found 0.")]
     [InlineData("gossip.times.pull-grace = soon", "'soon' does not begin with a number")]
+    [InlineData("gossip.sizes.send-burst-bytes-max = -1", "'-1' is negative")]
     [InlineData("gossip.times.pull-grace = {}", "found an object { … }.")]
     [InlineData("gossip.sizes.mailbox-max = 1",
         "expected a whole number from 64 to 1048576; found")]

@@ -46,6 +46,9 @@ internal sealed class HostilePeer : IAsyncDisposable
     /// <summary>Answers what the node asks; null for silence.</summary>
     public Func<GossipMessage, GossipMessage?>? Answer { get; set; }
 
+    /// <summary>Grants the node no more window.</summary>
+    public void StopGranting() => _connection.Grants = false;
+
     /// <summary>Connects, and says nothing.</summary>
     public static Task<HostilePeer> ConnectAsync(GossipNode node, P256Signer? keys = null) =>
         ConnectAsync(node.Address!, keys);

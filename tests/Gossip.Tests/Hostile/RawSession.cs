@@ -36,6 +36,9 @@ internal sealed class RawSession : IConnection
     /// <summary>As which actor this peer speaks.</summary>
     public string Self => _self;
 
+    /// <summary>Whether it gives the node's window back for what it has read.</summary>
+    public bool Grants { get; set; } = true;
+
     public Did Peer => _connection.Peer;
 
     public string RemoteAddress => _connection.RemoteAddress;
@@ -113,7 +116,7 @@ internal sealed class RawSession : IConnection
     private async Task GrantAsync(int bytes, CancellationToken stop)
     {
         _received += bytes;
-        if (_received >= GrantBytes)
+        if (_received >= GrantBytes && Grants)
         {
             var update = new byte[sizeof(long)];
             BinaryPrimitives.WriteInt64LittleEndian(update, _received);

@@ -28,7 +28,36 @@ public sealed class SendQueueTests
         Assert.False(queue.TryAdd(Message(1), SendPriority.Own));
         Assert.True(queue.TryAdd(Message(50_000), SendPriority.Relayed));
         Assert.True(queue.TryAdd(Message(1), SendPriority.Control));
-        Assert.Equal(10_000, queue.MostBytes);
+        Assert.Equal(50_000, queue.MostBytes);
+    }
+
+    [Fact]
+    public void Own_entries_wait_beyond_the_limit_for_a_time_and_then_the_oldest_go()
+    {
+        var queue = new SendQueue(2500, burstBytesMax: 3000);
+        var later = SendQueue.BurstTime / 2;
+        Assert.True(queue.TryAdd(Message(1001), SendPriority.Own));
+        Assert.All(
+            [1002, 1003, 1004, 1005],
+            bytes => Assert.True(queue.TryAdd(Message(bytes), SendPriority.Own, later)));
+        Assert.False(queue.TryAdd(Message(1006), SendPriority.Own, later));
+
+        Assert.Equal(0, queue.DropOverdue(later));
+        Assert.Equal(1, queue.DropOverdue(SendQueue.BurstTime));
+        Assert.Equal(2, queue.DropOverdue(TimeSpan.FromHours(1)));
+        Assert.Equal([1004, 1005], Take(queue, onlyControl: false));
+        Assert.Equal(0, queue.MostBytes);
+    }
+
+    [Fact]
+    public void Other_classes_have_no_burst_and_one_large_message_is_none()
+    {
+        var queue = new SendQueue(2500, burstBytesMax: 3000);
+        Assert.True(queue.TryAdd(Message(2000), SendPriority.Relayed));
+        Assert.False(queue.TryAdd(Message(2000), SendPriority.Relayed));
+        Assert.True(queue.TryAdd(Message(4000), SendPriority.Own));
+
+        Assert.Equal(0, queue.DropOverdue(TimeSpan.FromHours(1)));
     }
 
     /// <summary>Else nobody could fetch what the queue had to drop.</summary>

@@ -83,16 +83,8 @@ internal static class MachineRows
                 IsAccepted = false,
             }.Window.Left)),
         // One more goes out at once: every peer takes so much.
-        new("sizes.send-queue-bytes-max", "2 MiB", "3 frames", s =>
-            Fill(LinkOf(s), SendPriority.Relayed)),
-        // The frame that the peer took makes room for one in the window, and none beyond.
-        new("sizes.burst-bytes-max", "0 B", "5 frames", s =>
-        {
-            var link = LinkOf(s);
-            link.Send(Mebibyte, SendPriority.Own);
-            link.Extend(BitConverter.GetBytes((long)Mebibyte.Body.Length), default);
-            return Fill(link, SendPriority.Own);
-        }),
+        new("sizes.send-queue-bytes-max", "2 MiB", "3 frames", s => Fill(s, SendPriority.Relayed)),
+        new("sizes.send-burst-bytes-max", "2 MiB", "7 frames", s => Fill(s, SendPriority.Own)),
         new("sizes.mailbox-max", "77", "77 signals", s =>
             $"{NodeSystem.ConfigOf(s.Options, "").GetInt(SignalMailbox.Path + ".signals-max")} "
             + "signals"),
@@ -105,13 +97,15 @@ internal static class MachineRows
 
     private static Signal[] Known => [new Signal.TopicCarried(Bench.Topic, Bench.Name), Subscribed];
 
-    private static SessionMessage Mebibyte => new("Heads", new byte[1024 * 1024]);
-
-    private static PeerLink LinkOf(Settings s) =>
-        new(Bench.Link, Bench.Theirs.Self, "", ActorRefs.Nobody, s.Options.Sizes);
-
-    private static string Fill(PeerLink link, SendPriority priority) =>
-        $"{Enumerable.Range(0, 99).TakeWhile(_ => link.Send(Mebibyte, priority)).Count()} frames";
+    /// <summary>How many messages of a MiB a link takes for a peer that grants nothing.</summary>
+    private static string Fill(Settings s, SendPriority priority)
+    {
+        var link = new PeerLink(
+            Bench.Link, Bench.Theirs.Self, "", ActorRefs.Nobody, s.Options.Sizes);
+        var message = new SessionMessage("Heads", new byte[1024 * 1024]);
+        var taken = Enumerable.Range(0, 99).Count(_ => link.Send(message, priority, default));
+        return $"{taken} frames";
+    }
 
     private static PeerBook Book(Settings s) => new(Bench.Self, s.Options, new Bench.Middle(), []);
 
