@@ -107,14 +107,19 @@ internal sealed class LimitReport(
                 credit?.ReceivedBytes > 0 ? credit.Peer : null),
             Of(LimitKind.Received, "received-bytes-max", connections.Received.Used,
                 Sizes.ReceivedBytesMax),
-            Of(LimitKind.SendQueue, "send-queue-bytes-max", queue?.QueueBytes ?? 0,
-                Sizes.SendQueueBytesMax, queue?.QueueBytes > 0 ? queue.Peer : null),
+            SendQueue(queue?.QueueBytes ?? 0, queue?.QueueBytes > 0 ? queue.Peer : null),
             Of(LimitKind.Mailbox, "mailbox-max", signals, Sizes.MailboxMax,
                 signals > 0 ? actor?.Path.ToStringWithoutAddress() : null),
             Of(LimitKind.Publishes, "publishes-max", publisher.Waiting, Sizes.PublishesMax),
             Of(LimitKind.Events, "events-max", outputs.Events.Waiting, Sizes.EventsMax),
         ];
     }
+
+    /// <summary>During a burst, the burst's option is the one that limits the queue.</summary>
+    private LimitStatus SendQueue(long bytes, Did? peer) => bytes > Sizes.SendQueueBytesMax
+        ? Of(LimitKind.SendQueue, "send-burst-bytes-max", bytes,
+            (long)Sizes.SendQueueBytesMax + Sizes.SendBurstBytesMax, peer)
+        : Of(LimitKind.SendQueue, "send-queue-bytes-max", bytes, Sizes.SendQueueBytesMax, peer);
 
     private IEnumerable<LimitStatus> Storage()
     {

@@ -40,7 +40,8 @@ public sealed class StalledReaderTests
             {
                 await peer.SayAsync(new GossipMessage.Ping(1));
                 var queue = node.Limits().Single(limit => limit.Limit == LimitKind.SendQueue);
-                return queue.Rejected > 0 && queue.Use <= queue.Max;
+                Assert.True(queue.Use <= queue.Max, $"{queue}");
+                return queue is { Rejected: > 0, Option: "sizes.send-queue-bytes-max" };
             },
             () => "the burst is still queued");
         Assert.False(peer.IsEnded);
