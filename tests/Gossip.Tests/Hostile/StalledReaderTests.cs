@@ -46,6 +46,7 @@ public sealed class StalledReaderTests
             () => "the burst is still queued");
         Assert.False(peer.IsEnded);
         Assert.Contains(
-            node.Status().RecentRefusals, line => line.Contains(peer.Keys.Self.Tail));
+            node.Status().RecentRefusals,
+            line => line.Contains(peer.Keys.Self.Tail) && line.Contains("has to pull"));
     }
 }
