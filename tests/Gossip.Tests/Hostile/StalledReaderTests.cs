@@ -41,12 +41,11 @@ public sealed class StalledReaderTests
                 await peer.SayAsync(new GossipMessage.Ping(1));
                 var queue = node.Limits().Single(limit => limit.Limit == LimitKind.SendQueue);
                 Assert.True(queue.Use <= queue.Max, $"{queue}");
-                return queue is { Rejected: > 0, Option: "sizes.send-queue-bytes-max" };
+                return queue is { Rejected: > 0, Option: "sizes.send-queue-bytes-max" }
+                    && node.Status().RecentRefusals.Any(
+                        line => line.Contains(peer.Keys.Self.Tail) && line.Contains("has to pull"));
             },
             () => "the burst is still queued");
         Assert.False(peer.IsEnded);
-        Assert.Contains(
-            node.Status().RecentRefusals,
-            line => line.Contains(peer.Keys.Self.Tail) && line.Contains("has to pull"));
     }
 }
