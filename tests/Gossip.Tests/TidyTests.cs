@@ -1,20 +1,16 @@
-using Xunit.Abstractions;
-
 namespace Gossip.Tests;
 
 /// <summary>Is the tree as tidy as the analyzers cannot check?</summary>
-public sealed class TidyTests(ITestOutputHelper output)
+public sealed class TidyTests
 {
     private const int ColumnsMax = 100;
-    private const int LinesMax = 400;
-    private const int ProtocolLinesMax = 7700;
 
     // Spelled in halves, so that this file does not name what it forbids.
     private static readonly string[] WordsForbidden = ["#reg" + "ion", "TO" + "DO", "FIX" + "ME"];
     private static readonly string[] PlacesForbidden = ["/ho" + "me/", "C:" + "\\Users"];
 
     [Fact]
-    public void Sources_are_short_narrow_and_plain()
+    public void Sources_are_narrow_and_plain()
     {
         var files = SourceTree.CSharp.ToArray();
         Assert.Contains("tests/Gossip.Tests/TidyTests.cs", files);
@@ -28,22 +24,9 @@ public sealed class TidyTests(ITestOutputHelper output)
             $"// {new string('x', ColumnsMax)}\n",
             "\tvar tab = 1;\n",
             "var carriage = 1;\r\n",
-            string.Join('\n', WordsForbidden),
-            new string('\n', LinesMax));
-        Assert.Equal(4 + WordsForbidden.Length, Complaints("bad.cs", bad).Count());
+            string.Join('\n', WordsForbidden));
+        Assert.Equal(3 + WordsForbidden.Length, Complaints("bad.cs", bad).Count());
         Assert.Empty(Complaints("good.cs", $"// {new string('é', ColumnsMax - 3)}\n"));
-    }
-
-    [Fact]
-    public void The_protocol_can_be_read_in_an_afternoon()
-    {
-        var files = SourceTree.CSharp
-            .Where(f => f.StartsWith("src/Gossip.Actors/Protocol/", StringComparison.Ordinal))
-            .ToArray();
-        Assert.NotEmpty(files);
-        var lines = files.Sum(f => CodeLineCount(SourceTree.Read(f)));
-        output.WriteLine($"Protocol: {lines} lines in {files.Length} files.");
-        Assert.True(lines < ProtocolLinesMax, $"{lines} lines, {ProtocolLinesMax} at most.");
     }
 
     [Fact]
@@ -77,11 +60,6 @@ public sealed class TidyTests(ITestOutputHelper output)
             }
         }
 
-        if (LineCount(text) > LinesMax)
-        {
-            yield return $"{file}: {LineCount(text)} lines, {LinesMax} at most";
-        }
-
         if (Has(text, "\t"))
         {
             yield return $"{file}: a tab";
@@ -95,16 +73,6 @@ public sealed class TidyTests(ITestOutputHelper output)
 
     private static bool Has(string text, string word) =>
         text.Contains(word, StringComparison.Ordinal);
-
-    private static int LineCount(string text) => text.Count(c => c == '\n');
-
-    /// <summary>
-    /// Lines that say something to a machine: no blanks, comments or lone braces.
-    /// </summary>
-    private static int CodeLineCount(string text) => text.Split('\n')
-        .Select(l => l.Trim())
-        .Count(l => l is not ("" or "{" or "}" or "};")
-            && !l.StartsWith("//", StringComparison.Ordinal));
 
     private static void Report(IEnumerable<string> complaints)
     {

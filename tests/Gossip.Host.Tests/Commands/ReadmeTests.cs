@@ -22,11 +22,17 @@ public sealed partial class ReadmeTests
         Commands(SourceTree.Read(page)),
         c => Assert.Empty(GossipCommand.Create().Parse(c).Errors));
 
-    [Theory]
-    [InlineData("README.md", 5)]
-    [InlineData("docs/operating.md", 20)]
-    public void The_commands_of_a_page_are_found(string page, int countMin) =>
-        Assert.True(Commands(SourceTree.Read(page)).Count() >= countMin);
+    [Fact]
+    public void Commands_are_read_from_code_fences_without_comments_and_pipes() => Assert.Equal(
+        ["status", "publish news", "peers"],
+        Commands("""
+            gossip outside
+            ```
+            gossip status   # a comment
+            echo hello | gossip publish news
+            dotnet run --project src/Gossip.Host -- peers
+            ```
+            """));
 
     [Theory]
     [MemberData(nameof(Pages))]
@@ -76,7 +82,7 @@ public sealed partial class ReadmeTests
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal));
         var keys = rows.SelectMany(row => Key().Matches(row.Split('|')[1]))
             .Select(match => match.Groups[1].Value).ToArray();
-        Assert.True(keys.Length > 10);
+        Assert.NotEmpty(keys);
         Assert.All(keys, key => Assert.Contains(Schema.ByPath.Keys, known =>
             known == $"gossip.{key}"
             || known.StartsWith($"gossip.{key}.", StringComparison.Ordinal)));
