@@ -96,6 +96,7 @@ internal sealed partial class TopicActorFeed
     private void EndSave(SaveSnapshotSuccess saved)
     {
         // Akka's in-memory store takes "up to 0" for all snapshots.
+        // See tests/upstream/akka-snapshots-before-the-first.sh.
         if (saved.Metadata.SequenceNr > 1)
         {
             DeleteSnapshots(new(saved.Metadata.SequenceNr - 1));

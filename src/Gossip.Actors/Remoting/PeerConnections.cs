@@ -150,6 +150,7 @@ internal sealed class PeerConnections(
     /// Akka.Remote (1.5) takes its messages by that one, and no longer by one that this node
     /// dialled. The peer writes there, too, unless it was just connecting when this process
     /// replaced an older one at its address: nothing that it writes would ever arrive.
+    /// See tests/upstream/akka-remote-deaf-after-restart.sh.
     /// </summary>
     public void Associated(Association association, ulong uid)
     {

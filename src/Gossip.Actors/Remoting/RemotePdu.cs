@@ -16,7 +16,7 @@ internal readonly record struct RemotePdu
 
     /// <summary>
     /// The acknowledgement "all up to -1". After each reconnection Akka.Remote (1.5.75) puts it on
-    /// its next message, whatever that is: see findings/akka-remote-ack-after-reconnect.sh.
+    /// its next message, whatever that is: see tests/upstream/akka-remote-ack-after-reconnect.sh.
     /// </summary>
     private static ReadOnlySpan<byte> NothingReceived =>
         [9, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff];

@@ -35,7 +35,8 @@ internal sealed class SqliteSession : SqlSession
     /// Opens a connection whose commits are durable: WAL with synchronous=FULL survives loss of
     /// power. Ids are random, so each batch touches many pages of their index: a checkpoint at 16
     /// MiB writes most of them once instead of four times. What is erased is overwritten with
-    /// zeros.
+    /// zeros. That works only if secure_delete is also on during inserts: see
+    /// tests/upstream/sqlite-secure-delete-too-late.sh.
     /// </summary>
     public static SqliteSession OpenWriter(string file) => Open(
         file,
