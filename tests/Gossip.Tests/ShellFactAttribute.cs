@@ -9,6 +9,12 @@ internal sealed class ShellFactAttribute : FactAttribute
 {
     public ShellFactAttribute(string probe)
     {
+        if (OperatingSystem.IsWindows())
+        {
+            Skip = "It needs a Unix shell.";
+            return;
+        }
+
         using var shell = Process.Start(new ProcessStartInfo("sh", ["-ec", $"exec >&2; {probe}"])
         {
             RedirectStandardError = true,

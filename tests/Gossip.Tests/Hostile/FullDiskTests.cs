@@ -3,28 +3,26 @@ using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace Gossip.Tests.Hostile;
 
 /// <summary>
 /// What does a node do on a disk that is really full? It says so, serves, and recovers.
 /// </summary>
-public sealed class FullDiskTests(ITestOutputHelper output)
+public sealed class FullDiskTests
 {
-    [Fact]
+    private const string MountsATmpfs = """
+        cd "$(mktemp -d)"; trap 'rm -r "$PWD"' EXIT
+        mkdir mount; mount -t tmpfs -o size=1m tmpfs mount; umount mount
+        """;
+
+    [ShellFact(MountsATmpfs)]
     [Row("E2")]
     [Row("D4")]
     public async Task A_full_disk_refuses_writes_by_name_and_the_node_recovers_by_itself()
     {
         await using var cluster = new Cluster();
         using var disk = SmallDisk.Mount(cluster.DirectoryOf("small"));
-        if (disk is null)
-        {
-            output.WriteLine("Skipped: mounting a small disk needs root.");
-            return;
-        }
-
         var ballast = Path.Combine(cluster.DirectoryOf("small"), "ballast");
         await File.WriteAllBytesAsync(ballast, new byte[4 << 20]);
         var small = await cluster.StartAsync("small", null);
@@ -132,36 +130,30 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>A disk of 8 MB in memory; null when this user may not mount one.</summary>
+    /// <summary>A disk of 8 MB in memory.</summary>
     private sealed class SmallDisk : IDisposable
     {
         private readonly string _path;
 
         private SmallDisk(string path) => _path = path;
 
-        public static SmallDisk? Mount(string path)
+        public static SmallDisk Mount(string path)
         {
             Directory.CreateDirectory(path);
-            return Run("mount", "-t", "tmpfs", "-o", "size=8m,mode=700", "tmpfs", path)
-                ? new(path)
-                : null;
+            Assert.True(
+                Run("mount", "-t", "tmpfs", "-o", "size=8m,mode=700", "tmpfs", path),
+                $"Could not mount a tmpfs at {path}.");
+            return new(path);
         }
 
         public void Dispose() => Run("umount", "-l", _path);
 
         private static bool Run(string program, params string[] arguments)
         {
-            try
-            {
-                using var process = Process.Start(
-                    new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-                process.WaitForExit();
-                return process.ExitCode == 0;
-            }
-            catch (System.ComponentModel.Win32Exception)
-            {
-                return false;
-            }
+            using var process = Process.Start(
+                new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
+            process.WaitForExit();
+            return process.ExitCode == 0;
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
@@ -33,14 +34,10 @@ public sealed class KeyFileTests : IDisposable
         Assert.True(first.Verify(second.Self, id, second.Sign(id)));
     }
 
-    [Fact]
+    [UnixFact]
+    [UnsupportedOSPlatform("windows")]
     public void Only_its_owner_may_read_it_and_nothing_else_is_left_behind()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         KeyFile.LoadOrCreate(_directory).Dispose();
 
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(KeyPath));
@@ -60,17 +57,13 @@ public sealed class KeyFileTests : IDisposable
         Assert.Equal([KeyPath], Directory.GetFileSystemEntries(_directory));
     }
 
-    [Theory]
+    [UnixTheory]
+    [UnsupportedOSPlatform("windows")]
     [InlineData(UnixFileMode.GroupRead)]
     [InlineData(UnixFileMode.OtherRead)]
     [InlineData(UnixFileMode.GroupWrite)]
     public void A_key_that_others_may_use_is_refused(UnixFileMode wider)
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return;
-        }
-
         KeyFile.LoadOrCreate(_directory).Dispose();
         File.SetUnixFileMode(KeyPath, File.GetUnixFileMode(KeyPath) | wider);
 

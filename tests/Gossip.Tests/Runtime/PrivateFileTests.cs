@@ -34,7 +34,7 @@ public sealed class PrivateFileTests : IDisposable
         }
     }
 
-    [Fact]
+    [UnixFact]
     public void Any_right_of_others_is_one_too_many()
     {
         PrivateFile.Write(FilePath, "one", replaces: false);
@@ -49,7 +49,7 @@ public sealed class PrivateFileTests : IDisposable
     }
 
     /// <summary>Who may write in the folder may put another file there; not so in /tmp.</summary>
-    [Theory]
+    [UnixTheory]
     [InlineData(UnixFileMode.GroupWrite, false)]
     [InlineData(UnixFileMode.OtherWrite, false)]
     [InlineData(UnixFileMode.OtherWrite | UnixFileMode.StickyBit, true)]
@@ -68,27 +68,19 @@ public sealed class PrivateFileTests : IDisposable
         }
     }
 
-    [Fact]
+    [ShellFact("test -c /dev/full")]
     public void A_full_disk_needs_space_and_no_rights()
     {
-        if (OperatingSystem.IsLinux())
-        {
-            var full = Assert.Throws<IOException>(() => File.WriteAllText("/dev/full", "x"));
-            Assert.EndsWith(". Free space on its disk.", PrivateFile.Explain(full, "Run: chmod"),
-                StringComparison.Ordinal);
-        }
-
+        var full = Assert.Throws<IOException>(() => File.WriteAllText("/dev/full", "x"));
+        Assert.EndsWith(". Free space on its disk.", PrivateFile.Explain(full, "Run: chmod"),
+            StringComparison.Ordinal);
         Assert.Equal("No. Run: chmod.", PrivateFile.Explain(new IOException("No."), "Run: chmod"));
     }
 
     private void AssertExposed(string what)
     {
-        if (!OperatingSystem.IsWindows())
-        {
-            var refusal = Assert.Throws<FileExposedException>(
-                () => PrivateFile.Read(FilePath, 100));
-            Assert.Contains(what, refusal.Message, StringComparison.Ordinal);
-        }
+        var refusal = Assert.Throws<FileExposedException>(() => PrivateFile.Read(FilePath, 100));
+        Assert.Contains(what, refusal.Message, StringComparison.Ordinal);
     }
 
     private static void SetMode(string path, UnixFileMode mode)
