@@ -38,7 +38,7 @@ public sealed partial class GossipNode
     /// Clears the misconduct recorded for an identity and lifts its ban; a block stays. Returns its
     /// reputation before the call.
     /// </summary>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
+    /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
     public Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop) =>
         _node.PeerAdministration.PardonAsync(peer, stop);
 
@@ -46,12 +46,13 @@ public sealed partial class GossipNode
     /// Forbids connections with an identity until it is unblocked, also after a restart. Returns
     /// its reputation before the call.
     /// </summary>
-    /// <exception cref="GossipException">peer-self, block-reason, store-…, stopped.</exception>
+    /// <exception cref="GossipException">peer-self, block-reason, store-…, topic-busy, stopped.
+    /// </exception>
     public Task<PeerReputation> BlockAsync(Did peer, string reason, CancellationToken stop) =>
         _node.PeerAdministration.BlockAsync(peer, reason, stop);
 
     /// <summary>Lifts a block; proven misconduct still counts. Returns as above.</summary>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
+    /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
     public Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop) =>
         _node.PeerAdministration.UnblockAsync(peer, stop);
 }

@@ -70,6 +70,13 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
             case Signal signal:
                 Take(signal);
                 break;
+            case Awaited awaited when StateMachine is null:
+                _node.Calls.Fail(awaited.Call, CallErrors.Busy);
+                break;
+            case Awaited awaited:
+                Take(awaited.Signal);
+                _node.Calls.Answer(awaited.Call, true);
+                break;
             case Due due when due.For == this && due.At > _node.Clock.Now.Elapsed:
                 TellLater(due.At - _node.Clock.Now.Elapsed, due.Signal);
                 break;
@@ -130,6 +137,9 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
         MachineId.Session => signal is Signal.Frame ? Stage.Decode : Stage.Encode,
         _ => Stage.Ledger,
     };
+
+    /// <summary>A signal whose sender waits until its effects have been performed.</summary>
+    public sealed record Awaited(Signal Signal, CallId Call) : IDeadLetterSuppression;
 
     /// <summary>An answer or a timer, for the one state machine that asked for it.</summary>
     private sealed record Due(MachineActor For, TimeSpan At, Signal Signal)

@@ -32,6 +32,8 @@ internal sealed partial class EffectRunner
 
     public NodeReports Reports { get; }
 
+    public PendingCalls Calls => _outputs.Calls;
+
     /// <summary>Cancels timers, and reads of the store, when the node stops.</summary>
     public CancellationToken Stopping => _stop.Token;
 

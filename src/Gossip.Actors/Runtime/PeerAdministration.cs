@@ -8,7 +8,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Commands about peers: list, discover, remove, pardon, block. Pardons and blocks are durable
-/// before they take effect, so a confirmed one also holds after a crash.
+/// before they take effect, so a confirmed one also holds after a crash. They are in effect when
+/// the call completes.
 /// </summary>
 internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
 {
@@ -150,7 +151,13 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
         var before = node.Outputs.Status.Reputations.GetValueOrDefault(
             did, PeerReputation.Unknown);
         await node.DoAsync(write).ConfigureAwait(false);
-        router.Tell(signal);
+
+        // The caller may list the peers next, or rely on the block, so wait until it is applied.
+        var reputation = new MachineId.Reputation();
+        var actor = router.ActorOf(reputation);
+        var (call, applied) = node.Outputs.Calls.Begin<bool>(reputation);
+        actor.Tell(new MachineActor.Awaited(signal, call), Akka.Actor.ActorRefs.NoSender);
+        await applied.ConfigureAwait(false);
         return Now(before);
     }
 
