@@ -18,7 +18,6 @@ internal sealed class ApiServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly ApiRefusals _refusals = new();
-    private readonly RequestRate _rate;
     private readonly ApiAuthorization _authorization;
     private readonly RequestBodyBudget _bodies;
     private readonly IDisposable _watch;
@@ -41,8 +40,7 @@ internal sealed class ApiServer : IAsyncDisposable
                 + $"with: gossip token create --tokens {http.Tokens}");
         }
 
-        _rate = new(http, _refusals);
-        _authorization = new(tokens, _rate, _refusals);
+        _authorization = new(tokens, new(http, _refusals, time), _refusals);
         _bodies = new(http, _refusals);
         _app = Build(settings, certificates, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
@@ -112,7 +110,6 @@ internal sealed class ApiServer : IAsyncDisposable
         _watch.Dispose();
         _histograms?.Dispose();
         await _app.DisposeAsync();
-        await _rate.DisposeAsync();
         _stopping.Dispose();
     }
 

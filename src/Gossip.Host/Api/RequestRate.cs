@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Threading.RateLimiting;
 
 namespace Gossip.Host.Api;
 
@@ -8,45 +7,73 @@ namespace Gossip.Host.Api;
 /// Limits requests per second. Each token has a bucket of its own; without a token, each address
 /// has: such callers take nothing from token holders at the same address.
 /// </summary>
-internal sealed class RequestRate(ApiSettings settings, ApiRefusals refusals) : IAsyncDisposable
+internal sealed class RequestRate(ApiSettings settings, ApiRefusals refusals, TimeProvider time)
 {
-    private const int RefillsPerSecond = 10;
+    /// <summary>How often full buckets are removed, so that past callers use no memory.</summary>
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(10);
 
-    private readonly PartitionedRateLimiter<string> _buckets =
-        PartitionedRateLimiter.Create<string, string>(caller =>
-            RateLimitPartition.GetTokenBucketLimiter(caller, _ => new()
-            {
-                TokenLimit = settings.RequestsBurst,
-                TokensPerPeriod = Math.Max(1, settings.RequestsPerSecond / RefillsPerSecond),
-                ReplenishmentPeriod = TimeSpan.FromSeconds(
-                    settings.RequestsPerSecond < RefillsPerSecond
-                        ? 1.0 / settings.RequestsPerSecond
-                        : 1.0 / RefillsPerSecond),
-                QueueLimit = 0,
-            }));
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Bucket> _buckets = [];
+    private long _sweptAt = time.GetTimestamp();
 
     public void Take(HttpContext context, AccessToken? token)
     {
         var caller = token is null
             ? $"address {Network(context.Connection.RemoteIpAddress)}"
             : $"token {token.Name}";
-        using var lease = _buckets.AttemptAcquire(caller);
-        if (lease.IsAcquired)
+        if (TryTake(caller))
         {
             return;
         }
 
-        var seconds = lease.TryGetMetadata(MetadataName.RetryAfter, out var wait)
-            ? Math.Max(1, (int)Math.Ceiling(wait.TotalSeconds))
-            : 1;
-        context.Response.Headers.RetryAfter = $"{seconds}";
+        // The lowest rate is one request per second, so a second always refills one.
+        context.Response.Headers.RetryAfter = "1";
         throw refusals.Refuse(ApiLimit.Rate,
             StatusCodes.Status429TooManyRequests, "rate-exceeded",
-            $"More than {settings.RequestsPerSecond} requests a second; ask again in {seconds} s, "
+            $"More than {settings.RequestsPerSecond} requests a second; ask again in 1 s, "
             + "put more into one request, or raise gossip.http.requests-per-second.");
     }
 
-    public ValueTask DisposeAsync() => _buckets.DisposeAsync();
+    private bool TryTake(string caller)
+    {
+        lock (_gate)
+        {
+            var now = time.GetTimestamp();
+            Sweep(now);
+            var level = _buckets.TryGetValue(caller, out var bucket)
+                ? LevelOf(bucket, now)
+                : settings.RequestsBurst;
+            if (level < 1)
+            {
+                return false;
+            }
+
+            _buckets[caller] = new(level - 1, now);
+            return true;
+        }
+    }
+
+    private void Sweep(long now)
+    {
+        if (time.GetElapsedTime(_sweptAt, now) < SweepInterval)
+        {
+            return;
+        }
+
+        _sweptAt = now;
+        foreach (var (caller, bucket) in _buckets)
+        {
+            if (LevelOf(bucket, now) >= settings.RequestsBurst)
+            {
+                _buckets.Remove(caller);
+            }
+        }
+    }
+
+    private double LevelOf(Bucket bucket, long now) => Math.Min(
+        settings.RequestsBurst,
+        bucket.Level
+        + (time.GetElapsedTime(bucket.At, now).TotalSeconds * settings.RequestsPerSecond));
 
     /// <summary>Rate-limited address; for IPv6 the /64 network, which one host can own.</summary>
     private static string Network(IPAddress? address)
@@ -61,4 +88,7 @@ internal sealed class RequestRate(ApiSettings settings, ApiRefusals refusals) : 
         bytes.AsSpan(8).Clear();
         return $"{new IPAddress(bytes)}/64";
     }
+
+    /// <summary>The number of requests that a caller had left at a timestamp.</summary>
+    private readonly record struct Bucket(double Level, long At);
 }

@@ -31,7 +31,8 @@ internal sealed class ApiRig : IAsyncDisposable
     public Uri Address => new(Server.Address);
 
     public static async Task<ApiRig> StartAsync(
-        ApiSettings http, string address = "127.0.0.1:0", GossipRetentionOptions? retention = null)
+        ApiSettings http, string address = "127.0.0.1:0", GossipRetentionOptions? retention = null,
+        TimeProvider? apiTime = null)
     {
         var options = new GossipOptions
         {
@@ -47,7 +48,7 @@ internal sealed class ApiRig : IAsyncDisposable
             var server = await ApiServer.StartAsync(
                 node,
                 new(options, address) { Http = http },
-                NullLoggerFactory.Instance, TimeProvider.System, default);
+                NullLoggerFactory.Instance, apiTime ?? TimeProvider.System, default);
             return new(node, server, http.Certificate);
         }
         catch

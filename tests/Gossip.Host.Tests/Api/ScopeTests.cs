@@ -93,7 +93,7 @@ public sealed class ScopeTests
         var context = new DefaultHttpContext();
         context.SetEndpoint(builder.Build());
         var refusals = new ApiRefusals();
-        await using var rate = new RequestRate(new(), refusals);
+        var rate = new RequestRate(new(), refusals, TimeProvider.System);
 
         var refusal = await Assert.ThrowsAsync<ApiException>(() =>
             new ApiAuthorization(null, rate, refusals).Guard(context, _ => Task.CompletedTask));

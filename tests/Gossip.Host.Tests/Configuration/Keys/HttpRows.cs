@@ -88,29 +88,30 @@ internal static class HttpRows
                 rig, Post(200_000) + new string('x', 1000), Long, TimeSpan.FromSeconds(0.1)))),
         new("http.rate-grace", "60 s", "still there", s => AskAsync(s.Http, rig =>
             SilentAsync(rig, Post(4000), Long))),
-        new("http.requests-per-second", "1", "few of 60", s => AskAsync(
-            s.Http with { RequestsBurst = 20 },
-            async rig =>
-            {
-                var answered = 0;
-                for (var i = 0; i < 60; i++)
-                {
-                    answered += await StatusAsync(rig) == "OK" ? 1 : 0;
-                    await Task.Delay(TimeSpan.FromMilliseconds(5), TimeProvider.System);
-                }
-
-                // A burst, and then one a second: nothing stalls for twenty of them.
-                return answered > 40 ? "most of 60" : "few of 60";
-            })),
-        new("http.requests-burst", "3", "few of 20", s => AskAsync(
-            s.Http with { RequestsPerSecond = 1 },
-            async rig =>
-            {
-                var answers = await Task.WhenAll(
-                    Enumerable.Range(0, 20).Select(_ => StatusAsync(rig)));
-                return answers.Count(answer => answer == "OK") > 10 ? "most of 20" : "few of 20";
-            })),
+        new("http.requests-per-second", "1", "20 of 20, then 3 of 20",
+            s => TwoBurstsAsync(s.Http with { RequestsBurst = 20 })),
+        new("http.requests-burst", "5", "5 of 20, then 3 of 20",
+            s => TwoBurstsAsync(s.Http with { RequestsPerSecond = 1 })),
     ];
+
+    /// <summary>
+    /// Counts the answered requests of two bursts that are three seconds apart. The API's clock
+    /// stands still otherwise, so the speed of the machine does not affect the counts.
+    /// </summary>
+    private static async Task<string> TwoBurstsAsync(ApiSettings http)
+    {
+        var time = new ManualTimestamps();
+        await using var rig = await ApiRig.StartAsync(http, apiTime: time);
+        var first = await BurstAsync();
+        time.Advance(TimeSpan.FromSeconds(3));
+        return $"{first}, then {await BurstAsync()}";
+
+        async Task<string> BurstAsync()
+        {
+            var answers = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => StatusAsync(rig)));
+            return $"{answers.Count(answer => answer == "OK")} of {answers.Length}";
+        }
+    }
 
     private static async Task<string> AskAsync(
         ApiSettings http, Func<ApiRig, Task<string>> observeAsync)
