@@ -18,6 +18,9 @@ internal sealed record ApiSettings
     /// <summary>Accepted host names, beside the certificate's and the node's address.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
+    /// <summary>Origins of web pages that may send requests, besides the node's own.</summary>
+    public IReadOnlyList<string> Origins { get; init; } = [];
+
     /// <summary>
     /// Connections at once that have sent a request. At the limit, the oldest without an authorized
     /// request is closed, so that idle connections lock no caller out.

@@ -6,11 +6,13 @@ namespace Gossip.Host.Api;
 /// <summary>
 /// Refuses requests that were meant for another host. The Host header reveals DNS rebinding: a page
 /// whose domain was pointed here still sends that domain. The Origin header reveals other sites'
-/// pages.
+/// pages, including those on other ports of this machine.
 /// </summary>
-internal sealed class HostHeaderFilter(IEnumerable<string> names, ApiRefusals refusals)
+internal sealed class HostHeaderFilter(
+    IEnumerable<string> names, IEnumerable<string> origins, ApiRefusals refusals)
 {
     private readonly HashSet<string> _names = new(names, StringComparer.OrdinalIgnoreCase);
+    private readonly HashSet<Uri> _origins = [.. origins.Select(WebOrigin.Parse).OfType<Uri>()];
 
     public async Task Guard(HttpContext context, RequestDelegate next)
     {
@@ -24,11 +26,13 @@ internal sealed class HostHeaderFilter(IEnumerable<string> names, ApiRefusals re
 
         foreach (var origin in context.Request.Headers.Origin)
         {
-            if (!Uri.TryCreate(origin, UriKind.Absolute, out var uri) || !IsOwn(context, uri.Host))
+            if (WebOrigin.Parse(origin) is not { } page
+                || !(IsSameOrigin(context.Request, page) || _origins.Contains(page)))
             {
                 throw refusals.Refuse(ApiLimit.Origin,
                     StatusCodes.Status403Forbidden, "origin-refused",
-                    $"Pages of '{origin}' may not use this node.");
+                    $"Pages of '{origin}' may not use this node. To allow them, add the origin to "
+                    + "gossip.http.origins.");
             }
         }
 
@@ -41,6 +45,14 @@ internal sealed class HostHeaderFilter(IEnumerable<string> names, ApiRefusals re
             .SelectMany(names => names.EnumerateDnsNames()
                 .Concat(names.EnumerateIPAddresses().Select(address => address.ToString())))
         ?? [];
+
+    /// <summary>
+    /// Whether a page came from the host and port that the request is addressed to. An HTTPS page
+    /// may arrive over HTTP, through a proxy that terminates TLS; the reverse is another site.
+    /// </summary>
+    private static bool IsSameOrigin(HttpRequest request, Uri page) =>
+        (page.Scheme == Uri.UriSchemeHttps || !request.IsHttps)
+        && page.Equals(WebOrigin.Parse($"{page.Scheme}://{request.Host}"));
 
     /// <summary>Whether a host is this node. DNS rebinding cannot use IP addresses.</summary>
     private bool IsOwn(HttpContext context, string host) =>

@@ -129,6 +129,7 @@ internal static class Schema
         new("http.certificate-key", FileName.OrNull("no TLS")),
         new("http.tokens", FileName.OrNull("no tokens, and loopback only")),
         new("http.hosts", ListOf<string>(HostName)),
+        new("http.origins", ListOf<string>(PageOrigin)),
         new("http.open-max", Count(1, 64 * KiB)),
         new("http.waiting-max", Count(1, 64 * KiB)),
         new("http.open-per-address-max", Count(1, 64 * KiB)),

@@ -75,6 +75,11 @@ internal static class SettingTypes
             : text) == UriHostNameType.Unknown ? null : text,
         Quote);
 
+    public static readonly SettingType PageOrigin = Of<string>(
+        "an origin \"https://HOST\" or \"http://HOST:PORT\", without a path",
+        text => WebOrigin.Parse(text) is null ? null : text,
+        Quote);
+
     public static readonly SettingType Identity = Of<Did>(
         "a key, did:key:z…",
         text => Did.TryParse(text, out var did, out var reason) ? did : throw Refused(reason),

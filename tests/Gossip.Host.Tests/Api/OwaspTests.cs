@@ -220,11 +220,23 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
         Assert.Equal((status, code), await ApiRig.ReadAsync(answer));
     }
 
+    [Theory]
+    [InlineData("https", HttpStatusCode.OK)]
+    [InlineData("http", HttpStatusCode.Forbidden)]
+    public async Task Only_an_HTTPS_page_is_the_origin_of_a_node_with_TLS(
+        string scheme, HttpStatusCode expected)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/version");
+        request.Headers.Add("Origin", $"{scheme}://{node.Rig.Address.Authority}");
+        using var answer = await node.Rig.Client(node.Tokens[All]).SendAsync(request);
+        Assert.Equal(expected, answer.StatusCode);
+    }
+
     [Fact]
     public async Task Configuration_of_answers()
     {
         using var request = new HttpRequestMessage(HttpMethod.Options, "/status");
-        request.Headers.Add("Origin", "https://node.example");
+        request.Headers.Add("Origin", node.Rig.Server.Address);
         request.Headers.Add("Access-Control-Request-Method", "GET");
         using var answer = await node.Rig.Client(node.Tokens[All]).SendAsync(request);
         Assert.Equal(HttpStatusCode.MethodNotAllowed, answer.StatusCode);

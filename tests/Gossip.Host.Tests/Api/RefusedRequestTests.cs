@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Api;
 
@@ -47,7 +48,8 @@ public sealed class RefusedRequestTests
     [InlineData("Host", "example.org", HttpStatusCode.MisdirectedRequest)]
     [InlineData("Origin", "http://example.org", HttpStatusCode.Forbidden)]
     [InlineData("Origin", "null", HttpStatusCode.Forbidden)]
-    [InlineData("Origin", "http://localhost:3000", HttpStatusCode.OK)]
+    [InlineData("Origin", "http://localhost:3000", HttpStatusCode.Forbidden)]
+    [InlineData("Origin", "http://127.0.0.1:3000", HttpStatusCode.Forbidden)]
     public async Task Other_sites_cannot_use_a_node(
         string header, string value, HttpStatusCode expected)
     {
@@ -58,5 +60,37 @@ public sealed class RefusedRequestTests
         using var response = await rig.Client().SendAsync(request);
 
         Assert.Equal(expected, response.StatusCode);
+    }
+
+    /// <summary>The body is what <c>curl -d</c> sends, and needs no preflight in a page.</summary>
+    [Theory]
+    [InlineData("localhost:7780", null, true)]
+    [InlineData("localhost:7780", "http://localhost:7780", true)]
+    [InlineData("[::1]:7780", "http://[::1]:7780", true)]
+    [InlineData("node.example", "https://node.example", true)]
+    [InlineData("localhost:7780", "https://ops.example", true)]
+    [InlineData("localhost:7780", "http://localhost:3000", false)]
+    [InlineData("localhost:7780", "http://localhost", false)]
+    [InlineData("localhost:7780", "http://ops.example", false)]
+    [InlineData("localhost:7780", "https://ops.example:8443", false)]
+    [InlineData("node.example", "https://node.example:8443", false)]
+    public async Task Only_programs_and_pages_of_the_node_or_a_listed_origin_can_publish(
+        string host, string? origin, bool isAllowed)
+    {
+        await using var rig = await ApiRig.StartAsync(
+            new() { Hosts = ["node.example"], Origins = ["https://OPS.example:443/"] });
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/topics/news/entries");
+        request.Content = new StringContent("x", null, "application/x-www-form-urlencoded");
+        request.Headers.Host = host;
+        if (origin is not null)
+        {
+            request.Headers.Add("Origin", origin);
+        }
+
+        using var response = await rig.Client().SendAsync(request);
+
+        Assert.Equal(
+            isAllowed ? (200, "") : (403, "origin-refused"), await ApiRig.ReadAsync(response));
+        Assert.Equal(isAllowed ? 1 : 0, (await Cluster.StatusAsync(rig.Node)).Statistics.Payloads);
     }
 }

@@ -130,6 +130,8 @@ public sealed class LayersTests : IDisposable
     [InlineData("gossip.http.certificate = a", "gossip.http.certificate = \"a\" does not go with")]
     [InlineData("gossip.http.bodies-bytes-max = 1 MiB", "bodies-bytes-max: at least body-bytes")]
     [InlineData("gossip.http.hosts = [\"a b\"]", "each element a name \"node.example.org\"")]
+    [InlineData("gossip.http.origins = [\"localhost:3000\"]", "each element an origin")]
+    [InlineData("gossip.http.origins = [\"http://a/page\"]", "each element an origin")]
     [InlineData("gossip.log-level = loud", "expected trace, debug, info, warn or error; found")]
     [InlineData("gossip.times.ping-interval = 1 m",
         "F:1:30: gossip.times.ping-interval = 1 m does not go with gossip.times.idle-timeout")]
@@ -268,6 +270,8 @@ public sealed class LayersTests : IDisposable
         _ when key.IsList && key.LastWord == "topic-scopes" =>
             ("x=cluster,y=global", "[\"x=cluster\", \"y=global\"]"),
         _ when key.IsList && key.LastWord == "members" => (Member, $"[\"{Member}\"]"),
+        _ when key.IsList && key.LastWord == "origins" =>
+            ("http://x:1,https://y", "[\"http://x:1\", \"https://y\"]"),
         _ when key.IsList => ("x:1,y:2", "[\"x:1\", \"y:2\"]"),
         "true or false" when key.LastWord == "loopback-limited" => ("on", "true"),
         "true or false" or "auto, true or false" => ("off", "false"),

@@ -31,6 +31,8 @@ internal static class HttpRows
             s => AskAsync(s.Http, rig => StatusAsync(rig))),
         new("http.hosts", "[node.example]", "OK", s => AskAsync(s.Http, rig =>
             StatusAsync(rig, request => request.Headers.Host = "node.example"))),
+        new("http.origins", "[\"http://localhost:3000\"]", "OK", s => AskAsync(s.Http, rig =>
+            StatusAsync(rig, request => request.Headers.Add("Origin", "http://localhost:3000")))),
         new("http.open-max", "1", "no room", s => AskAsync(s.Http, async rig =>
         {
             var (first, second) = (rig.Client(), rig.Client());
