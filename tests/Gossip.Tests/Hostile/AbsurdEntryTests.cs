@@ -123,9 +123,25 @@ public sealed class AbsurdEntryTests
             .Select(i => forge.Write(i * 1_000_003L, forge.First().Id, $"island {i}"))
             .ToArray();
         await peer.PushAsync(sparse);
-        await Siege.HoldsAsync(siege.Honest, sparse[^1].Id);
-        await Siege.HoldsAsync(siege.Honest, sparse[0].Id);
+        foreach (var island in sparse)
+        {
+            await Siege.HoldsAsync(siege.Target, island.Id);
+            await Siege.HoldsAsync(siege.Honest, island.Id);
+        }
+
+        // An island that was delivered on arrival would come before an entry published after it.
         await siege.GoesOnAsync();
+        foreach (var node in new[] { siege.Target, siege.Honest })
+        {
+            await Cluster.PublishAsync(node, $"last of {node.Did}");
+            List<string> delivered = [];
+            await Cluster.UntilAsync(
+                async () => (delivered = await Cluster.ReadAllAsync(node))
+                    .Contains($"last of {node.Did}"),
+                () => string.Join(", ", delivered));
+            Assert.DoesNotContain(
+                delivered, text => text.StartsWith("island", StringComparison.Ordinal));
+        }
     }
 
     private static Did Wire(int number)

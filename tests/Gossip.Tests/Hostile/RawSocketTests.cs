@@ -30,10 +30,19 @@ public sealed class RawSocketTests
     [Fact]
     public async Task A_frame_that_never_ends_ends_the_link_with_the_socket()
     {
-        await using var siege = await Siege.BeginAsync();
-        var tls = await HandshakeAsync(siege.Target);
+        // The timeouts outlast the test, so only the end of the socket can end the link.
+        var never = TimeSpan.FromMinutes(10);
+        await using var siege = await Siege.BeginAsync(o => o with
+        {
+            Times = o.Times with { HandshakeTimeout = never, IdleTimeout = never },
+        });
+        using var client = new TcpClient();
+        await using var tls = await HandshakeAsync(siege.Target, client);
         await tls.WriteAsync(new byte[] { 0, 0, 1, 0, 1, 2, 3 });
-        await tls.DisposeAsync();
+
+        // Closing only the sending direction lets the test see the node close its side.
+        client.Client.Shutdown(SocketShutdown.Send);
+        Assert.Null(await Record.ExceptionAsync(() => EndAsync(tls)));
         await siege.GoesOnAsync();
     }
 
@@ -182,10 +191,10 @@ public sealed class RawSocketTests
         return peer;
     }
 
-    private static async Task<SslStream> HandshakeAsync(GossipNode node)
+    private static async Task<SslStream> HandshakeAsync(GossipNode node, TcpClient? client = null)
     {
         var colon = node.Address!.LastIndexOf(':');
-        var client = new TcpClient();
+        client ??= new TcpClient();
         await client.ConnectAsync(node.Address[..colon], int.Parse(
             node.Address[(colon + 1)..], System.Globalization.CultureInfo.InvariantCulture));
         var tls = new SslStream(client.GetStream());

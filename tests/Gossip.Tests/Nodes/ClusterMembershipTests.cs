@@ -56,9 +56,28 @@ public sealed class ClusterMembershipTests
     [Fact]
     public async Task Nodes_that_all_bootstrap_from_each_other_form_a_cluster()
     {
-        await using var cluster = new Cluster { Akka = Quick };
+        // In a memory network, the addresses are known before any node starts.
+        await using var cluster = new Cluster(new MemoryNetwork()) { Akka = Quick };
+        string[] names = ["a", "b", "c"];
+        var nodes = new List<GossipNode>();
+        foreach (var name in names)
+        {
+            nodes.Add(await cluster.StartAsync(name, o => AsMember(o, cluster) with
+            {
+                Listen = $"{name}:1",
+                Bootstrap = [.. names.Where(other => other != name).Select(other => $"{other}:1")],
+            }));
+        }
+
+        await MembersAsync(3, [.. nodes]);
+    }
+
+    [Fact]
+    public async Task A_node_whose_bootstrap_address_is_dead_forms_a_cluster_with_its_caller()
+    {
+        await using var cluster = new Cluster(new MemoryNetwork()) { Akka = Quick };
         var a = await cluster.StartAsync(
-            "a", o => AsMember(o, cluster) with { Bootstrap = ["127.0.0.1:1"] });
+            "a", o => AsMember(o, cluster) with { Bootstrap = ["dead:1"] });
         var b = await StartAsync(cluster, "b", a);
         await MembersAsync(2, a, b);
     }

@@ -216,7 +216,7 @@ public sealed class PolicyTests
     }
 
     [Fact]
-    public void A_successor_that_was_revoked_before_takes_nothing_over()
+    public void A_take_over_is_void_if_its_cut_includes_the_revocation_of_the_successor()
     {
         var appoint = _owner.Say(
             new PolicyChange.Appointment(_ann.Did, PolicyRole.Successor), _founding);
