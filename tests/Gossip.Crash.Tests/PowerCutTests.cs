@@ -3,6 +3,7 @@ using Gossip.Tests;
 namespace Gossip.Crash.Tests;
 
 /// <summary>A few cuts; the command makes hundreds, and has the control.</summary>
+[Trait("Row", "E2")]
 public sealed class PowerCutTests
 {
     private const string MountsALoop = """

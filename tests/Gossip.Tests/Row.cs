@@ -4,7 +4,7 @@ using Xunit.Sdk;
 namespace Gossip.Tests;
 
 /// <summary>
-/// Names the rows of the feature list that a test shows: <c>dotnet test --filter Row=A8</c>.
+/// Names the rows of tests/features.md that a test shows: <c>dotnet test --filter Row=A8</c>.
 /// </summary>
 [TraitDiscoverer("Gossip.Tests.RowDiscoverer", RowDiscoverer.Assembly)]
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class, AllowMultiple = true)]

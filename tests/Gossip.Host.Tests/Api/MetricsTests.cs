@@ -17,6 +17,7 @@ public sealed partial class MetricsTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Row("F3")]
     public async Task A_scrape_shows_a_known_workload_exactly()
     {
         await using var rig = await ApiRig.StartAsync(new());
@@ -99,6 +100,7 @@ public sealed partial class MetricsTests : IDisposable
     /// hour ahead.
     /// </summary>
     [Fact]
+    [Row("F3")]
     public async Task Both_ends_of_an_exchange_count_alike()
     {
         await using var one = await StartAsync([], TimeProvider.System);

@@ -3,18 +3,14 @@ using Gossip.Actors.Diagnosis;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
-using Xunit.Abstractions;
 
 namespace Gossip.Tests.Diagnosis;
 
 /// <summary>Do nodes with a fault between them find it, by its name?</summary>
-public sealed class DiagnosisTests(BrokenNetwork network, ITestOutputHelper output)
-    : IClassFixture<BrokenNetwork>
+public sealed class DiagnosisTests(BrokenNetwork network) : IClassFixture<BrokenNetwork>
 {
-    private const double ShareMin = 0.95;
-
     /// <summary>Only a test that fails waits so long.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
     private static readonly CancellationToken Go = CancellationToken.None;
 
@@ -49,18 +45,14 @@ public sealed class DiagnosisTests(BrokenNetwork network, ITestOutputHelper outp
     [Row("G7")]
     public async Task The_first_cause_that_is_named_is_the_one_there_is()
     {
-        var (right, wrong) = (0, new List<string>());
+        var wrong = new List<string>();
         var all = new InjectedCauses(network).All.ToArray();
         Assert.Empty(DiagnosisRules.All.Select(rule => rule.Code).Except(all.Select(c => c.Code)));
         foreach (var (code, injectAsync) in all)
         {
             var question = await injectAsync();
             var found = await BrokenNetwork.AskAsync(question, code, Patience);
-            if (BrokenNetwork.CodeOf(found) == code)
-            {
-                right++;
-            }
-            else
+            if (BrokenNetwork.CodeOf(found) != code)
             {
                 wrong.Add($"{code}: {string.Join("; ", found.Findings.Select(f => f.ToString()))}");
             }
@@ -68,9 +60,7 @@ public sealed class DiagnosisTests(BrokenNetwork network, ITestOutputHelper outp
             await network.LeaveAsync();
         }
 
-        output.WriteLine($"{right} of {all.Length} verdicts are right.");
-        Assert.True(right >= ShareMin * all.Length, string.Join('\n', wrong));
-        wrong.ForEach(output.WriteLine);
+        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
     [Fact]

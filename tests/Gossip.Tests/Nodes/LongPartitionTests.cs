@@ -9,7 +9,7 @@ namespace Gossip.Tests.Nodes;
 /// A partition heals however long it was: Akka.Remote would refuse the address of a member that was
 /// silent for days, until one of the two nodes restarts.
 /// </summary>
-[Row("E4")]
+[Row("A7")]
 public sealed class LongPartitionTests
 {
     [Fact]

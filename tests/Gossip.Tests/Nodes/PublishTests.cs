@@ -41,7 +41,6 @@ public sealed class PublishTests
 
     /// <summary>As many may wait for their commit as for room in front of it.</summary>
     [Fact]
-    [Row("G12")]
     public async Task A_full_mailbox_makes_publishers_wait_and_refuses_none()
     {
         await using var cluster = new Cluster(_network);

@@ -107,7 +107,6 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    [Row("A4")]
     public void A_stranger_erases_nothing()
     {
         var rig = Rig(All);
@@ -123,7 +122,6 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    [Row("A4")]
     public void A_signature_over_another_entry_erases_nothing()
     {
         var moved = Statement(Ann, _anns[0]) with { Entry = Target.Id, Dot = Target.Dot };
@@ -153,7 +151,6 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    [Row("A3")]
     public void Garbage_erases_nothing_and_does_no_harm()
     {
         var random = new Random(5);

@@ -146,7 +146,6 @@ public sealed class KeyRotationStatementTests
     }
 
     [Fact]
-    [Row("A4")]
     public void Signed_by_one_key_only_it_is_refused()
     {
         var rig = Rig([_founding, _invite, .. _anns]);
@@ -170,7 +169,6 @@ public sealed class KeyRotationStatementTests
 
     /// <summary>What a successor signed for one slot says nothing of any other.</summary>
     [Theory]
-    [Row("A4")]
     [InlineData("network")]
     [InlineData("topic")]
     [InlineData("incarnation")]

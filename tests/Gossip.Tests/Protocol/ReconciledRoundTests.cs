@@ -5,15 +5,14 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Tests.Protocol;
 
 /// <summary>Each method finds which logs differ, and shows no others.</summary>
-[Row("B4")]
-[Row("B5")]
-[Row("B7")]
 [Row("G3")]
 public sealed class ReconciledRoundTests
 {
     private static readonly TopicName Topic = new("news");
 
     [Theory]
+    [Row("B4")]
+    [Row("B5")]
     [InlineData("clock", 0)]
     [InlineData("bloom", 40)]
     [InlineData("merkle", 40)]
@@ -75,6 +74,7 @@ public sealed class ReconciledRoundTests
 
     /// <summary>DeCube's threshold: a tenth of the estimated differences.</summary>
     [Theory]
+    [Row("B7")]
     [InlineData(4_000, 300, false)]
     [InlineData(4_000, 500, true)]
     public void Above_a_tenth_everything_is_shown_and_the_ratio_is_told(

@@ -11,6 +11,7 @@ public sealed class DisseminationTests(ITestOutputHelper output)
 {
     /// <summary>In networks of 25 and 100 nodes, with one seed.</summary>
     [Fact]
+    [Row("G4")]
     [Row("B1")]
     [Row("B11")]
     public async Task Every_node_gets_every_entry_as_soon_and_as_cheaply_as_the_gates_say()
@@ -25,6 +26,22 @@ public sealed class DisseminationTests(ITestOutputHelper output)
 
         Assert.Equal(0, code);
         Assert.Contains("100 nodes  lost", table.ToString(), StringComparison.Ordinal);
+    }
+
+    /// <summary>The part of the performance budgets that runs on virtual time.</summary>
+    [Theory]
+    [Row("F10")]
+    [InlineData(8)]
+    [InlineData(16)]
+    [InlineData(32)]
+    [InlineData(64)]
+    public void Rounds_alone_spread_an_entry_within_log2_N_intervals(int nodes)
+    {
+        var outcome = Scenario.All["rounds-alone"].Run(nodes, 1);
+
+        Assert.Null(outcome.Failure);
+        Assert.Equal(0, outcome.Figures["lost"]);
+        Assert.InRange(outcome.Figures["intervals_max"], double.Epsilon, Math.Log2(nodes));
     }
 
     /// <summary>Without what each plan is met with, its last entries take seconds.</summary>

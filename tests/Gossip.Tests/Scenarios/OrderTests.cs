@@ -94,6 +94,29 @@ public sealed class OrderTests
         Assert.Equal(1, ClockOfNext(cluster[0]));
     }
 
+    /// <summary>What a node stores per entry, and keeps in memory, as the topic grows.</summary>
+    [Theory]
+    [Row("G10")]
+    [InlineData(2)]
+    [InlineData(12)]
+    public void Clocks_take_space_for_each_author_once_and_not_in_every_entry(int authors)
+    {
+        var cluster = Cluster.Started(new() { Nodes = authors, Seed = 5 });
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+        cluster.Nodes.ToList().ForEach(n => n.PublishAndWait("t", [1]));
+        Convergence.Reach(cluster, TimeSpan.FromSeconds(20));
+
+        EntryId[] ids =
+            [.. Enumerable.Range(0, 50).Select(_ => cluster[0].PublishAndWait("t", [2]).Entry)];
+        Convergence.Reach(cluster, TimeSpan.FromSeconds(20));
+
+        Assert.All(cluster.Nodes, node =>
+        {
+            Assert.Equal(authors - 1, ids.Sum(id => node.Find(id)!.Header.Clock.Length));
+            Assert.Equal(authors, node.Record.Deliveries[Topic].Clock.Components.Count);
+        });
+    }
+
     private static int ClockOfNext(SimulatedNode node) =>
         node.Find(node.PublishAndWait("t", [2]).Entry)!.Header.Clock.Length;
 }

@@ -38,6 +38,7 @@ public sealed class RepairTests
     }
 
     [Fact]
+    [Row("B12")]
     [Row("B6")]
     public void A_round_goes_from_digest_to_rows_to_pulls_to_closing()
     {
@@ -69,6 +70,31 @@ public sealed class RepairTests
         Assert.Equal(order.Order(), order);
         Assert.True(order[0] > 0, "node 0 never asked");
         Assert.Contains("0 PullResponse", said);
+    }
+
+    [Fact]
+    [Row("B12")]
+    public void A_sync_with_all_peers_reports_each_outcome_and_why_one_failed()
+    {
+        var cluster = Connected(3, o => o with
+        {
+            Push = false,
+            Times = o.Times with { RoundInterval = Never },
+        });
+        cluster[1].PublishAndWait("t", "b"u8.ToArray());
+        cluster[2].Lie = message => message is GossipMessage.AntiEntropy ? null : message;
+
+        var call = cluster[0].Sync(null);
+        Assert.True(cluster.RunUntil(
+            TimeSpan.FromMinutes(5), () => cluster[0].Record.Syncs.ContainsKey(call)));
+
+        var results = cluster[0].Record.Syncs[call].ToDictionary(result => result.Did);
+        Assert.Equal(2, results.Count);
+        var (answered, silent) = (results[$"{cluster[1].Did}"], results[$"{cluster[2].Did}"]);
+        Assert.True(answered is { IsEqual: true, Received: 1, Seconds: > 0 }, $"{answered}");
+        Assert.False(silent.IsEqual);
+        Assert.Equal("no step within the round timeout", silent.Outcome);
+        Assert.True(silent.Seconds > answered.Seconds, $"{silent}");
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Gossip.Actors.SetReconciliation;
 
 namespace Gossip.Tests.SetReconciliation;
 
+[Row("B4")]
 public sealed class BloomTests
 {
     [Fact]

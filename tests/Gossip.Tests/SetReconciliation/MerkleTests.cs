@@ -5,6 +5,7 @@ namespace Gossip.Tests.SetReconciliation;
 public sealed class MerkleTests
 {
     [Fact]
+    [Row("B5")]
     public void The_root_depends_on_the_elements_alone()
     {
         var random = new Random(1);
@@ -23,10 +24,25 @@ public sealed class MerkleTests
         }
     }
 
+    /// <summary>Each message descends one level, and 100,000 elements fill four.</summary>
+    [Fact]
+    [Row("B5")]
+    public void The_descent_finds_one_difference_in_a_hundred_thousand_elements()
+    {
+        var sets = SetPair.Draw(new Random(5), 99_999, 1, 0);
+        var run = ExchangeRun.Of(ExchangeRun.Merkle, sets, 0);
+
+        Assert.Equal(sets.OnlyA, run.Found.A);
+        Assert.Empty(run.Found.B);
+        Assert.InRange(run.Messages.Count, 1, 2 * 4);
+        Assert.InRange(run.Bytes, 1, 2_000);
+    }
+
     /// <summary>
     /// 9 % of the elements make more than 10 % of the buckets dirty: it is the elements that count.
     /// </summary>
     [Theory]
+    [Row("B7")]
     [InlineData(9_000, false)]
     [InlineData(11_000, true)]
     public void The_threshold_is_a_part_of_the_elements(int differences, bool isTooDifferent)
