@@ -21,7 +21,11 @@ internal sealed class GossipProcess : IDisposable
     /// <summary>Where peers dial it.</summary>
     public string Listen { get; private set; } = "";
 
-    public static GossipProcess Start(params string[] arguments)
+    public static GossipProcess Start(params string[] arguments) =>
+        Start(AppContext.BaseDirectory, arguments);
+
+    /// <summary>Starts the build in a folder, which may be that of an earlier release.</summary>
+    private static GossipProcess Start(string build, string[] arguments)
     {
         var start = new ProcessStartInfo(OperatingSystem.IsLinux() ? "env" : "dotnet")
         {
@@ -36,7 +40,7 @@ internal sealed class GossipProcess : IDisposable
             start.ArgumentList.Add("dotnet");
         }
 
-        start.ArgumentList.Add(Path.Combine(AppContext.BaseDirectory, "gossip.dll"));
+        start.ArgumentList.Add(Path.Combine(build, "gossip.dll"));
         foreach (var argument in arguments)
         {
             start.ArgumentList.Add(argument);
@@ -65,10 +69,14 @@ internal sealed class GossipProcess : IDisposable
         StartReadyAsync(TextWriter.Null, arguments);
 
     /// <summary>As above; what it logs goes to the writer, which outlives it.</summary>
-    public static async Task<GossipProcess> StartReadyAsync(
-        TextWriter log, params string[] arguments)
+    public static Task<GossipProcess> StartReadyAsync(TextWriter log, params string[] arguments) =>
+        StartBuildAsync(AppContext.BaseDirectory, log, arguments);
+
+    /// <summary>As above, with the build in a folder.</summary>
+    public static async Task<GossipProcess> StartBuildAsync(
+        string build, TextWriter log, string[] arguments)
     {
-        var node = Start(arguments);
+        var node = Start(build, arguments);
         var errors = node.LogAsync(log);
         node._log = errors;
         var line = await node._process.StandardOutput.ReadLineAsync().WaitAsync(Deadline);

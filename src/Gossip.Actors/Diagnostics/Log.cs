@@ -124,6 +124,16 @@ internal static partial class Log
         LogLevel.Warning, "a ban or its end is not kept, the next start may not know: {reason}")]
     public static partial void ExclusionNotKept(this ILogger logger, string reason);
 
+    [LoggerMessage(LogLevel.Warning, "{peer} at {address} is refused because it {advice}")]
+    public static partial void FirstReleaseRefused(
+        this ILogger logger, Did peer, string address, string advice);
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "the ban of {peer} is dropped: the first release of Gossip (commit 228347b) mistook the "
+        + "greeting of a later release for abuse")]
+    public static partial void FirstReleaseBanDropped(this ILogger logger, Did peer);
+
     [LoggerMessage(LogLevel.Information, "connected to {peer} at {address}")]
     private static partial void PeerAdded(this ILogger logger, string peer, string address);
 

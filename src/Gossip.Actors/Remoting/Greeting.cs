@@ -21,17 +21,48 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     private const int FrameBytesMax = 1024;
 
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
+    public static Task<Greeting> ExchangeAsync(
+        IConnection connection, LocalGreeting self, Membership members, CancellationToken stop) =>
+        ExchangeAsync(connection, self, members, readsFirst: false, stop);
+
+    /// <summary>
+    /// Exchanges greetings. With <paramref name="readsFirst"/>, this side greets only after the
+    /// peer has, because the <see cref="FirstRelease"/> bans a node that keeps greeting it.
+    /// </summary>
+    /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static async Task<Greeting> ExchangeAsync(
-        IConnection connection, LocalGreeting self, Membership members, CancellationToken stop)
+        IConnection connection, LocalGreeting self, Membership members, bool readsFirst,
+        CancellationToken stop)
     {
         var own = new Membership.Party(self.Did, RandomNumberGenerator.GetBytes(NonceBytes));
-        await connection.SendAsync([self.Encode(own.Nonce)], stop).ConfigureAwait(false);
+        if (!readsFirst)
+        {
+            await connection.SendAsync([self.Encode(own.Nonce)], stop).ConfigureAwait(false);
+        }
+
         var greeting = await ReceiveAsync(connection, Wire.Proto.Greeting.Parser, stop)
             .ConfigureAwait(false);
+
+        // A hello or a goodbye also parses as a greeting, but as one without a process.
+        if (greeting.Process == 0 && FirstRelease.BeginsWith(greeting.ToByteArray()))
+        {
+            if (readsFirst)
+            {
+                await FirstRelease.SayGoodbyeAsync(connection, stop).ConfigureAwait(false);
+            }
+
+            throw FirstRelease.Refusal(connection);
+        }
+
         if (!greeting.Refusal.IsEmpty)
         {
             throw new TransportException(
                 $"{connection.RemoteAddress} does not take it: {Show(greeting.Refusal)}");
+        }
+
+        if (readsFirst)
+        {
+            await connection.SendAsync([self.Encode(own.Nonce)], stop).ConfigureAwait(false);
         }
 
         var address = AddressIn(greeting, connection);

@@ -26,6 +26,7 @@ internal sealed class PeerConnections(
     private readonly TaskCompletionSource _accepting =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private readonly FirstReleasePeers _firstRelease = new(clock);
     private readonly Lock _gate = new();
     private long _last;
     private long _dropped;
@@ -54,6 +55,12 @@ internal sealed class PeerConnections(
 
     /// <summary>Called when a connection has reached a limit, with a description.</summary>
     public Action<LimitKind, string> Exceeded { get; set; } = (_, _) => { };
+
+    /// <summary>
+    /// Called when a peer of the <see cref="FirstRelease"/> was refused, with its key, its address,
+    /// and whether to warn the operator.
+    /// </summary>
+    public Action<Did, string, bool> RefusedFirstRelease { get; set; } = (_, _, _) => { };
 
     /// <summary>
     /// Number of messages that were dropped: their sender may not reach the recipient, or they
@@ -189,19 +196,29 @@ internal sealed class PeerConnections(
         using var late = new CancellationTokenSource(options.Times.HandshakeTimeout, clock.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, stop);
         var allowance = Counts.Enter(connection.Peer, isAccepted, out var full);
+
+        // Two nodes never wait for each other: the one that was upgraded has started a new process,
+        // which has not seen the other run the first release.
+        var readsFirst = _firstRelease.Contains(connection.Peer);
         try
         {
             if (allowance is null)
             {
                 var refusal = $"{full.Reason}, no more are taken";
                 Exceeded(full.Limit, $"{connection.RemoteAddress}: {refusal}");
-                await Greeting.RefuseAsync(connection, refusal, either.Token).ConfigureAwait(false);
+                if (!readsFirst)
+                {
+                    await Greeting.RefuseAsync(connection, refusal, either.Token)
+                        .ConfigureAwait(false);
+                }
+
                 throw new TransportException(refusal);
             }
 
             var (address, isMember) = await Greeting
-                .ExchangeAsync(connection, self, members, either.Token)
+                .ExchangeAsync(connection, self, members, readsFirst, either.Token)
                 .ConfigureAwait(false);
+            _firstRelease.Remove(connection.Peer);
             return new(this, Interlocked.Increment(ref _last), connection, address, isMember)
             {
                 Allowance = allowance,
@@ -210,6 +227,12 @@ internal sealed class PeerConnections(
         }
         catch (Exception e)
         {
+            if (e is TransportException { IsFirstRelease: true })
+            {
+                var warns = _firstRelease.Add(connection.Peer);
+                RefusedFirstRelease(connection.Peer, connection.RemoteAddress, warns);
+            }
+
             await connection.DisposeAsync().ConfigureAwait(false);
             if (allowance is not null)
             {

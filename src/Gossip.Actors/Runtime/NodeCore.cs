@@ -49,6 +49,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
         _effectRunner = new(ground.Store, clock, Outputs, Topics, logger);
         _connections = setup.Connections;
         _connections.Exceeded = (limit, detail) => Reports.Exceed(limit, 1, detail);
+        _connections.RefusedFirstRelease = Reports.RefuseFirstRelease;
         _system = new(system, setup);
         _connectionTable = new(
             system, _connections, Self, options, _effectRunner,
@@ -277,7 +278,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
                 new MachineId.Reputation(),
                 "scores",
                 async (_, _) => new Reputation(
-                    await Store.ExclusionsAsync(default).ConfigureAwait(false),
+                    await FirstReleaseBans.DropAsync(Store, _logger, default).ConfigureAwait(false),
                     Options.Reputation,
                     Now))
             .ConfigureAwait(false);

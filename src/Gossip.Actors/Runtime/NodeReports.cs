@@ -70,6 +70,17 @@ internal sealed class NodeReports(
         logger.Refused(NodeReadModel.Kebab(code), detail);
     }
 
+    /// <summary>Counts the refusal of a peer of the first release, and warns if asked to.</summary>
+    public void RefuseFirstRelease(Did peer, string address, bool warns)
+    {
+        if (warns)
+        {
+            logger.FirstReleaseRefused(peer, address, FirstRelease.Advice);
+        }
+
+        Refuse(RefusalCode.VersionWrong, $"{peer.Tail} at {address} {FirstRelease.Advice}");
+    }
+
     /// <summary>Counts that a limit was reached, and logs it at most once a second.</summary>
     public void Exceed(LimitKind limit, long amount, string detail)
     {

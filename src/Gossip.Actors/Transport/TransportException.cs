@@ -9,4 +9,7 @@ public sealed class TransportException(string message, Exception? inner = null)
 
     /// <summary>Whether the address leads back to the node that dialled it.</summary>
     internal bool IsSelf { get; init; }
+
+    /// <summary>Whether the peer runs the first release, which this one cannot talk to.</summary>
+    internal bool IsFirstRelease { get; init; }
 }

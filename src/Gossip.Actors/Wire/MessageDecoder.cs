@@ -70,7 +70,7 @@ internal sealed class MessageDecoder(
 
             if (kind != Field.None)
             {
-                throw new FormatException("The frame holds two messages.");
+                throw new FormatException("The frame contains more than one message.");
             }
 
             (kind, body) = ((Field)reader.Field, reader.Bytes);

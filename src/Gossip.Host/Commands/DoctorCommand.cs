@@ -52,7 +52,7 @@ internal static class DoctorCommand
             .. StorageCheck.Run(settings.Options.DataDirectory),
             .. ClockCheck.Run(time),
             .. node is null ? NetworkCheck.OwnPorts(settings) : [node],
-            .. await NetworkCheck.BootstrapAsync(settings, stop),
+            .. await NetworkCheck.BootstrapAsync(settings, time, stop),
         ];
     }
 

@@ -5,8 +5,8 @@ using Gossip.Host.Configuration;
 namespace Gossip.Host.Doctor;
 
 /// <summary>
-/// Checks whether the node's own ports are free, unless it runs, and whether anything answers at
-/// the addresses in <c>bootstrap</c>.
+/// Checks whether the node's own ports are free, unless it runs, and whether a node answers at
+/// the addresses in <c>bootstrap</c> (see <see cref="PeerCheck"/>).
 /// </summary>
 internal static class NetworkCheck
 {
@@ -22,8 +22,11 @@ internal static class NetworkCheck
         yield return Bind("api", settings.Api, "--api");
     }
 
-    public static Task<Finding[]> BootstrapAsync(Settings settings, CancellationToken stop) =>
-        Task.WhenAll(settings.Options.Bootstrap.Select(peer => ConnectAsync(peer, stop)));
+    public static Task<Finding[]> BootstrapAsync(
+        Settings settings, TimeProvider time, CancellationToken stop) =>
+        Task.WhenAll(settings.Options.Bootstrap.Select(async peer =>
+            await ConnectAsync(peer, stop)
+            ?? await PeerCheck.RunAsync(peer, settings.Options, time, stop)));
 
     private static Finding Bind(string check, string text, string flag)
     {
@@ -45,7 +48,8 @@ internal static class NetworkCheck
         }
     }
 
-    private static async Task<Finding> ConnectAsync(string text, CancellationToken stop)
+    /// <summary>Returns why the address is unreachable, or null if it is reachable.</summary>
+    private static async Task<Finding?> ConnectAsync(string text, CancellationToken stop)
     {
         var address = UriOf(text);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -54,7 +58,7 @@ internal static class NetworkCheck
         {
             using var client = new TcpClient();
             await client.ConnectAsync(address.DnsSafeHost, address.Port, deadline.Token);
-            return new("bootstrap", FindingLevel.Ok, $"{text} answers.");
+            return null;
         }
         catch (Exception e) when (e is SocketException
             || (e is OperationCanceledException && !stop.IsCancellationRequested))

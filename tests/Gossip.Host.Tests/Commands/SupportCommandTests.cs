@@ -69,7 +69,7 @@ public sealed class SupportCommandTests
         Assert.Equal(["failure"], levels["storage"]);
         Assert.Equal(["failure"], levels["listen"]);
         Assert.Equal(["ok"], levels["api"]);
-        Assert.Equal(["ok"], levels["bootstrap"]);
+        Assert.Equal(["warning"], levels["bootstrap"]); // It accepts, but is not a node.
     }
 
     [Fact]

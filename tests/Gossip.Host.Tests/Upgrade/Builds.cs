@@ -1,0 +1,38 @@
+using Gossip.Tests;
+
+namespace Gossip.Host.Tests.Upgrade;
+
+/// <summary>The builds of the gossip command that upgrade tests run beside each other.</summary>
+internal static class Builds
+{
+    public const string Current = "current";
+
+    public const string FirstRelease = "228347b";
+
+    /// <summary>The oldest release that every later one must replicate with.</summary>
+    public const string OldestCompatible = "50a6274";
+
+    public static string FolderOf(string build) => build == Current
+        ? AppContext.BaseDirectory
+        : Path.Combine(SourceTree.Root, "artifacts", "releases", build);
+
+    /// <summary>Returns why a test of these releases is skipped, or null if it can run.</summary>
+    public static string? ReasonToSkip(string[] releases) => releases
+        .Where(release => !File.Exists(Path.Combine(FolderOf(release), "gossip.dll")))
+        .Select(release => $"Release {release} is not built. Run: .ci/release {release}")
+        .FirstOrDefault();
+}
+
+/// <summary>A fact that is skipped unless the given releases are built.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class ReleaseFactAttribute : FactAttribute
+{
+    public ReleaseFactAttribute(params string[] releases) => Skip = Builds.ReasonToSkip(releases);
+}
+
+/// <summary>A theory that is skipped unless the given releases are built.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+internal sealed class ReleaseTheoryAttribute : TheoryAttribute
+{
+    public ReleaseTheoryAttribute(params string[] releases) => Skip = Builds.ReasonToSkip(releases);
+}

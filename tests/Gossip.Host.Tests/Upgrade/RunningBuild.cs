@@ -1,0 +1,116 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Gossip.Host.Commands;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Host.Tests.Upgrade;
+
+/// <summary>
+/// A node process of one of the <see cref="Builds"/>. It is used only through its HTTP API, and
+/// answers are read as plain JSON, so that no test assumes the current build's types.
+/// </summary>
+internal sealed class RunningBuild : IDisposable
+{
+    public const string PublicTopic = "news";
+
+    /// <summary>A slow machine must not cause timeouts, which cost a peer penalty points.</summary>
+    private const string Settings = """
+        gossip.times {
+          handshake-timeout = 1 m
+          idle-timeout = 2 m
+          pull-timeout = 1 m
+          write-timeout = 1 m
+        }
+        """;
+
+    private readonly GossipProcess _process;
+    private readonly HttpClient _http;
+
+    private RunningBuild(GossipProcess process, CapturedLog log)
+    {
+        (_process, Log) = (process, log);
+        _http = new() { BaseAddress = new(process.Api), Timeout = GossipProcess.Deadline };
+    }
+
+    public CapturedLog Log { get; }
+
+    public string Did => _process.Did;
+
+    public string Listen => _process.Listen;
+
+    /// <summary>Starts a node that dials the given peer, or only listens.</summary>
+    public static async Task<RunningBuild> StartAsync(
+        string build, string data, RunningBuild? dials = null)
+    {
+        var settings = $"{data}.conf";
+        await File.WriteAllTextAsync(settings, Settings);
+        var log = new CapturedLog();
+        string[] arguments =
+        [
+            "seed", "--json", "--config", settings, "--data", data, "--topic", PublicTopic,
+            "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0",
+            .. dials is null ? [] : new[] { "--bootstrap", dials.Listen },
+        ];
+        return new(
+            await GossipProcess.StartBuildAsync(Builds.FolderOf(build), log, arguments), log);
+    }
+
+    public static string PathOf(string topic) => $"/topics/{Uri.EscapeDataString(topic)}";
+
+    public async Task<JsonNode> GetAsync(string path) => await ReadAsync(_http.GetAsync(path));
+
+    public async Task<JsonNode> PostAsync(string path, JsonObject? body = null) => await ReadAsync(
+        body is null ? _http.PostAsync(path, null) : _http.PostAsJsonAsync(path, body));
+
+    public async Task PublishAsync(string topic, string payload)
+    {
+        using var content = new StringContent(payload);
+        await ReadAsync(_http.PostAsync($"{PathOf(topic)}/entries", content));
+    }
+
+    /// <summary>Waits until the node has delivered the given payloads, and no others.</summary>
+    public async Task ExpectAsync(string topic, IReadOnlyCollection<string> payloads)
+    {
+        var (delivered, after) = (new List<string>(), 0L);
+        await UntilAsync($"{payloads.Count} payloads in {topic}", async () =>
+        {
+            var page = await GetAsync($"{PathOf(topic)}/entries?after={after}");
+            delivered.AddRange(page["entries"]!.AsArray()
+                .SelectMany(entry => entry!["payloads"]!.AsArray())
+                .Select(payload => (string)payload!["data"]!));
+            after = (long)page["next"]!;
+            return delivered.Count >= payloads.Count;
+        });
+        Assert.Equal(
+            payloads.Order(StringComparer.Ordinal), delivered.Order(StringComparer.Ordinal));
+    }
+
+    /// <summary>Returns what the node thinks of a peer, or null if it does not list it.</summary>
+    public async Task<JsonNode?> ReputationOfAsync(RunningBuild peer) =>
+        (await GetAsync("/peers"))["peers"]!.AsArray()
+            .FirstOrDefault(listed => (string?)listed!["did"] == peer.Did)?["reputation"];
+
+    public async Task<long> CounterAsync(string name) =>
+        (long)(await GetAsync("/status"))["counters"]![name]!;
+
+    /// <summary>Waits for a condition. If it is never met, the failure shows the log.</summary>
+    public Task UntilAsync(string expected, Func<Task<bool>> condition) =>
+        Cluster.UntilAsync(condition, () => $"{expected}. The node logged:\n{Log}");
+
+    /// <summary>Shuts the node down cleanly. Its log is complete afterwards.</summary>
+    public async Task StopAsync() => Assert.Equal(ExitCode.Done, await _process.TerminateAsync());
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _process.Dispose();
+    }
+
+    private static async Task<JsonNode> ReadAsync(Task<HttpResponseMessage> request)
+    {
+        using var response = await request;
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, $"{response.RequestMessage?.RequestUri}: {text}");
+        return JsonNode.Parse(text)!;
+    }
+}
