@@ -1,0 +1,119 @@
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+
+namespace Gossip.Host.Tests.Upgrade;
+
+/// <summary>
+/// Runs a process of release 50a6274 beside one of the current build, and then upgrades it.
+/// </summary>
+public sealed class RollingUpgradeTests : IDisposable
+{
+    /// <summary>Large enough to be stored in a payload file, and just below the limit.</summary>
+    private const int LargeCharacters = 240 * 1024;
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
+
+    /// <summary>The payloads that have been published to each topic.</summary>
+    private readonly Dictionary<string, List<string>> _published =
+        new() { [RunningBuild.PublicTopic] = [] };
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [ReleaseTheory(Builds.OldestCompatible)]
+    [InlineData(Builds.OldestCompatible, Builds.Current)]
+    [InlineData(Builds.Current, Builds.OldestCompatible)]
+    public async Task Nodes_replicate_before_and_after_the_older_one_is_upgraded(
+        string listening, string dialing)
+    {
+        using var listener = await RunningBuild.StartAsync(listening, DataOf(listening));
+        await PublishAsync(listener);
+        using var dialer = await RunningBuild.StartAsync(dialing, DataOf(dialing), listener);
+        var (old, current) = dialing == Builds.Current ? (listener, dialer) : (dialer, listener);
+        await ShareTopicAsync("of-old", owner: old, writer: current);
+        await ShareTopicAsync("of-current", owner: current, writer: old);
+        await ExchangeAsync(old, current);
+
+        await old.StopAsync();
+        await PublishAsync(current);
+        using var upgraded = await RunningBuild.StartAsync(
+            Builds.Current, DataOf(Builds.OldestCompatible), dialer == old ? current : null);
+        Assert.Equal(old.Did, upgraded.Did);
+        await ExchangeAsync(upgraded, current);
+    }
+
+    private static async Task ExpectEqualRoundAsync(RunningBuild node, RunningBuild peer)
+    {
+        // A round may be interrupted while the nodes settle on one of two connections.
+        await node.UntilAsync("a round that ends equal", async () =>
+            (await node.PostAsync("/sync"))["results"]!.AsArray() is [{ } round]
+            && (string?)round["did"] == peer.Did
+            && (bool)round["equal"]!);
+    }
+
+    private static async Task ExpectNoComplaintsAsync(RunningBuild node, RunningBuild peer)
+    {
+        var reputation = await node.ReputationOfAsync(peer);
+        Assert.NotNull(reputation);
+        Assert.Empty(reputation["reasons"]!.AsArray().Select(reason => $"{reason}"));
+        Assert.Equal(("good", 0), ((string?)reputation["standing"], (double)reputation["score"]!));
+
+        var status = await node.GetAsync("/status");
+        Assert.Empty(status["recentRefusals"]!.AsArray().Select(refusal => $"{refusal}"));
+    }
+
+    private string DataOf(string build) => Path.Combine(_directory.FullName, build);
+
+    private async Task ShareTopicAsync(string label, RunningBuild owner, RunningBuild writer)
+    {
+        var created = await owner.PostAsync("/topics", new() { ["label"] = label });
+        var topic = (string)created["topic"]!;
+        var path = RunningBuild.PathOf(topic);
+        await owner.PostAsync(
+            $"{path}/invite", new JsonObject { ["did"] = writer.Did, ["writes"] = true });
+        await writer.PostAsync($"{RunningBuild.PathOf((string)created["ref"]!)}/join");
+        await writer.UntilAsync(
+            $"the right to write to {label}",
+            async () => (bool)(await writer.GetAsync($"{path}/policy"))["mayWrite"]!);
+        _published[topic] = [];
+    }
+
+    /// <summary>Publishes a short, a compressible and a large payload to every topic.</summary>
+    private async Task PublishAsync(RunningBuild node)
+    {
+        foreach (var (topic, published) in _published)
+        {
+            string[] payloads =
+            [
+                $"payload {published.Count}",
+                string.Concat(Enumerable.Repeat($"repeated {published.Count} ", 1000)),
+                RandomNumberGenerator.GetHexString(LargeCharacters),
+            ];
+            foreach (var payload in payloads)
+            {
+                await node.PublishAsync(topic, payload);
+                published.Add(payload);
+            }
+        }
+    }
+
+    /// <summary>Publishes on both nodes, and checks that each ends up with everything.</summary>
+    private async Task ExchangeAsync(RunningBuild one, RunningBuild other)
+    {
+        await PublishAsync(one);
+        await PublishAsync(other);
+        foreach (var (topic, published) in _published)
+        {
+            await one.ExpectAsync(topic, published);
+            await other.ExpectAsync(topic, published);
+            var path = RunningBuild.PathOf(topic);
+            Assert.Equal(
+                (string)(await one.GetAsync(path))["root"]!,
+                (string)(await other.GetAsync(path))["root"]!);
+        }
+
+        await ExpectEqualRoundAsync(one, other);
+        await ExpectEqualRoundAsync(other, one);
+        await ExpectNoComplaintsAsync(one, other);
+        await ExpectNoComplaintsAsync(other, one);
+    }
+}
