@@ -1,0 +1,34 @@
+using Gossip.Host.Api;
+using Gossip.Host.Tests.Api;
+using Microsoft.AspNetCore.Routing;
+
+namespace Gossip.Host.Tests.Compatibility;
+
+/// <summary>Lists the routes of a running API with the input that each accepts.</summary>
+internal static class RouteSurface
+{
+    public static async Task<IEnumerable<string>> ListAsync()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        return
+        [
+            .. from endpoint in rig.Server.Endpoints.OfType<RouteEndpoint>()
+               from method in endpoint.Metadata.GetRequiredMetadata<HttpMethodMetadata>()
+                   .HttpMethods
+               from input in endpoint.Metadata.SelectMany(InputOf).Prepend("")
+               select $"{method} {endpoint.RoutePattern.RawText}{input}",
+        ];
+    }
+
+    /// <summary>
+    /// Reads the private metadata of <see cref="RouteInput"/>. It is complete, because the API
+    /// refuses any input that a route does not declare.
+    /// </summary>
+    private static IEnumerable<string> InputOf(object metadata) => metadata.GetType() switch
+    {
+        var type when type.DeclaringType != typeof(RouteInput) => [],
+        { Name: "HasBody" } => [" with a body"],
+        var type => (type.GetProperty("Names")?.GetValue(metadata) as IEnumerable<string> ?? [])
+            .Select(name => $"?{name}"),
+    };
+}
