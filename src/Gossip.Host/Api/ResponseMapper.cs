@@ -4,6 +4,7 @@ using System.Text.Unicode;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Api;
 
@@ -90,8 +91,8 @@ internal static class ResponseMapper
 
     public static StatusShape Shape(
         NodeStatus status, GossipOptions options, ApiRefusals refusals) => new(
-        $"{status.Did}", status.Network, status.Address, status.Store, status.UptimeMilliseconds,
-        status.PeersConnected, [.. status.NotReady],
+        $"{status.Did}", status.Network, status.Address, status.Store, RuntimeSetting.Akka,
+        status.UptimeMilliseconds, status.PeersConnected, [.. status.NotReady],
         [.. status.Partitions.OrderBy(apart => apart.Did, StringComparer.Ordinal)],
         [.. status.Twins.Select(twin => new TwinShape(
             twin.Address, twin.Log is { } log ? Name(log) : null, twin.FirstSeen, twin.LastSeen,

@@ -37,9 +37,10 @@ internal static class ConfigurationLayers
         root.AssignAll(own ?? new(new(ReferenceSource, 1, 1)));
         root.AssignAll(EnvironmentAndFlags.OfEnvironment(environment, reader.Add));
         root.AssignAll(EnvironmentAndFlags.OfFlags(flags));
-        return Effective(root, reader, environment) with
+        var result = Effective(root, reader, environment);
+        return result with
         {
-            Notes = notes,
+            Notes = [.. notes, .. result.Notes],
             Missing = reader.Missing,
         };
     }
@@ -55,7 +56,7 @@ internal static class ConfigurationLayers
         var settings = applied.Settings;
         return new(
             settings with { Akka = AkkaOf(root, reader, environment) },
-            applied.Origins, InOrder(reader.Errors), []);
+            applied.Origins, InOrder(reader.Errors), applied.Notes);
     }
 
     /// <summary>The akka section as JSON. Akka itself reports unknown keys at its start.</summary>

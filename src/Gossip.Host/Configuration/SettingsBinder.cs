@@ -9,11 +9,15 @@ namespace Gossip.Host.Configuration;
 internal sealed class SettingsBinder(Action<HoconException> report)
 {
     private readonly Dictionary<string, SourceLocation> _set = new(StringComparer.Ordinal);
+    private readonly List<string> _notes = [];
     private int _unknown;
 
     public Settings Settings { get; private set; } = new(new(), "");
 
     public IReadOnlyDictionary<string, SourceLocation> Origins => _set;
+
+    /// <summary>Warnings about obsolete settings.</summary>
+    public IReadOnlyList<string> Notes => _notes;
 
     public void Apply(HoconValue.Field? gossip)
     {
@@ -33,6 +37,10 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         if (Schema.ByPath.TryGetValue(path, out var key))
         {
             Set(key, field);
+        }
+        else if (path == RuntimeSetting.Path)
+        {
+            _notes.Add(RuntimeSetting.Warning(field));
         }
         else if (path != "gossip" && !Schema.Sections.Contains(path))
         {
