@@ -28,7 +28,9 @@ public static class GossipServiceCollectionExtensions
         services.AddSingleton(provider => new GossipService(provider, builder));
         services.AddSingleton<IHostedService>(p => p.GetRequiredService<GossipService>());
         services.AddNode(p => new(() => p.GetRequiredService<GossipService>().Started));
-        GossipHealth.AddTo(services.AddHealthChecks());
+
+        // Health checks need loggers, and a service collection without a host has none.
+        GossipHealth.AddTo(services.AddLogging().AddHealthChecks());
         return builder;
     }
 
