@@ -18,7 +18,7 @@ public sealed record SubscriptionReader(string Name, DateTimeOffset Since);
 /// Named consumer of a topic, whose position the node stores: acknowledged entries are not
 /// delivered again, also after a restart; all others are. One reader at a time.
 /// </summary>
-public sealed class Subscription
+public sealed partial class Subscription
 {
     /// <summary>Longest name, in characters; it is used in paths and tables.</summary>
     public const int NameLengthMax = 128;

@@ -1,0 +1,20 @@
+namespace Gossip.Actors.Hosting;
+
+/// <summary>
+/// Former methods of <see cref="GossipBuilder"/>. As extension methods they are chosen only when
+/// no current method applies, so they cannot make a call ambiguous.
+/// </summary>
+public static class ObsoleteGossipBuilderExtensions
+{
+    /// <inheritdoc cref="GossipBuilder.WithTopicActor"/>
+    [Obsolete("Use WithTopicActor.")]
+    public static GossipBuilder AddTopicActor<T>(
+        this GossipBuilder builder, string topic, string? name = null)
+        where T : TopicActor => builder.WithTopicActor<T>(topic, name);
+
+    /// <inheritdoc cref="GossipBuilder.WithParts"/>
+    [Obsolete("Use the overload that takes GossipDependencies.")]
+    public static GossipBuilder WithParts(
+        this GossipBuilder builder, Func<IServiceProvider, GossipParts> parts) =>
+        builder.WithParts(services => (GossipDependencies)parts(services));
+}

@@ -1,0 +1,11 @@
+namespace Gossip.Actors;
+
+public sealed partial class Subscription
+{
+    /// <summary>
+    /// The number of positions between the acknowledged one and the newest. Unlike
+    /// <see cref="LagAsync"/>, it includes positions whose entries have been removed.
+    /// </summary>
+    [Obsolete("Use LagAsync, which counts only the entries that can still be read.")]
+    public long Lag => Math.Max(0, _running.Outputs.Watermarks.Of(_id) - Position);
+}
