@@ -12,7 +12,7 @@ namespace Gossip.Actors;
 /// <summary>
 /// Copies a data directory into one file, also while its node runs, and back. The file is a ZIP
 /// archive of the databases, the node's key and the addresses of its peers, with their SHA-256
-/// hashes. Only its owner may read it: it holds the key.
+/// hashes and a format version. Only its owner may read it: it holds the key.
 /// </summary>
 public static class GossipBackup
 {
@@ -80,22 +80,20 @@ public static class GossipBackup
     /// <param name="dataDirectory">A directory that does not exist yet, or is empty.</param>
     /// <param name="progress">Takes lines for people.</param>
     /// <param name="stop">Ends it, and leaves no directory.</param>
-    /// <exception cref="GossipException">directory-not-empty, backup-damaged.</exception>
+    /// <exception cref="GossipException">
+    /// directory-not-empty, backup-damaged, backup-newer.
+    /// </exception>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public static void Restore(
         string file, string dataDirectory, IProgress<string>? progress, CancellationToken stop)
     {
         dataDirectory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
-        if (Directory.Exists(dataDirectory))
+        var exists = Directory.Exists(dataDirectory);
+        if (exists && Directory.EnumerateFileSystemEntries(dataDirectory).Any())
         {
-            if (Directory.EnumerateFileSystemEntries(dataDirectory).Any())
-            {
-                throw new GossipException(
-                    "directory-not-empty",
-                    $"'{dataDirectory}' is not empty. Name a new directory, or move it away.");
-            }
-
-            Directory.Delete(dataDirectory);
+            throw new GossipException(
+                "directory-not-empty",
+                $"'{dataDirectory}' is not empty. Name a new directory, or move it away.");
         }
 
         var unfinished = dataDirectory + ".new";
@@ -103,6 +101,11 @@ public static class GossipBackup
         {
             PrivateFile.CreateFolder(unfinished);
             Extract(file, unfinished, progress, stop);
+            if (exists)
+            {
+                Directory.Delete(dataDirectory);
+            }
+
             Directory.Move(unfinished, dataDirectory);
         }
         catch (InvalidDataException e)
@@ -123,7 +126,13 @@ public static class GossipBackup
         ZipArchive archive, string directory, string copy, IProgress<string>? progress,
         CancellationToken stop)
     {
-        var hashes = new List<string>();
+        var format = BackupFormat.ToBytes();
+        using (var entry = archive.CreateEntry(BackupFormat.FileName).Open())
+        {
+            entry.Write(format);
+        }
+
+        List<string> hashes = [Line(SHA256.HashData(format), BackupFormat.FileName)];
         foreach (var name in Databases.Where(name => File.Exists(Path.Combine(directory, name))))
         {
             Create(copy).Dispose();
@@ -156,6 +165,7 @@ public static class GossipBackup
         string file, string directory, IProgress<string>? progress, CancellationToken stop)
     {
         using var archive = ZipFile.OpenRead(file);
+        BackupFormat.Check(archive, file);
         using var sums = new StreamReader(Find(archive, Hashes).Open());
         var expected = sums.ReadToEnd().Split('\n').ToHashSet();
         _ = Find(archive, SqliteStore.FileName);

@@ -35,7 +35,7 @@ internal static class ErrorCodes
             (StatusCodes.Status410Gone, "entity-deleted"),
             (StatusCodes.Status413PayloadTooLarge, "payload-too-large payloads-too-many"),
             (StatusCodes.Status500InternalServerError,
-                "actor-event address-unusable backup-damaged directory-in-use "
+                "actor-event address-unusable backup-damaged backup-newer directory-in-use "
                 + "directory-not-empty directory-unusable file-exists key-exposed key-invalid "
                 + "key-locked key-passphrase-wrong key-plain key-uncertified key-unreadable "
                 + "key-unwritable member-secret passphrase-exposed "

@@ -86,6 +86,49 @@ public sealed class BackupTests : IDisposable
             () => GossipBackup.Write(Restored, File + "2", null, default)).Code);
     }
 
+    [Fact]
+    public async Task A_backup_states_its_format_version_and_lists_the_hash_of_that_file()
+    {
+        await (await StartAsync(Original)).DisposeAsync();
+        GossipBackup.Write(Original, File, null, default);
+
+        await using var archive = await ZipFile.OpenReadAsync(File);
+        using var format = new StreamReader(await archive.GetEntry("FORMAT")!.OpenAsync());
+        using var sums = new StreamReader(await archive.GetEntry("SHA256SUMS")!.OpenAsync());
+        Assert.Equal("1\n", await format.ReadToEndAsync());
+        Assert.Contains(
+            "4355a46b19d348dc2f57c046f8ef63d4538ebb936000f3c9ee954a27460dd865  FORMAT\n",
+            await sums.ReadToEndAsync(),
+            StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("2\n", "backup-newer", "has format version 2")]
+    [InlineData("0\n", "backup-damaged", "does not contain a version number")]
+    [InlineData("", "backup-damaged", "does not contain a version number")]
+    public void A_backup_of_an_unknown_format_is_refused_and_nothing_changes(
+        string format, string code, string message)
+    {
+        // A newer format need not have any of today's other files.
+        using (var archive = ZipFile.Open(File, ZipArchiveMode.Create))
+        using (var writer = new StreamWriter(archive.CreateEntry("FORMAT").Open()))
+        {
+            writer.Write(format);
+        }
+
+        Directory.CreateDirectory(Restored);
+
+        var refusal = Assert.Throws<GossipException>(
+            () => GossipBackup.Restore(File, Restored, null, default));
+
+        Assert.Equal(code, refusal.Code);
+        Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            [File, Restored],
+            Directory.GetFileSystemEntries(_directory.Path, "*", SearchOption.AllDirectories)
+                .Order());
+    }
+
     private static byte[] WithOtherKey(byte[] whole)
     {
         using var bytes = new MemoryStream();
