@@ -27,6 +27,7 @@ public abstract class TopicActor : ReceiveActor
             "A topic actor is made by GossipNode.AttachAsync, not by ActorOf.");
 
     private ActorState? _state;
+    private Action<ReadOnlyMemory<byte>>? _restoreFormer;
     private readonly IStash _early = Context.CreateStash<TopicActorSupervisor>();
     private bool _isCaughtUp;
     private List<(TopicName Topic, Payload Payload)>? _published;
@@ -79,6 +80,17 @@ public abstract class TopicActor : ReceiveActor
             [typeof(TState), .. types],
             () => save(),
             state => restore((TState)state));
+
+    /// <summary>
+    /// Registers the method that receives the state of an actor that was ported from release
+    /// 228347b. Call it in the constructor, together with <see cref="State{TState}"/>.
+    /// </summary>
+    /// <param name="restore">
+    /// Receives the bytes that the actor's <c>Snapshot</c> method returned in that release, before
+    /// the first entry. It is not called again after the node has saved the new state. If it
+    /// throws, all entries are replayed, or the actor is parked if some of them were removed.
+    /// </param>
+    protected void FormerState(Action<ReadOnlyMemory<byte>> restore) => _restoreFormer = restore;
 
     /// <summary>
     /// Publishes to the actor's own topic, once <see cref="OnEntryAsync"/> has succeeded: all
@@ -158,16 +170,30 @@ public abstract class TopicActor : ReceiveActor
 
     private void Begin(TopicActorMessage.Begin begin)
     {
+        if (TopicActorClass.RefusalOf(GetType()) is { } outdated)
+        {
+            throw new TopicActorFault(null, new NotSupportedException(outdated));
+        }
+
         string? refusal = null;
         if (begin.State is { } bytes)
         {
-            refusal = _state is null ? "it keeps no state any more" : _state.Restore(bytes);
+            refusal = begin.IsFormer ? RestoreFormer(bytes)
+                : _state is null ? "it keeps no state any more"
+                : _state.Restore(bytes);
         }
 
         _position = begin.Position;
         _context.Feed.Tell(
             new TopicActorMessage.Begun(_state is not null, refusal, NeedsWholePast));
     }
+
+    /// <summary>Returns why the state cannot be restored, or null.</summary>
+    private string? RestoreFormer(ReadOnlyMemory<byte> bytes) =>
+        _state is not null && _restoreFormer is { } restore
+            ? ActorState.FailureOf(() => restore(bytes))
+            : "to receive it, the actor's constructor must call both State(save, restore) and "
+                + "FormerState(restore)";
 
     private async Task TakeAsync(DeliveredEntry entry)
     {

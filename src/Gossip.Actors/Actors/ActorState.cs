@@ -46,11 +46,15 @@ internal sealed class ActorState(
     }
 
     /// <summary>Restores the state; returns why that failed, or null.</summary>
-    public string? Restore(ReadOnlyMemory<byte> bytes)
+    public string? Restore(ReadOnlyMemory<byte> bytes) =>
+        FailureOf(() => restore(Read(bytes.ToArray())));
+
+    /// <summary>Runs code that restores a state; returns why it failed, or null.</summary>
+    public static string? FailureOf(Action restoring)
     {
         try
         {
-            restore(Read(bytes.ToArray()));
+            restoring();
             return null;
         }
 #pragma warning disable CA1031 // Not swallowed: the feed replays, or parks the actor.

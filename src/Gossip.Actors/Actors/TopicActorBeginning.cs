@@ -11,4 +11,8 @@ namespace Gossip.Actors.Runtime;
 /// </param>
 internal sealed record TopicActorBeginning(
     bool IsAnew = false, long? Forgotten = null,
-    (long Position, TaskCompletionSource Done)? Skipped = null);
+    (long Position, TaskCompletionSource Done)? Skipped = null)
+{
+    /// <summary>Whether an operator chose to give up the actor's state.</summary>
+    public bool DiscardsState => IsAnew && Forgotten is null;
+}

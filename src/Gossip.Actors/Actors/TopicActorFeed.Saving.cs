@@ -84,6 +84,7 @@ internal sealed partial class TopicActorFeed
 
         SaveSnapshot(new ActorSnapshot
         {
+            Version = SnapshotFormat.Version,
             Position = (ulong)saved.Asked.Position,
             Entry = ByteString.CopyFrom(saved.Asked.Id.Hash.ToArray()),
             TakenBack = (ulong)_past.History.TakenBack,

@@ -39,7 +39,7 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
         NodeCore node, TopicActorProgress progress, TopicActorBeginning beginning)
     {
         (_node, _progress, _beginning) = (node, progress, beginning);
-        _source = new(node, progress.Topic);
+        _source = new(node, progress.Topic, progress.Registration.Name);
         JournalPluginId = ActorPersistence.Journal;
         SnapshotPluginId = ActorPersistence.Snapshots;
 
@@ -121,25 +121,33 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
             {
                 Recall(skip);
                 skipped.Done.TrySetResult();
-                _source.LookBackAsync(_snapshot).PipeTo(Self);
+                _source.LookBackAsync(_snapshot, _beginning).PipeTo(Self);
             });
         }
         else
         {
             _beginning.Skipped?.Done.TrySetResult();
-            _source.LookBackAsync(_snapshot).PipeTo(Self);
+            _source.LookBackAsync(_snapshot, _beginning).PipeTo(Self);
         }
     }
 
     private void Begin(TopicActorSource.Past past)
     {
+        SnapshotFormat.Check(_snapshot);
         _past = past;
+        _progress.Skipped = _progress.Skipped.Union(past.Former?.Skipped ?? []);
         if (_unreadable is not null)
         {
             // It is unknown where its history began, so it needs a log from which nothing was
             // removed.
             _past = past with { History = past.History with { Forgotten = 0 } };
             Restart(_unreadable);
+            return;
+        }
+
+        if (past.Former?.Snapshot is { } former)
+        {
+            BeginFrom(former);
             return;
         }
 
@@ -168,13 +176,26 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
     private void Begin(TopicActorMessage.Begun begun)
     {
         (_hasState, _source.NeedsWholePast) = (begun.HasState, begun.NeedsWholePast);
+        var isFromFormer = _past.Former?.Snapshot is not null;
         if (begun.Refusal is { } refusal)
         {
-            Restart(refusal);
+            if (isFromFormer)
+            {
+                RefuseFormer(refusal);
+            }
+            else
+            {
+                Restart(refusal);
+            }
+
             return;
         }
 
-        if (_snapshot is null && _hasState && begun.NeedsWholePast
+        if (isFromFormer)
+        {
+            AcceptFormer();
+        }
+        else if (_snapshot is null && _hasState && begun.NeedsWholePast
             && _past.History.Forgotten > _beginning.Forgotten)
         {
             throw new PastLostException(

@@ -7,7 +7,11 @@ namespace Gossip.Actors.Runtime;
 internal abstract record TopicActorMessage
 {
     /// <summary>To the actor, first: its state at a position; null: without one.</summary>
-    public sealed record Begin(ReadOnlyMemory<byte>? State, long Position) : TopicActorMessage;
+    public sealed record Begin(ReadOnlyMemory<byte>? State, long Position) : TopicActorMessage
+    {
+        /// <summary>Whether the state is a snapshot of release 228347b.</summary>
+        public bool IsFormer { get; init; }
+    }
 
     /// <summary>Answer to Begin; a refusal says why the state cannot be restored.</summary>
     public sealed record Begun(bool HasState, string? Refusal, bool NeedsWholePast)
@@ -65,6 +69,6 @@ internal sealed class TopicActorFault(long? position, Exception inner)
     public long? Position => position;
 }
 
-/// <summary>Entries that a topic actor needs have been removed.</summary>
+/// <summary>A topic actor can neither continue from its snapshot nor be replayed.</summary>
 internal sealed class PastLostException(string reason)
     : Exception($"{reason} Resume with --skip to begin anew from what is left.");

@@ -9,25 +9,36 @@ namespace Gossip.Actors.Runtime;
 /// Reads from the store for a topic actor's feed: entries, and whether those behind a snapshot are
 /// still valid.
 /// </summary>
-internal sealed class TopicActorSource(NodeCore node, TopicId topic)
+internal sealed class TopicActorSource(NodeCore node, TopicId topic, string name)
 {
     private const int PageEntries = 256;
     private const int PageBytes = 256 * 1024;
 
+    private readonly FormerActorSource _former = new(node, topic, name);
+
     /// <inheritdoc cref="TopicActor.NeedsWholePast"/>
     public bool NeedsWholePast { get; set; }
 
-    public async Task<Past> LookBackAsync(ActorSnapshot? snapshot)
+    public async Task<Past> LookBackAsync(ActorSnapshot? snapshot, TopicActorBeginning beginning)
     {
         var disturbances = node.Outputs.Watermarks.DisturbancesOf(topic);
         var history = await HistoryAsync().ConfigureAwait(false);
-        var position = (long)(snapshot?.Position ?? 0);
+        var former = await _former
+            .ReadAsync(history, withSnapshot: snapshot is null && !beginning.IsAnew)
+            .ConfigureAwait(false);
+        if (former is not null && beginning.DiscardsState)
+        {
+            await _former.DiscardSnapshotAsync().ConfigureAwait(false);
+        }
+
+        var position = (long?)snapshot?.Position ?? former?.Snapshot?.Position ?? 0;
         ImmutableArray<DeliveredEntry> next = position == 0
             ? []
             : await ReadAsync(position - 1, 1, 1).ConfigureAwait(false);
         var last = next.FirstOrDefault(e => e.Position == position)?.Entry.Id;
         return new(
-            history, disturbances, last, snapshot is null ? null : Refuse(snapshot, history, last));
+            history, disturbances, last, snapshot is null ? null : Refuse(snapshot, history, last),
+            former);
     }
 
     /// <exception cref="PastLostException">Retention removed the next entries.</exception>
@@ -76,8 +87,12 @@ internal sealed class TopicActorSource(NodeCore node, TopicId topic)
     /// <param name="Disturbances">Number of disturbances, read before the history.</param>
     /// <param name="Last">The entry at the snapshot's position.</param>
     /// <param name="Refusal">Why the snapshot cannot be used; null when it can.</param>
+    /// <param name="Former">
+    /// What release 228347b stored. It includes a snapshot only if the actor is to start from it.
+    /// </param>
     public sealed record Past(
-        DeliveryHistory History, long Disturbances, EntryId? Last, string? Refusal);
+        DeliveryHistory History, long Disturbances, EntryId? Last, string? Refusal,
+        FormerActor? Former);
 
     /// <param name="Entries">The next entries.</param>
     /// <param name="Moved">Completes when there may be more.</param>

@@ -107,6 +107,11 @@ internal static partial class Log
     public static partial void ActorReplays(this ILogger logger, string name, string reason);
 
     [LoggerMessage(
+        LogLevel.Information,
+        "topic actor {name} continues from its snapshot of Gossip 228347b at position {position}")]
+    public static partial void FormerStateRestored(this ILogger logger, string name, long position);
+
+    [LoggerMessage(
         LogLevel.Warning,
         "topic actor {name} misses {count} entries: retention removed them before it came; the "
         + "oldest left is at {oldest}")]

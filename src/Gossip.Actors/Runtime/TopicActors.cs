@@ -42,8 +42,7 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
         var history = await node.AskAsync(store => store.HistoryAsync(topic, stop))
             .ConfigureAwait(false);
         _persistence.Prepare();
-        var beginning = new TopicActorBeginning(
-            Forgotten: history.FormerActors.Split(',').Contains(name) ? 0 : null);
+        var beginning = new TopicActorBeginning();
         var progress = new TopicActorProgress(
             registration, topic, $"{topicName}/{name}/{history.Id}");
         if (!_attached.TryAdd((topicName, name), progress))

@@ -43,8 +43,8 @@ public sealed record ConsumerOffset(string Name, long Position);
 /// <param name="Forgotten">Number of delivered entries that retention removed.</param>
 /// <param name="ForgottenTo">The highest position that retention removed.</param>
 /// <param name="FormerActors">
-/// Names of topic actors, with commas between, whose snapshots an earlier version kept in this
-/// store.
+/// Names of topic actors, with commas between, whose snapshots or skipped positions an earlier
+/// version kept in this store.
 /// </param>
 public sealed record DeliveryHistory(
     string Id, long TakenBack, long Forgotten, long ForgottenTo, string FormerActors = "");

@@ -65,12 +65,19 @@ internal static class ActorCommand
         ? $"at position {position}"
         : "while it was made";
 
+    /// <summary>An actor that is not parked at an entry gives up its state instead.</summary>
+    private static string DescribeSkip(ActorShape actor) => actor.ParkedAt is { } position
+        ? $"{actor.Topic}/{actor.Name} goes on without position {position}"
+        : $"{actor.Topic}/{actor.Name} discards its saved state and starts again from the oldest "
+            + "entry that is left";
+
     private static Command Resume()
     {
         var topic = Argument("TOPIC", "Whose entries it is given.");
         var name = Argument("NAME", "As gossip actor list shows it.");
         var skip = Flag("--skip",
-            "Leave that entry out, for this actor and for good. Without it: try the entry again.");
+            "Leave that entry out, for this actor and for good. Without it: try the entry again. "
+            + "If the actor is parked because of its snapshot, discard its saved state.");
         return new Command("resume", "Lets a parked topic actor go on.")
         {
             topic, name, skip,
@@ -79,7 +86,7 @@ internal static class ActorCommand
                 $"/actors/{Uri.EscapeDataString(result.GetValue(name)!)}/resume"
                 + (result.GetValue(skip) ? "?skip=true" : ""))),
             (actor, call) => call.Terminal.Print(call.Result.GetValue(skip)
-                ? $"{actor.Topic}/{actor.Name} goes on without position {actor.ParkedAt}"
+                ? DescribeSkip(actor)
                 : $"{actor.Topic}/{actor.Name} is tried again {Place(actor)}; "
                     + $"see: gossip actor list{call.Again}"));
     }

@@ -62,6 +62,8 @@ internal sealed class TopicActorLoader
             : type.GetConstructor([]) is null
                 ? throw Unusable(source, $"{type} has no public constructor without parameters: "
                     + "the node makes it anew after each restart.")
+            : TopicActorRegistration.RefusalOf(type) is { } refusal
+                ? throw Unusable(source, refusal)
             : type;
     }
 

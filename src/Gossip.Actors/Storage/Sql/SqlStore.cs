@@ -103,6 +103,9 @@ public abstract class SqlStore : IEntryStore
     public Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
         Writer.DoAsync((session, _) => SqlConsumers.Remove(session, topic, name), stop);
 
+    private protected Task<T> QueryAsync<T>(Func<SqlSession, T> query) =>
+        _reads.ReadAsync(query, CancellationToken.None);
+
     public Task<ImmutableArray<DenylistEntry>> ExclusionsAsync(CancellationToken stop) =>
         _reads.ReadAsync(SqlDenylist.Read, stop);
 

@@ -4,7 +4,8 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// Schema of the tables. The n-th migration leads to version n, each in a transaction of its own;
-/// <c>user_version</c> records the version of a file. A released migration is never edited.
+/// <c>user_version</c> records the version of a file. The tables and columns that a released
+/// migration produces never change.
 /// </summary>
 internal static class SqliteSchema
 {
@@ -110,15 +111,14 @@ internal static class SqliteSchema
 
     /// <summary>
     /// Whether topic actors, which keep their state elsewhere, can start from the first entry.
-    /// Snapshots of earlier versions are not read, but they stay: an actor that had one must not
-    /// start from an incomplete history.
+    /// Their earlier snapshots and skipped positions stay; see <see cref="SqliteFormerActors"/>.
     /// </summary>
     private const string History = """
         CREATE TABLE subscriptions(
             topic INTEGER NOT NULL, name TEXT NOT NULL, position INTEGER NOT NULL,
             PRIMARY KEY(topic, name)) WITHOUT ROWID;
         INSERT INTO subscriptions SELECT topic, name, position FROM readers WHERE kind = 1;
-        DELETE FROM readers WHERE kind = 1 OR snapshot IS NULL;
+        DELETE FROM readers WHERE kind = 1;
         ALTER TABLE readers RENAME TO former_actors;
         ALTER TABLE topics ADD COLUMN history BLOB;
         ALTER TABLE topics ADD COLUMN forgotten INTEGER NOT NULL DEFAULT 0;

@@ -1,3 +1,5 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors.Storage;
 
 /// <summary>
@@ -23,6 +25,16 @@ public sealed class SqliteStore : SqlStore
         var file = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
         return Task.Run(() => Open(file, SqliteSchema.Migrations), stop);
     }
+
+    /// <inheritdoc cref="SqliteFormerActors.Find"/>
+    internal Task<FormerActor?> FindFormerActorAsync(
+        TopicId topic, string name, bool withSnapshot) =>
+        QueryAsync(session => SqliteFormerActors.Find(session, topic, name, withSnapshot));
+
+    /// <inheritdoc cref="SqliteFormerActors.DiscardSnapshot"/>
+    internal Task DiscardFormerSnapshotAsync(TopicId topic, string name) => Writer.DoAsync(
+        (session, _) => SqliteFormerActors.DiscardSnapshot(session, topic, name),
+        CancellationToken.None);
 
     internal static SqliteStore Open(
         string file, IReadOnlyList<string> migrations)
