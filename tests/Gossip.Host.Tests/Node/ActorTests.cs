@@ -1,3 +1,5 @@
+using System.Formats.Tar;
+using System.IO.Compression;
 using System.Text.Json;
 using Gossip.Host.Commands;
 using Gossip.Tests;
@@ -158,6 +160,53 @@ public sealed class ActorTests : IDisposable
         Assert.Equal(ExitCode.Usage, code);
         Assert.Empty(output);
         Assert.Contains(expected, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_actor_built_for_228347b_is_refused_before_the_store_is_upgraded()
+    {
+        UnpackStoreOf228347b();
+        var store = Path.Combine(_data, "gossip.db");
+        var before = await File.ReadAllBytesAsync(store);
+
+        var (code, _, error) = await GossipProcess.RunAsync(
+            "member", "--data", _data, "--listen", "none", "--api", "127.0.0.1:0", "--actor",
+            $"numbers={Path.Combine(_data, "actors.dll")}:Gossip.Tests.Releases.ReleaseActor@sum");
+
+        Assert.Equal(ExitCode.Usage, code);
+        Assert.Contains("was built for Gossip 228347b", error, StringComparison.Ordinal);
+        Assert.Equal(before, await File.ReadAllBytesAsync(store));
+    }
+
+    [Fact]
+    public async Task Skipping_a_snapshot_says_that_the_state_is_discarded()
+    {
+        UnpackStoreOf228347b();
+        using var node = await GossipProcess.StartNodeAsync(
+            _data, "--network", "fixture", "--actor",
+            $"numbers={Assembly}:Gossip.Samples.Actors.Taster@sum");
+        await ParkedAsync();
+
+        var (_, text, _) = await InProcess.RunAsync(
+            "actor", "resume", "numbers", "sum", "--skip", "--data", _data);
+
+        Assert.Equal(
+            "numbers/sum discards its saved state and starts again from the oldest entry that is "
+            + "left\n",
+            text);
+    }
+
+    /// <summary>Puts the store and the assembly of the fixture into the data directory.</summary>
+    private void UnpackStoreOf228347b()
+    {
+        using var packed = File.OpenRead(
+            Path.Combine(SourceTree.Root, "tests/Gossip.Tests/Releases/228347b/sqlite.tar.gz"));
+        using var archive = new GZipStream(packed, CompressionMode.Decompress);
+        TarFile.ExtractToDirectory(archive, _data, overwriteFiles: false);
+        foreach (var file in Directory.GetFiles(Path.Combine(_data, "data")))
+        {
+            File.Move(file, Path.Combine(_data, Path.GetFileName(file)));
+        }
     }
 
     private Task<GossipProcess> StartAsync(string type) => GossipProcess.StartNodeAsync(
