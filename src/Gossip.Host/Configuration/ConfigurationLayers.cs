@@ -55,19 +55,23 @@ internal static class ConfigurationLayers
         applied.Apply(gossip);
         var settings = applied.Settings;
         return new(
-            settings with { Akka = AkkaOf(root, reader, environment) },
+            settings with { Akka = AkkaOf(root, gossip, reader, environment) },
             applied.Origins, InOrder(reader.Errors), applied.Notes);
     }
 
     /// <summary>The akka section as JSON. Akka itself reports unknown keys at its start.</summary>
     private static string AkkaOf(
-        HoconNode.Object root, HoconReader reader, IReadOnlyDictionary<string, string> environment)
+        HoconNode.Object root, HoconValue.Field? gossip, HoconReader reader,
+        IReadOnlyDictionary<string, string> environment)
     {
         var akka = Resolver.Resolve(
             root, ["akka"], name => environment.GetValueOrDefault(name), reader.Add);
         return akka is null
             ? ""
-            : new JsonObject { ["akka"] = akka.Value.ToJson() }.ToJsonString();
+            : new JsonObject
+            {
+                ["akka"] = RuntimeSetting.WithoutFormerSeedNodes(akka.Value.ToJson(), gossip),
+            }.ToJsonString();
     }
 
     /// <summary>Sorts errors by file as read, then by line; those outside files last.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gossip.Host.Configuration.Hocon;
 
 namespace Gossip.Host.Configuration;
@@ -8,21 +9,41 @@ namespace Gossip.Host.Configuration;
 /// </summary>
 internal static class RuntimeSetting
 {
-    public const string Path = "gossip.runtime";
+    public const string Path = $"gossip.{Name}";
 
     public const string Variable = "GOSSIP_RUNTIME";
 
     /// <summary>The runtime of every node.</summary>
     public const string Akka = "akka";
 
+    private const string Name = "runtime";
+
+    private const string FormerScheme = "akka.ssl.tcp://";
+
+    // Configurations for that runtime have these settings, which are valid but no longer work.
+    private const string AkkaAdvice =
+        $" Also remove any akka.cluster.seed-nodes that begin with {FormerScheme}, which are "
+        + "ignored, and use gossip.bootstrap. A PostgreSQL journal under akka.persistence is not "
+        + "used; set gossip.database to store entries in PostgreSQL.";
+
     public static string Warning(HoconValue.Field field) =>
         $"{field.Location}: {Path} is obsolete and has no effect, because every node runs on "
         + "Akka.NET. Remove it."
         + (field.Value is HoconValue.Scalar { Text: Akka } ? AkkaAdvice : "");
 
-    // Configurations for that runtime have these settings, which are valid but no longer work.
-    private const string AkkaAdvice =
-        " If you have akka.cluster.seed-nodes that begin with akka.ssl.tcp://, remove them and use "
-        + "gossip.bootstrap. If you have a PostgreSQL journal under akka.persistence, it is not "
-        + "used; set gossip.database to store entries in PostgreSQL.";
+    /// <summary>
+    /// Removes the seed nodes of the former transport if the configuration has this setting.
+    /// Akka.Cluster would retry them without a pause, and log an error each time.
+    /// </summary>
+    public static JsonNode? WithoutFormerSeedNodes(JsonNode? akka, HoconValue.Field? gossip)
+    {
+        if (gossip?.Value is HoconValue.Object settings && settings.Fields.ContainsKey(Name)
+            && (akka as JsonObject)?["cluster"] is JsonObject cluster
+            && cluster["seed-nodes"] is JsonArray seeds)
+        {
+            seeds.RemoveAll(seed => $"{seed}".StartsWith(FormerScheme, StringComparison.Ordinal));
+        }
+
+        return akka;
+    }
 }

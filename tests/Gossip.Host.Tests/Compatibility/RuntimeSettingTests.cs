@@ -39,6 +39,17 @@ public sealed class RuntimeSettingTests
     }
 
     [Fact]
+    public void Seed_nodes_of_the_former_transport_do_not_reach_Akka()
+    {
+        var result = ConfigurationLayers.Read(
+            NodeRole.Member, Fixtures.PathOf("Configurations/228347b/akka-member.conf"),
+            new Dictionary<string, string>(), []);
+
+        Assert.Equal(
+            """{"akka":{"cluster":{"seed-nodes":[],"roles":["gossip"]}}}""", result.Settings.Akka);
+    }
+
+    [Fact]
     public void A_configuration_without_the_setting_gets_no_warning() =>
         Assert.Empty(Read([]).Notes);
 
