@@ -83,7 +83,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
     /// <summary>Prepares a node for an application's actor system.</summary>
     /// <exception cref="GossipException">
-    /// options-invalid, directory-…, key-…, store-…, address-…: with what to do.
+    /// options-invalid, system-unfit, directory-…, key-…, store-…, address-…: with what to do.
     /// </exception>
     public static Task<GossipSetup> PrepareAsync(
         GossipOptions options,
@@ -101,6 +101,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         GossipOptions options, GossipDependencies parts, bool isOwn, TimeProvider time,
         CancellationToken stop)
     {
+        AkkaVersions.Check(AkkaVersions.Loaded);
         var refusals = options.Refusals();
         if (!isOwn && (options.Members.Count > 0 || options.MemberSecretFile is not null))
         {
