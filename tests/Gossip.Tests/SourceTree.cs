@@ -26,6 +26,10 @@ internal static partial class SourceTree
 
     public static string Read(string file) => File.ReadAllText(Path.Combine(Root, file));
 
+    /// <summary>Removes indentation, so that a page's code can be found in a source file.</summary>
+    public static string Unindented(string code) =>
+        string.Join('\n', code.Split('\n').Select(line => line.Trim()));
+
     /// <summary>The types that a source text declares, without nested ones.</summary>
     public static IEnumerable<string> TypesIn(string text) =>
         TypeDeclaration().Matches(text).Select(m => m.Groups[1].Value);

@@ -59,7 +59,9 @@ public sealed class NewcomerTests : IDisposable
     {
         var shown = SourceTree.Read("tests/Gossip.Host.Tests/Node/NewcomerTests.cs");
         Assert.Contains(
-            Readme.Split("```csharp\n")[2].Split("\n```")[0], shown, StringComparison.Ordinal);
+            Readme.Split("sealed class Printer")[1].Split("\n```")[0],
+            shown,
+            StringComparison.Ordinal);
         var (console, written) = (Console.Out, new StringWriter { NewLine = "\n" });
         var synchronized = TextWriter.Synchronized(written);
         Console.SetOut(synchronized);
@@ -75,10 +77,10 @@ public sealed class NewcomerTests : IDisposable
                     Listen = "127.0.0.1:0",
                     Bootstrap = [seed.Listen],
                 })
-                .WithTopicActor<Greeter>("news"));
+                .WithTopicActor<Printer>("news", "printer"));
             using var host = builder.Build();
             await host.StartAsync();
-            await UntilAsync(() => Task.FromResult(Lines().Contains("hello")));
+            await UntilAsync(() => Task.FromResult(Lines().Contains("Received: hello")));
             await host.StopAsync();
         }
         finally
@@ -134,13 +136,13 @@ public sealed class NewcomerTests : IDisposable
     }
 }
 
-public sealed class Greeter : TopicActor
+public sealed class Printer : TopicActor
 {
     protected override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop)
     {
         foreach (var payload in entry.Payloads)
         {
-            Console.WriteLine(Encoding.UTF8.GetString(payload.Data.Span));
+            Console.WriteLine($"Received: {Encoding.UTF8.GetString(payload.Data.Span)}");
         }
 
         return Task.CompletedTask;

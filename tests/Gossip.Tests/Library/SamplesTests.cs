@@ -100,18 +100,15 @@ public sealed partial class SamplesTests
         [
             .. SourceTree.CSharp
                 .Where(file => file.StartsWith("tests/samples/", StringComparison.Ordinal))
-                .Select(file => Unindented(SourceTree.Read(file))),
+                .Select(file => SourceTree.Unindented(SourceTree.Read(file))),
         ];
         var shown = CodeBlock().Matches(SourceTree.Read("docs/distributed-pubsub.md"));
         Assert.NotEmpty(shown);
         Assert.All(shown, block => Assert.Contains(
             samples,
             sample => sample.Contains(
-                Unindented(block.Groups[1].Value), StringComparison.Ordinal)));
+                SourceTree.Unindented(block.Groups[1].Value), StringComparison.Ordinal)));
     }
-
-    private static string Unindented(string code) =>
-        string.Join('\n', code.Split('\n').Select(line => line.Trim()));
 
     [GeneratedRegex("```csharp\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex CodeBlock();
