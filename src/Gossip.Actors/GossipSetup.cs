@@ -18,7 +18,7 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed class GossipSetup : Setup, IAsyncDisposable
 {
-    private const string EnabledTransports = "akka.remote.enabled-transports";
+    private const string EnabledTransports = SystemRequirements.EnabledTransports;
 
     private readonly TaskCompletionSource<GossipNode> _node =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -171,11 +171,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
     internal static GossipSetup Take(ActorSystem system)
     {
         var setup = Get(system);
-        if (((ExtendedActorSystem)system).Provider.GetExternalAddressFor(RemoteAddress.Any) is null)
+        if (SystemRequirements.ProblemOf((ExtendedActorSystem)system) is { } problem)
         {
-            throw Unfit(system, "has not loaded the transport of gossip: akka.actor.provider must "
-                + $"not be local, and {EnabledTransports}, if you list them yourself, must have "
-                + $"\"{RemoteTransport.ConfigPath}\", too.");
+            throw Unfit(system, problem);
         }
 
         return Interlocked.Exchange(ref setup._isTaken, 1) == 0

@@ -54,6 +54,31 @@ public sealed class ApplicationSystemTests
         await GossipSetup.Of(system)!.DisposeAsync();
     }
 
+    [Theory]
+    [InlineData("akka.actor.serialize-messages", "on")]
+    [InlineData("akka.actor.serialize-creators", "on")]
+    [InlineData("akka.remote.gossip.applied-adapters", "[trttl]")]
+    public async Task A_setting_that_a_node_cannot_work_with_is_named(string setting, string value)
+    {
+        await using var cluster = new Cluster();
+        var system = await StartSystemAsync(cluster, null, $"{setting} = {value}");
+        var refusal = await RefusedAsync(system);
+        Assert.Contains(setting, refusal.Message);
+        await system.Terminate();
+        await GossipSetup.Of(system)!.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_system_without_the_configuration_of_the_setup_is_refused()
+    {
+        await using var setup = await GossipSetup.PrepareAsync(
+            new() { Listen = null }, new(), TimeProvider.System, default);
+        using var system = ActorSystem.Create(
+            "app", BootstrapSetup.Create().WithConfig(Quiet).And(setup));
+        var refusal = await RefusedAsync(system);
+        Assert.Contains("without GossipSetup.Config", refusal.Message);
+    }
+
     private const string Quiet = "akka { loglevel = OFF, stdout-loglevel = OFF }";
 
     private const string Remoting = """

@@ -1,0 +1,45 @@
+using Akka.Actor;
+
+namespace Gossip.Actors.Remoting;
+
+/// <summary>Finds the settings of an actor system with which a node cannot work.</summary>
+internal static class SystemRequirements
+{
+    public const string EnabledTransports = "akka.remote.enabled-transports";
+
+    private const string Adapters = RemoteTransport.ConfigPath + ".applied-adapters";
+
+    private static readonly string[] SerializationChecks =
+        ["akka.actor.serialize-messages", "akka.actor.serialize-creators"];
+
+    /// <summary>
+    /// Returns the first problem as the rest of a sentence whose subject is the system, or null.
+    /// </summary>
+    public static string? ProblemOf(ExtendedActorSystem system)
+    {
+        var config = system.Settings.Config;
+        if (!config.HasPath($"{RemoteTransport.ConfigPath}.transport-class"))
+        {
+            return "was started without GossipSetup.Config. Add it as a fallback of your own "
+                + "configuration.";
+        }
+
+        if (config.GetStringList(Adapters).Count > 0)
+        {
+            return $"sets {Adapters}. The transport of gossip does not support adapters. Remove "
+                + "that setting.";
+        }
+
+        if (system.Provider.GetExternalAddressFor(RemoteAddress.Any) is null)
+        {
+            return "has not loaded the transport of gossip: akka.actor.provider must not be local, "
+                + $"and {EnabledTransports}, if you list them yourself, must have "
+                + $"\"{RemoteTransport.ConfigPath}\", too.";
+        }
+
+        return Array.Find(SerializationChecks, setting => config.GetBoolean(setting)) is { } check
+            ? $"has {check} turned on. The actors of a node pass objects to each other that cannot "
+                + "be serialized. Turn that setting off."
+            : null;
+    }
+}
