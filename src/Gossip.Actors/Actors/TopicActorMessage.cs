@@ -71,4 +71,6 @@ internal sealed class TopicActorFault(long? position, Exception inner)
 
 /// <summary>A topic actor can neither continue from its snapshot nor be replayed.</summary>
 internal sealed class PastLostException(string reason)
-    : Exception($"{reason} Resume with --skip to begin anew from what is left.");
+    : Exception(
+        $"{reason} To discard the state and start from the oldest remaining entry, resume with "
+        + "--skip.");

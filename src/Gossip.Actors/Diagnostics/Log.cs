@@ -135,8 +135,8 @@ internal static partial class Log
 
     [LoggerMessage(
         LogLevel.Information,
-        "the ban of {peer} is dropped: the first release of Gossip (commit 228347b) mistook the "
-        + "greeting of a later release for abuse")]
+        "the ban of {peer} is dropped: the first release of Gossip (commit 228347b) imposed "
+        + "such bans when it mistook the greeting of a later release for abuse")]
     public static partial void FirstReleaseBanDropped(this ILogger logger, Did peer);
 
     [LoggerMessage(LogLevel.Information, "connected to {peer} at {address}")]

@@ -15,7 +15,8 @@ internal static class FirstReleaseBans
 {
     /// <summary>
     /// The reason that the first release stored. The current decoder describes the same fault in
-    /// other words, so that the bans that it causes are kept.
+    /// other words, so that the bans that it causes are kept. Those that the releases imposed for
+    /// such a frame cannot be told apart, and end early.
     /// </summary>
     private const string Reason = "abuse of the protocol: The frame holds two messages.";
 

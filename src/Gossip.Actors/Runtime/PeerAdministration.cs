@@ -8,8 +8,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Commands about peers: list, discover, remove, pardon, block. Pardons and blocks are durable
-/// before they take effect, so a confirmed one also holds after a crash. They are in effect when
-/// the call completes.
+/// before they take effect, so a confirmed one also holds after a crash. When the call completes,
+/// the reputation actor has applied them; a connection that they forbid ends shortly after.
 /// </summary>
 internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
 {
@@ -105,7 +105,7 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
 
     public Task<PeerReputation> PardonAsync(Did did, CancellationToken stop) => DoAsync(
         did, new Signal.Pardoned(did),
-        store => store.RemoveExclusionAsync(did, DenylistKind.Ban, stop));
+        store => store.RemoveExclusionAsync(did, DenylistKind.Ban, stop), stop);
 
     /// <exception cref="GossipException">peer-self, block-reason.</exception>
     public Task<PeerReputation> BlockAsync(Did did, string reason, CancellationToken stop)
@@ -126,12 +126,13 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
         var block = new DenylistEntry(
             did, DenylistKind.Block, reason, node.Now.UnixMilliseconds, Until: null);
         return DoAsync(
-            did, new Signal.Blocked(did, reason), store => store.WriteExclusionAsync(block, stop));
+            did, new Signal.Blocked(did, reason), store => store.WriteExclusionAsync(block, stop),
+            stop);
     }
 
     public Task<PeerReputation> UnblockAsync(Did did, CancellationToken stop) => DoAsync(
         did, new Signal.Unblocked(did),
-        store => store.RemoveExclusionAsync(did, DenylistKind.Block, stop));
+        store => store.RemoveExclusionAsync(did, DenylistKind.Block, stop), stop);
 
     private static string Canonical(string address)
     {
@@ -146,7 +147,7 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
     }
 
     private async Task<PeerReputation> DoAsync(
-        Did did, Signal signal, Func<Storage.IEntryStore, Task> write)
+        Did did, Signal signal, Func<Storage.IEntryStore, Task> write, CancellationToken stop)
     {
         var before = node.Outputs.Status.Reputations.GetValueOrDefault(
             did, PeerReputation.Unknown);
@@ -157,7 +158,7 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
         var actor = router.ActorOf(reputation);
         var (call, applied) = node.Outputs.Calls.Begin<bool>(reputation);
         actor.Tell(new MachineActor.Awaited(signal, call), Akka.Actor.ActorRefs.NoSender);
-        await applied.ConfigureAwait(false);
+        await applied.WaitAsync(stop).ConfigureAwait(false);
         return Now(before);
     }
 

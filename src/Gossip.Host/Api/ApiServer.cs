@@ -44,9 +44,7 @@ internal sealed class ApiServer : IAsyncDisposable
         _bodies = new(http, _refusals);
         _app = Build(settings, certificates, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
-        var hosts = new HostHeaderFilter(
-            [.. http.Hosts, .. HostHeaderFilter.Of(certificates.FirstOrDefault())], http.Origins,
-            _refusals);
+        var hosts = new HostHeaderFilter(http, certificates.FirstOrDefault(), _refusals);
         _app.Use(next => context => SecurityHeaders.Guard(context, next));
         _app.Use(next => context => ApiErrors.Guard(context, next, _refusals, logger));
         _app.Use(next => context => hosts.Guard(context, next));

@@ -9,10 +9,15 @@ namespace Gossip.Host.Api;
 /// pages, including those on other ports of this machine.
 /// </summary>
 internal sealed class HostHeaderFilter(
-    IEnumerable<string> names, IEnumerable<string> origins, ApiRefusals refusals)
+    ApiSettings http, X509Certificate2? certificate, ApiRefusals refusals)
 {
-    private readonly HashSet<string> _names = new(names, StringComparer.OrdinalIgnoreCase);
-    private readonly HashSet<Uri> _origins = [.. origins.Select(WebOrigin.Parse).OfType<Uri>()];
+    private readonly HashSet<string> _hosts = new(http.Hosts, StringComparer.OrdinalIgnoreCase);
+
+    private readonly HashSet<string> _certified =
+        new(Of(certificate), StringComparer.OrdinalIgnoreCase);
+
+    private readonly HashSet<Uri> _origins =
+        [.. http.Origins.Select(WebOrigin.Parse).OfType<Uri>()];
 
     public async Task Guard(HttpContext context, RequestDelegate next)
     {
@@ -26,8 +31,7 @@ internal sealed class HostHeaderFilter(
 
         foreach (var origin in context.Request.Headers.Origin)
         {
-            if (WebOrigin.Parse(origin) is not { } page
-                || !(IsSameOrigin(context.Request, page) || _origins.Contains(page)))
+            if (WebOrigin.Parse(origin) is not { } page || !IsAllowed(context.Request, page))
             {
                 throw refusals.Refuse(ApiLimit.Origin,
                     StatusCodes.Status403Forbidden, "origin-refused",
@@ -40,11 +44,22 @@ internal sealed class HostHeaderFilter(
     }
 
     /// <summary>The names and addresses that a certificate is for.</summary>
-    public static IEnumerable<string> Of(X509Certificate2? certificate) =>
+    private static IEnumerable<string> Of(X509Certificate2? certificate) =>
         certificate?.Extensions.OfType<X509SubjectAlternativeNameExtension>()
             .SelectMany(names => names.EnumerateDnsNames()
                 .Concat(names.EnumerateIPAddresses().Select(address => address.ToString())))
         ?? [];
+
+    /// <summary>
+    /// A name that the operator has listed as a host is allowed on any port, because a proxy under
+    /// that name may replace the Host header.
+    /// </summary>
+    private bool IsAllowed(HttpRequest request, Uri page) =>
+        IsSameOrigin(request, page) || _origins.Contains(page) || Matches(_hosts, page.Host);
+
+    private static bool Matches(HashSet<string> names, string host) =>
+        names.Contains(host)
+        || names.Contains($"*{host[Math.Max(0, host.IndexOf('.', StringComparison.Ordinal))..]}");
 
     /// <summary>
     /// Whether a page came from the host and port that the request is addressed to. An HTTPS page
@@ -56,8 +71,8 @@ internal sealed class HostHeaderFilter(
 
     /// <summary>Whether a host is this node. DNS rebinding cannot use IP addresses.</summary>
     private bool IsOwn(HttpContext context, string host) =>
-        _names.Contains(host)
-        || _names.Contains($"*{host[Math.Max(0, host.IndexOf('.', StringComparison.Ordinal))..]}")
+        Matches(_hosts, host)
+        || Matches(_certified, host)
         || ApiAddress.Loopback(host) is not null
         || (IPAddress.TryParse(host, out var address)
             && context.Connection.LocalIpAddress is { } local

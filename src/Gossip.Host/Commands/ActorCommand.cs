@@ -63,7 +63,7 @@ internal static class ActorCommand
 
     private static string Place(ActorShape actor) => actor.ParkedAt is { } position
         ? $"at position {position}"
-        : "while it was made";
+        : "at its start";
 
     /// <summary>An actor that is not parked at an entry gives up its state instead.</summary>
     private static string DescribeSkip(ActorShape actor) => actor.ParkedAt is { } position

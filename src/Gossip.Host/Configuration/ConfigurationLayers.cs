@@ -66,11 +66,12 @@ internal static class ConfigurationLayers
     {
         var akka = Resolver.Resolve(
             root, ["akka"], name => environment.GetValueOrDefault(name), reader.Add);
+        RuntimeSetting.CheckCertificate(gossip, akka, reader.Add);
         return akka is null
             ? ""
             : new JsonObject
             {
-                ["akka"] = RuntimeSetting.WithoutFormerSeedNodes(akka.Value.ToJson(), gossip),
+                ["akka"] = RuntimeSetting.WithoutFormerSeedNodes(akka.Value.ToJson()),
             }.ToJsonString();
     }
 

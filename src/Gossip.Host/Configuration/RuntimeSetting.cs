@@ -32,13 +32,30 @@ internal static class RuntimeSetting
         + (field.Value is HoconValue.Scalar { Text: Akka } ? AkkaAdvice : "");
 
     /// <summary>
-    /// Removes the seed nodes of the former transport if the configuration has this setting.
-    /// Akka.Cluster would retry them without a pause, and log an error each time.
+    /// Refuses a configuration that relies on a certificate authority to keep other nodes out,
+    /// because its node would now let them in.
     /// </summary>
-    public static JsonNode? WithoutFormerSeedNodes(JsonNode? akka, HoconValue.Field? gossip)
+    public static void CheckCertificate(
+        HoconValue.Field? gossip, HoconValue.Field? akka, Action<HoconException> fail)
     {
-        if (gossip?.Value is HoconValue.Object settings && settings.Fields.ContainsKey(Name)
-            && (akka as JsonObject)?["cluster"] is JsonObject cluster
+        if (FieldAt(gossip, Name) is not null
+            && FieldAt(akka, "remote.dot-netty.tcp.ssl.certificate") is { } certificate)
+        {
+            fail(new(
+                certificate.Location,
+                "This certificate no longer keeps other nodes out: any node can connect and read "
+                + "public topics. Give your topics an owner, or set gossip.members and limit them "
+                + "to the scope 'cluster'. Then remove akka.remote.dot-netty.tcp.ssl."));
+        }
+    }
+
+    /// <summary>
+    /// Removes the seed nodes of the former transport. Akka.Cluster would retry them without a
+    /// pause, and log an error each time.
+    /// </summary>
+    public static JsonNode? WithoutFormerSeedNodes(JsonNode? akka)
+    {
+        if ((akka as JsonObject)?["cluster"] is JsonObject cluster
             && cluster["seed-nodes"] is JsonArray seeds)
         {
             seeds.RemoveAll(seed => $"{seed}".StartsWith(FormerScheme, StringComparison.Ordinal));
@@ -46,4 +63,9 @@ internal static class RuntimeSetting
 
         return akka;
     }
+
+    private static HoconValue.Field? FieldAt(HoconValue.Field? root, string path) =>
+        path.Split('.').Aggregate(
+            root,
+            (field, key) => (field?.Value as HoconValue.Object)?.Fields.GetValueOrDefault(key));
 }

@@ -7,8 +7,8 @@ using Gossip.Actors.Wire;
 namespace Gossip.Host.Doctor;
 
 /// <summary>
-/// Checks whether the program at a bootstrap address is a node that this version can replicate
-/// with. It connects with a temporary key and only reads, so the peer penalizes nobody.
+/// Checks whether the program at a bootstrap address is a node, and not one of the first
+/// release. It connects with a temporary key and only reads, so nobody is penalized.
 /// </summary>
 internal static class PeerCheck
 {
@@ -27,7 +27,7 @@ internal static class PeerCheck
             return await connection.ReceiveAsync(stop) switch
             {
                 null => Warning($"{address} closed the connection before it greeted."),
-                { } frame when IsHello(frame, options) => Warning(
+                { } frame when IsOfFirstRelease(frame, options) => Warning(
                     $"{address} runs the first release of Gossip (commit 228347b), which cannot "
                     + "replicate with this version. Upgrade that node."),
                 _ => new("bootstrap", FindingLevel.Ok, $"{address} answers."),
@@ -39,10 +39,12 @@ internal static class PeerCheck
         }
     }
 
-    /// <summary>Only the first release begins with a hello. Later ones greet first.</summary>
-    private static bool IsHello(ReadOnlyMemory<byte> frame, GossipOptions options) =>
-        MessageCodec.Decode(frame, null, options.Sizes)
-            is DecodeResult.Read { Message: GossipMessage.Hello };
+    /// <summary>Only that release begins with a hello or a goodbye. Others greet first.</summary>
+    private static bool IsOfFirstRelease(ReadOnlyMemory<byte> frame, GossipOptions options) =>
+        MessageCodec.Decode(frame, null, options.Sizes) is DecodeResult.Read
+        {
+            Message: GossipMessage.Hello or GossipMessage.Goodbye { Code: not GoodbyeCode.None },
+        };
 
     private static Finding Warning(string text) => new("bootstrap", FindingLevel.Warning, text);
 }

@@ -73,12 +73,17 @@ public sealed class RefusedRequestTests
     [InlineData("localhost:7780", "http://localhost", false)]
     [InlineData("localhost:7780", "http://ops.example", false)]
     [InlineData("localhost:7780", "https://ops.example:8443", false)]
-    [InlineData("node.example", "https://node.example:8443", false)]
+    [InlineData("localhost:7780", "https://node.example:8443", true)]
+    [InlineData("localhost:7780", "https://a.proxy.example", true)]
+    [InlineData("node.example", "https://other.example", false)]
     public async Task Only_programs_and_pages_of_the_node_or_a_listed_origin_can_publish(
         string host, string? origin, bool isAllowed)
     {
-        await using var rig = await ApiRig.StartAsync(
-            new() { Hosts = ["node.example"], Origins = ["https://OPS.example:443/"] });
+        await using var rig = await ApiRig.StartAsync(new()
+        {
+            Hosts = ["node.example", "*.proxy.example"],
+            Origins = ["https://OPS.example:443/"],
+        });
         using var request = new HttpRequestMessage(HttpMethod.Post, "/topics/news/entries");
         request.Content = new StringContent("x", null, "application/x-www-form-urlencoded");
         request.Headers.Host = host;

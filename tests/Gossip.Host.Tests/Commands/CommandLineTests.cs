@@ -145,7 +145,7 @@ public sealed class CommandLineTests
                 ?? throw new InvalidOperationException(string.Join('\n', lines)));
         }
 
-        using var kill = Process.Start("kill", $"{node.Id}");
+        using var kill = Process.Start("sh", ["-c", $"kill {node.Id}"]);
         await node.WaitForExitAsync();
         Assert.Equal(ExitCode.Done, node.ExitCode);
     }

@@ -50,6 +50,22 @@ public sealed class RuntimeSettingTests
     }
 
     [Fact]
+    public async Task A_certificate_that_kept_other_nodes_out_is_not_ignored()
+    {
+        var file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, """
+            gossip.runtime = akka
+            akka.remote.dot-netty.tcp.ssl.certificate.path = node.pfx
+            """);
+
+        var (code, _, error) = await InProcess.RunAsync("check", file);
+        File.Delete(file);
+
+        Assert.Equal(ExitCode.Usage, code);
+        Assert.Contains("no longer keeps other nodes out", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_configuration_without_the_setting_gets_no_warning() =>
         Assert.Empty(Read([]).Notes);
 

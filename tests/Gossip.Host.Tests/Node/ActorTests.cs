@@ -114,7 +114,7 @@ public sealed class ActorTests : IDisposable
         await ParkedAsync();
 
         var (_, list, _) = await InProcess.RunAsync("actor", "list", "--data", _data);
-        Assert.Contains("news/born is parked while it was made after 3 failures: "
+        Assert.Contains("news/born is parked at its start after 3 failures: "
             + "InvalidOperationException: not me", list, StringComparison.Ordinal);
         Assert.DoesNotContain("--skip", list, StringComparison.Ordinal);
         var (code, _, error) = await InProcess.RunAsync(
