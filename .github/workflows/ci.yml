@@ -42,7 +42,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: ${{ matrix.command }}
-      - if: failure()
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:
           name: logs-${{ strategy.job-index }}
