@@ -30,7 +30,8 @@ public sealed partial class DomainTagTests
         ["Storage/Sql/SqlRowMapper.cs"] = (1, "as in LogWriter.cs"),
         ["Wire/HashMask.cs"] = (1, "as in LogWriter.cs"),
         ["Transport/WebSocketUpgrade.cs"] = (1, "the answer that RFC 6455 asks for, never signed"),
-        ["GossipBackup.cs"] = (1, "of a backup's files, as sha256sum reads them, never signed"),
+        ["GossipBackup.cs"] = (
+            2, "of a backup's files and its FORMAT, as sha256sum reads them, never signed"),
         ["src/Gossip.Host/Node/StartupProfile.cs"] = (1, "a local file's checksum, never signed"),
         ["Entities/Runtime/EntityRegion.Commands.cs"] = (
             1, "of a state, for people who compare two nodes, never signed"),
