@@ -171,11 +171,13 @@ public static class GossipBackup
         _ = Find(archive, SqliteStore.FileName);
         foreach (var name in Databases.Concat(OtherFiles))
         {
-            if (archive.GetEntry(name) is not { } entry)
+            if (archive.GetEntry(name) is null
+                && !expected.Any(line => line.EndsWith($" {name}", StringComparison.Ordinal)))
             {
                 continue;
             }
 
+            var entry = Find(archive, name);
             using var source = entry.Open();
             using var target = Create(Path.Combine(directory, name));
             var share = Share($"{name}: restored", progress);

@@ -59,7 +59,8 @@ public sealed class BackupTests : IDisposable
         GossipBackup.Write(Original, File, null, default);
         var whole = await System.IO.File.ReadAllBytesAsync(File);
 
-        foreach (var damaged in new[] { whole[..^100], WithOtherKey(whole), [] })
+        byte[][] backups = [whole[..^100], WithKey(whole, "another"), WithKey(whole, null), []];
+        foreach (var damaged in backups)
         {
             await System.IO.File.WriteAllBytesAsync(File, damaged);
             var refusal = Assert.Throws<GossipException>(
@@ -129,15 +130,19 @@ public sealed class BackupTests : IDisposable
                 .Order());
     }
 
-    private static byte[] WithOtherKey(byte[] whole)
+    /// <summary>Replaces the key file in a backup, or removes it if the text is null.</summary>
+    private static byte[] WithKey(byte[] whole, string? text)
     {
         using var bytes = new MemoryStream();
         bytes.Write(whole);
         using (var archive = new ZipArchive(bytes, ZipArchiveMode.Update, leaveOpen: true))
         {
             archive.GetEntry(KeyFile.Name)!.Delete();
-            using var key = new StreamWriter(archive.CreateEntry(KeyFile.Name).Open());
-            key.Write("another");
+            if (text is not null)
+            {
+                using var key = new StreamWriter(archive.CreateEntry(KeyFile.Name).Open());
+                key.Write(text);
+            }
         }
 
         return bytes.ToArray();
