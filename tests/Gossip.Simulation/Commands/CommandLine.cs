@@ -21,7 +21,7 @@ public static class CommandLine
                 { Shrink: { } seed } => Shrink(options, seed, output, errors),
                 { IsKept: true } => Kept(output, errors),
                 { IsGates: true } => await GateTable.RunAsync(
-                    Gate.All, options, output, errors),
+                    MissedGoals.Apply(Gate.All), options, output, errors),
                 _ => await RunAsync(options, output, errors),
             };
         }
