@@ -13,10 +13,15 @@ public static class MissedGoals
             [("glomers-3e", 25, "messages_mean")] = 16.1,
             [("wire-bytes", 25, "wire_bytes_mean")] = 1.4,
             [("wire-bytes-two-sources", 25, "wire_bytes_mean")] = 2.65,
+            [("covert-flash-20", 1000, "first_p99_ms")] = 440,
             [("covert-flash", 1000, "first_p99_ms")] = 590,
             [("covert-flash-50", 1000, "first_p99_ms")] = 940,
             [("covert-flash-50", 1000, "p99_ms")] = 345,
             [("disseminate", 5000, "last_mean")] = 182,
+
+            // "lost" counts the deliveries that are still missing after a minute.
+            [("loss-50", 1000, "lost")] = 11,
+            [("loss-50", 1000, "then_last_ms")] = 57_000,
 
             // CPU time depends on the machine, so these bounds leave more room.
             [("disseminate", 1000, "cpu_mean")] = 2,
