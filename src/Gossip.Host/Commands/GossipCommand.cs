@@ -20,7 +20,13 @@ internal static class GossipCommand
         var terminal = invocation.TerminalFor(args.Contains(CommandRun.Json.Name));
         try
         {
-            return await RunAsync(Create().Parse(args), invocation, terminal);
+            var (parsed, ambiguousFlag) = CommandLineParser.Parse(args);
+            var code = await RunAsync(parsed, invocation, terminal);
+            return ambiguousFlag is null
+                ? code
+                : throw CommandException.Usage(
+                    $"The command did not run, because '{ambiguousFlag}' asks for help. To pass it "
+                    + "as a value, put -- before the arguments.");
         }
         catch (CommandException failure)
         {
