@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 
 namespace Gossip.Host.Api;
 
@@ -13,10 +14,12 @@ internal sealed record KeyShape(
 internal sealed record CounterShape(string Topic, string Key, Int128 Value, string? Position);
 
 /// <summary>A number to add; a retry with the same command id counts once.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record CounterChangeShape(long? Add, string? CommandId);
 
 internal sealed record SetShape(string Topic, string Key, string[] Members, string? Position);
 
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record SetChangeShape(string[]? Add, string[]? Remove);
 
 /// <summary>Whether two nodes have the same events of an entity, and the same state.</summary>
