@@ -134,10 +134,32 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// when it is new here.
     /// </summary>
     /// <exception cref="GossipException">
-    /// store-named: another topic has this name here; store-….
+    /// topic-ambiguous: the name is the label of an owned topic here (see
+    /// <see cref="JoinPublicAsync"/>); store-named: another topic has this name here; store-….
     /// </exception>
-    public Task<bool> JoinAsync(TopicRef topic, CancellationToken stop) =>
-        _node.JoinAsync(topic, null, stop);
+    public async Task<bool> JoinAsync(TopicRef topic, CancellationToken stop) =>
+        _node.Topics.IsOnlyLabel(topic.Name)
+            ? throw new GossipException("topic-ambiguous", _node.Topics.Labels.Advice(topic.Name))
+            : await _node.JoinAsync(topic, null, stop).ConfigureAwait(false);
+
+    /// <summary>
+    /// Joins a public topic even if its name is the label of an owned topic on this node. The name
+    /// then means the public topic, and the node logs a warning.
+    /// </summary>
+    /// <exception cref="FormatException">The name has an owner.</exception>
+    /// <exception cref="GossipException">store-….</exception>
+    public Task<bool> JoinPublicAsync(TopicName topic, CancellationToken stop) =>
+        _node.JoinAsync(TopicRef.Public(topic), null, stop);
+
+    /// <summary>
+    /// Returns a warning for users if this is the name of a public topic on this node and also the
+    /// label of an owned one; otherwise null.
+    /// </summary>
+    public string? AmbiguityOf(TopicName topic) => _node.Topics.WarningFor(topic);
+
+    /// <summary>Returns the joined topic with this name.</summary>
+    /// <exception cref="GossipException">topic-unknown: with what to do.</exception>
+    public TopicRef GetTopic(TopicName topic) => new(IdOf(topic), topic);
 
     /// <summary>The carried topic with this name; null when there is none.</summary>
     public TopicRef? Find(TopicName topic) => _node.Topics.Find(topic);

@@ -29,6 +29,9 @@ internal sealed record DiagnosisFacts(Did Here, Did Node, EntryRoute Route, Entr
     /// <summary>A parked topic actor of this topic at the node; null if none is known.</summary>
     public string? ParkedActor { get; init; }
 
+    /// <summary>The text by which another node joins the topic; null if unknown.</summary>
+    public string? TopicReference { get; init; }
+
     public string Topic => Route.Topic.Value;
 
     /// <summary>The entry as commands accept it.</summary>

@@ -16,6 +16,9 @@ internal sealed record DiagnosisRule(
     /// <summary>The command that mends it.</summary>
     public Func<DiagnosisFacts, string?> Command { get; init; } = _ => null;
 
+    /// <summary>Whether the command is for the node that was asked.</summary>
+    public Func<DiagnosisFacts, bool> RunsHere { get; init; } = f => DiagnosisRules.IsHere(Who, f);
+
     /// <summary>Whether it counts only when no other rule does.</summary>
     public bool IsLast { get; init; }
 
@@ -53,7 +56,10 @@ internal sealed record DiagnosisRule(
            where evidence is not null
            orderby rule.Stage
            select (rule, new DiagnosisFinding(
-               rule.Code, rule.Stage, rule.Cause, evidence, rule.Who, rule.Command(facts))),
+               rule.Code, rule.Stage, rule.Cause, evidence, rule.Who, rule.Command(facts))
+           {
+               IsCommandForThisNode = rule.RunsHere(facts),
+           }),
     ];
 
     private static StageState StateOf(

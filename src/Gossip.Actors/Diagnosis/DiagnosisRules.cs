@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Stage = Gossip.Actors.Diagnosis.DiagnosisStage;
 
@@ -21,13 +22,14 @@ internal static class DiagnosisRules
         new("Q3", Stage.Entry, "The entry is in another topic.", "who asks",
             f => f.WrongTopic is { } wrong ? $"it is in {f.Topic}, not in {wrong}" : null)
         {
-            Command = Diagnose,
+            Command = f => Diagnose(f, f.Entry),
+            RunsHere = _ => true,
         },
 
         new("A4", Stage.Log, "The author wrote two histories of this log: it ends there.",
             Author, f => EndOf(f, "fork"))
         {
-            Command = f => $"gossip publish {f.Topic}",
+            Command = f => ShellCommand.Format("gossip publish", [f.Topic]),
         },
         new("A6", Stage.Log, "The entry lies after the end of its log, so it does not count.",
             Author, f => EndOf(f, "end", "rotation", "revocation", null)),
@@ -72,6 +74,7 @@ internal static class DiagnosisRules
                 ? "it lies outside the topic's scope" : null)
         {
             Command = _ => "gossip config show",
+            RunsHere = _ => false, // It reads files, and asks no node.
         },
         new("S8", Stage.Access, "The topic's policy has not come to this node: it serves nobody.",
             ThisNode, f => IsPolicyMissing(f) ? f.Policy!.Problem : null),
@@ -79,7 +82,7 @@ internal static class DiagnosisRules
             f => f.MayRead || f.Policy is not { Owner: not null } || IsByTrust(f) ? null
                 : "it is not among the members")
         {
-            Command = f => $"gossip topics invite {f.Topic} {f.Node}",
+            Command = f => ShellCommand.Format("gossip topics invite", [f.Topic, $"{f.Node}"]),
         },
         new("S6", Stage.Access, "The node is not trusted enough to read the topic.", Owner,
             f => f.MayRead || !IsByTrust(f) ? null
@@ -91,13 +94,14 @@ internal static class DiagnosisRules
             f => f.IsThere(EntryState.NotShared) && f.MayRead
                 ? "it is connected, and did not name the topic" : null)
         {
-            Command = f => $"gossip topics join {f.Topic}",
+            Command = f => ShellCommand.Format("gossip topics join", [f.TopicReference ?? f.Topic]),
         },
         new("S10", Stage.Access, "The policy, as the node holds it, does not admit the author.",
             Owner, f => f.IsThere(EntryState.NotAdmitted)
                 ? "the author's invitation is missing there, or was revoked" : null)
         {
             Command = f => $"gossip sync {f.Node}",
+            RunsHere = _ => true,
         },
 
         Refused("V1", "payload-mismatch", "The payloads are not those that were signed."),
@@ -125,20 +129,21 @@ internal static class DiagnosisRules
                 ? "it asks each new peer for it once" : null)
         {
             Command = f => $"gossip sync {f.Node}",
+            RunsHere = _ => true,
         },
 
         new("N2", Stage.Delivery, "The node holds the entry, but waits for one before it.",
             ThatNode, f => f.IsThere(EntryState.Waiting)
                 ? $"it waits for {f.Theirs.WaitsFor?.Name ?? "its turn"}" : null)
         {
-            Command = f => f.Theirs.WaitsFor is { } dot
-                ? $"gossip diagnose --entry {dot.Name} --to {f.Node} --topic {f.Topic}" : null,
+            Command = f => f.Theirs.WaitsFor is { } dot ? Diagnose(f, dot.Name) : null,
+            RunsHere = _ => true,
         },
         new("N1", Stage.Delivery, "The entry is delivered, but a topic actor is parked.", ThatNode,
             f => f.IsThere(EntryState.Delivered) && f.ParkedActor is { } actor
                 ? $"{actor} failed, and gets no more entries" : null)
         {
-            Command = f => $"gossip actor resume {f.Topic} {f.ParkedActor}",
+            Command = f => ShellCommand.Format("gossip actor resume", [f.Topic, f.ParkedActor!]),
         },
 
         new("Q7", Stage.Transfer, "Not yet: the entry is on its way.", "nobody",
@@ -147,6 +152,7 @@ internal static class DiagnosisRules
                 : "the next comparison brings it")
         {
             Command = f => $"gossip sync {f.Node}",
+            RunsHere = _ => true,
             IsLast = true,
         },
         new("K5", Stage.Connection, "The node runs an earlier version, which cannot be asked.",
@@ -163,13 +169,24 @@ internal static class DiagnosisRules
         },
     ];
 
+    /// <summary>Whether the party that can fix a cause runs the node that was asked.</summary>
+    public static bool IsHere(string who, DiagnosisFacts f) => who switch
+    {
+        ThisNode => true,
+        ThatNode => f.Here.Equals(f.Node),
+        Owner => f.Policy?.Owner is { } owner && f.Here.Equals(owner),
+        Author => f.Route.Dot is { } dot && f.Here.Equals(dot.Log.Author),
+        _ => false,
+    };
+
     private static DiagnosisRule Refused(string code, string refusal, string cause) => new(
         code, Stage.Check, cause, Author,
         f => !f.Theirs.IsHeld && f.Theirs.Refusal is { } last && last.Code == refusal
             ? $"refused, as it came from {last.From?.ToString() ?? "a peer"}" : null);
 
-    private static string? Diagnose(DiagnosisFacts f) =>
-        $"gossip diagnose --entry {f.Entry} --to {f.Node} --topic {f.Topic}";
+    private static string Diagnose(DiagnosisFacts f, string entry) =>
+        $"gossip diagnose{ShellCommand.Option("--entry", entry)} --to {f.Node}"
+        + ShellCommand.Option("--topic", f.Topic);
 
     private static bool WasHeld(EntryTrace trace) =>
         trace.State is EntryState.Forgotten or EntryState.Lost;

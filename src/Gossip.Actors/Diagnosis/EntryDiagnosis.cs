@@ -69,7 +69,11 @@ public sealed record EntryRoute(
 /// <param name="Who">Who can mend it.</param>
 /// <param name="Command">The command that mends it; null if none does.</param>
 public sealed record DiagnosisFinding(
-    string Code, DiagnosisStage Stage, string Cause, string Evidence, string Who, string? Command);
+    string Code, DiagnosisStage Stage, string Cause, string Evidence, string Who, string? Command)
+{
+    /// <summary>Whether the command is to be sent to the node that made the diagnosis.</summary>
+    public bool IsCommandForThisNode { get; init; }
+}
 
 /// <summary>Why a node lacks an entry: the findings, in the order of the stages.</summary>
 public sealed record EntryDiagnosis(

@@ -42,6 +42,12 @@ internal static partial class Log
         + "one's rights; to go on as before, stop it and put the old {file} back")]
     public static partial void KeyLost(this ILogger logger, string file);
 
+    [LoggerMessage(LogLevel.Warning, "{warning}")]
+    public static partial void KeyFileNeedsAttention(this ILogger logger, string warning);
+
+    [LoggerMessage(LogLevel.Warning, "{warning}")]
+    public static partial void TopicNameAmbiguous(this ILogger logger, string warning);
+
     [LoggerMessage(LogLevel.Warning, "the store was moved: {reason}; new incarnations begin")]
     public static partial void StoreMoved(this ILogger logger, string reason);
 

@@ -23,7 +23,7 @@ public static class KeyFile
 
     /// <summary>As above; the passphrase decrypts the key, or encrypts a new one.</summary>
     /// <exception cref="GossipException">
-    /// As above, and key-locked, key-plain, key-passphrase-wrong.
+    /// As above, and key-locked, key-plain, key-passphrase-wrong, passphrase-invalid.
     /// </exception>
     public static P256Signer LoadOrCreate(string directory, Passphrase? passphrase) =>
         LoadOrCreate(directory, Name, passphrase);
@@ -44,7 +44,10 @@ public static class KeyFile
     public static P256Signer Rewrite(string directory, Passphrase? from, Passphrase? to)
     {
         var path = Path.Combine(directory, Name);
-        return Save(path, Load(path, from), to, replaces: true);
+        using var loaded = Load(path, from);
+
+        // A copy, because a warning about the old file does not apply to the new one.
+        return Save(path, new(loaded.CopyKey()), to, replaces: true);
     }
 
     private static P256Signer Load(string path, Passphrase? passphrase)

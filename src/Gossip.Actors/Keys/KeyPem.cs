@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Gossip.Actors.Diagnostics;
 
 namespace Gossip.Actors.Keys;
 
@@ -18,9 +19,13 @@ internal static class KeyPem
     private static readonly PbeParameters Encryption =
         new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, Iterations);
 
-    public static string Write(ECDsa key, Passphrase? passphrase) => passphrase is null
-        ? key.ExportPkcs8PrivateKeyPem()
-        : key.ExportEncryptedPkcs8PrivateKeyPem(passphrase.Text, Encryption);
+    /// <exception cref="GossipException">passphrase-invalid.</exception>
+    public static string Write(ECDsa key, Passphrase? passphrase) => passphrase switch
+    {
+        null => key.ExportPkcs8PrivateKeyPem(),
+        { Problem: { } problem } => throw new GossipException("passphrase-invalid", problem),
+        _ => key.ExportEncryptedPkcs8PrivateKeyPem(passphrase.Text, Encryption),
+    };
 
     /// <summary>Reads a key; the path is used only in error messages.</summary>
     /// <exception cref="GossipException">
@@ -49,29 +54,55 @@ internal static class KeyPem
         var key = ECDsa.Create();
         try
         {
+            string? problem = null;
             if (isEncrypted)
             {
-                key.ImportFromEncryptedPem(pem, passphrase!.Text);
+                problem = Decrypt(key, pem, passphrase!);
             }
             else
             {
                 key.ImportFromPem(pem);
             }
 
-            return new P256Signer(key);
+            return new P256Signer(key) { Warning = problem is null ? null : Advice(path, problem) };
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException
             or PlatformNotSupportedException or GossipException)
         {
             key.Dispose();
-            throw isEncrypted && e is not GossipException ? Closed(path, e) : Invalid(path, e);
+            throw isEncrypted && e is not GossipException
+                ? Closed(path, passphrase!, e)
+                : Invalid(path, e);
         }
     }
 
-    private static GossipException Closed(string path, Exception why) => new(
+    /// <returns>Why the key should be encrypted again; null if it need not be.</returns>
+    private static string? Decrypt(ECDsa key, string pem, Passphrase passphrase)
+    {
+        try
+        {
+            key.ImportFromEncryptedPem(pem, passphrase.Text);
+            return passphrase.Problem;
+        }
+        catch (CryptographicException)
+        {
+            key.ImportFromEncryptedPem(pem, passphrase.TextWithByteOrderMark);
+            return passphrase.Problem
+                ?? "A byte order mark was taken for a part of the passphrase, so other tools "
+                + "cannot open the key.";
+        }
+    }
+
+    private static string Advice(string path, string problem) =>
+        $"{path} should be encrypted again. {problem} Keep the current passphrase in a file OLD, "
+        + "write the new one to a file NEW, and run: gossip key encrypt"
+        + ShellCommand.Option("--data", Path.GetDirectoryName(Path.GetFullPath(path))!)
+        + " --passphrase-file OLD --new-passphrase-file NEW";
+
+    private static GossipException Closed(string path, Passphrase passphrase, Exception why) => new(
         "key-passphrase-wrong",
-        $"The passphrase does not open {path}. It is another one, or the file is damaged: then "
-        + "restore it from a backup.",
+        $"The passphrase does not open {path}. " + (passphrase.Problem
+            ?? "It is another one, or the file is damaged: then restore it from a backup."),
         why);
 
     private static GossipException Invalid(string path, Exception why) => new(

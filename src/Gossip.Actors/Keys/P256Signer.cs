@@ -43,6 +43,9 @@ public sealed class P256Signer : ISigner, IDisposable
 
     public Did Self { get; }
 
+    /// <summary>What should be done about the file that the key was read from, or null.</summary>
+    public string? Warning { get; internal init; }
+
     internal int AuthorsReady => _authors.Count;
 
     public static P256Signer Generate() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -9,6 +10,8 @@ internal sealed class CarriedTopics
     private readonly ConcurrentDictionary<TopicId, Signal.TopicCarried> _topics = new();
     private readonly ConcurrentDictionary<TopicName, TopicId> _ids = new();
     private readonly ConcurrentDictionary<TopicId, Lazy<Task>> _carried = new();
+
+    public TopicLabels Labels { get; } = new();
 
     public IEnumerable<TopicRef> All => _topics.Values
         .Select(t => new TopicRef(t.Topic, t.Name))
@@ -23,6 +26,7 @@ internal sealed class CarriedTopics
     public async Task<bool> AddAsync(TopicRef topic, Func<Task> carry)
     {
         var (id, name) = topic;
+        Labels.Add(name);
         _ids[name] = id;
 
         // Shared with nobody until it runs: a session that starts meanwhile would be too early.
@@ -51,6 +55,17 @@ internal sealed class CarriedTopics
         ? known
         : throw new GossipException(
             "topic-unknown",
-            $"This node does not carry topic '{name}': join it first (JoinAsync, --topic, or "
-            + $"gossip topics join {name}).");
+            Labels.IsLabel(name)
+                ? Labels.Advice(name)
+                : $"This node does not carry topic '{name}'. Join it first (JoinAsync, --topic, or "
+                    + $"POST /topics/{Uri.EscapeDataString(name.Value)}/join): "
+                    + ShellCommand.Format(
+                        "gossip topics join", [name.IsPublic ? name.Value : $"{name}/ID"]));
+
+    /// <summary>Whether a name is the label of an owned topic, and of no public one here.</summary>
+    public bool IsOnlyLabel(TopicName name) => Labels.IsLabel(name) && !_ids.ContainsKey(name);
+
+    /// <summary>The warning for a name of both a public topic and a label here, or null.</summary>
+    public string? WarningFor(TopicName name) =>
+        Labels.IsLabel(name) && _ids.ContainsKey(name) ? Labels.Warning(name) : null;
 }

@@ -99,6 +99,7 @@ internal sealed class EntryInquiry(NodeCore node)
         return new(node.Self.Did, to, route, theirs)
         {
             WrongTopic = asked is { } wrong && wrong.Id != topic ? wrong.Name : null,
+            TopicReference = new TopicRef(topic, route.Topic).ToString(),
             Peer = PeerOf(to),
             MayRead = carried.Readers.Allow(to),
             Policy = route.Topic.IsPublic

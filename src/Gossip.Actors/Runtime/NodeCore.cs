@@ -108,6 +108,8 @@ internal sealed partial class NodeCore : IAsyncDisposable
 
     public CarriedTopics Topics { get; } = new();
 
+    private TopicLabelSettings Labels => new(Options, Topics, _logger);
+
     private bool IsStopping => Volatile.Read(ref _isStopping) != 0;
 
     public static async Task<NodeCore> StartAsync(
@@ -145,6 +147,18 @@ internal sealed partial class NodeCore : IAsyncDisposable
 
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task<bool> JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
+    {
+        var isNew = await StoreAndCarryAsync(topic, first, stop).ConfigureAwait(false);
+        if (isNew)
+        {
+            Labels.Warn([topic]);
+        }
+
+        return isNew;
+    }
+
+    private async Task<bool> StoreAndCarryAsync(
+        TopicRef topic, TopicCommit? first, CancellationToken stop)
     {
         if (Topics.Count >= WireLimits.TopicsMax && !Topics.Has(topic.Id))
         {
@@ -325,13 +339,14 @@ internal sealed partial class NodeCore : IAsyncDisposable
     {
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
         var known = remembered.ToHashSet();
-        TopicRef[] all = [.. remembered.Concat(Options.Topics).Concat(Trust.Topics).Distinct()];
+        var configured = Labels.ToJoin(remembered);
+        TopicRef[] all = [.. remembered.Concat(configured).Concat(Trust.Topics).Distinct()];
         var (carried, toldAt) = (0, _clock.Now.Elapsed);
         foreach (var some in all.Chunk(TopicsAtOnce))
         {
             await Task.WhenAll(some.Select(topic => known.Contains(topic)
                 ? Topics.AddAsync(topic, () => CarryAsync(topic))
-                : JoinAsync(topic, null, stop))).WaitAsync(stop).ConfigureAwait(false);
+                : StoreAndCarryAsync(topic, null, stop))).WaitAsync(stop).ConfigureAwait(false);
             carried += some.Length;
             if (_clock.Now.Elapsed - toldAt >= ProgressInterval)
             {
@@ -339,6 +354,8 @@ internal sealed partial class NodeCore : IAsyncDisposable
                 _logger.Starting(carried, all.Length);
             }
         }
+
+        Labels.Warn(all);
     }
 
     private async Task FollowAsync(LateListener late)

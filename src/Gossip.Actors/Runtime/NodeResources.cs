@@ -132,6 +132,11 @@ internal sealed class NodeResources : IAsyncDisposable
         {
             logger.KeyLost(KeyFile.Name);
         }
+
+        if (Signer is P256Signer { Warning: { } warning })
+        {
+            logger.KeyFileNeedsAttention(warning);
+        }
     }
 
     public async ValueTask DisposeAsync()

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Actors.Diagnostics;
 
 namespace Gossip.Actors.Storage;
 
@@ -11,6 +12,8 @@ public sealed class FileExposedException(string message) : IOException(message);
 /// </summary>
 public static class PrivateFile
 {
+    internal const char ByteOrderMark = '\uFEFF';
+
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     private const UnixFileMode Others =
@@ -20,12 +23,25 @@ public static class PrivateFile
     private const UnixFileMode OthersWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
     /// <summary>
-    /// Reads a file as UTF-8. Checks the permissions of the open file, so it cannot be swapped.
+    /// Reads a file as UTF-8, without its byte order mark. Checks the permissions of the open file,
+    /// so it cannot be swapped.
     /// </summary>
     /// <exception cref="FileExposedException">With what to do.</exception>
-    /// <exception cref="IOException">It cannot be read, or is larger.</exception>
+    /// <exception cref="IOException">It cannot be read, is larger, or is UTF-16.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
     public static string Read(string path, int bytesMax)
+    {
+        // UTF-16 has a zero byte beside each ASCII character, with or without a byte order mark.
+        var text = ReadVerbatim(path, bytesMax);
+        return text.AsSpan().Count('\0') > text.Length / 3
+            ? throw new IOException($"{path} is not UTF-8 text (is it UTF-16?). Save it as UTF-8.")
+            : text.TrimStart(ByteOrderMark);
+    }
+
+    /// <summary>
+    /// Reads a file with its byte order mark. Bytes that are not UTF-8 become U+FFFD.
+    /// </summary>
+    internal static string ReadVerbatim(string path, int bytesMax)
     {
         using var file = File.OpenHandle(path);
         if (!OperatingSystem.IsWindows())
@@ -91,7 +107,8 @@ public static class PrivateFile
         if ((file & Others) != 0)
         {
             throw new FileExposedException(
-                $"{path} can be used by others than its owner. Run: chmod 600 {path}.");
+                $"{path} can be used by others than its owner. Run: "
+                + $"{ShellCommand.Format("chmod 600", [path])}.");
         }
 
         var folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
@@ -102,7 +119,7 @@ public static class PrivateFile
         {
             throw new FileExposedException(
                 $"Others could put a file of theirs in the place of {path}. "
-                + $"Run: chmod go-w {folder}.");
+                + $"Run: {ShellCommand.Format("chmod go-w", [folder])}.");
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
 using Gossip.Host.Commands;
 
@@ -41,8 +42,8 @@ internal static class ApiCertificate
                 $"The API cannot use the certificate {path} with the key {keyPath}: {e.Message} "
                 + "Both are PEM, the key unencrypted and with the rights 0600. To make them: "
                 + "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 "
-                + "-subj /CN=gossip -addext subjectAltName=DNS:NAME,IP:ADDRESS "
-                + $"-keyout {keyPath} -out {path}");
+                + "-subj /CN=gossip -addext subjectAltName=DNS:NAME,IP:ADDRESS"
+                + ShellCommand.Option("-keyout", keyPath) + ShellCommand.Option("-out", path));
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
+using Gossip.Actors.Diagnostics;
 using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
 using Gossip.Host.Dashboard;
@@ -37,7 +38,7 @@ internal sealed class ApiServer : IAsyncDisposable
         {
             throw CommandException.Failed("tokens-unusable",
                 $"Token file {http.Tokens} holds no token, so nobody could use the API. Make one "
-                + $"with: gossip token create --tokens {http.Tokens}");
+                + $"with: gossip token create{ShellCommand.Option("--tokens", http.Tokens!)}");
         }
 
         _authorization = new(tokens, new(http, _refusals, time), _refusals);
@@ -123,6 +124,8 @@ internal sealed class ApiServer : IAsyncDisposable
         app.Use(next => context => _authorization.Guard(context, next));
         app.Use(next => context => RouteInput.Guard(context, next));
         app.Use(next => context => _bodies.Guard(context, next));
+        var warning = new TopicWarning(node);
+        app.Use(next => context => warning.Guard(context, next));
         app.UseEndpoints(routes =>
         {
             new TopicRoutes(node, options, IsStopping).Map(routes);

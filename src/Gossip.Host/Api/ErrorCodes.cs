@@ -31,7 +31,7 @@ internal static class ErrorCodes
                 + "entity-newer entity-topic "
                 + "erase-refused key-given log-full peer-alive peer-self "
                 + "position-ahead store-named subscription-taken topic-exists topic-public "
-                + "topics-too-many trust-not-carried trust-off"),
+                + "topic-ambiguous topics-too-many trust-not-carried trust-off"),
             (StatusCodes.Status410Gone, "entity-deleted"),
             (StatusCodes.Status413PayloadTooLarge, "payload-too-large payloads-too-many"),
             (StatusCodes.Status500InternalServerError,

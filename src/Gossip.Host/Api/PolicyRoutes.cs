@@ -81,6 +81,7 @@ internal sealed class PolicyRoutes(GossipNode node)
                 "body-invalid", "A topic needs a label: {\"label\":\"plans\"}."),
             TermsOf(asked),
             CancellationToken.None);
+        new TopicWarning(node).Add(context, new(topic.Name.Label));
         return new(topic.Name.Value, topic.ToString());
     }
 

@@ -31,7 +31,8 @@ internal static class RequestParameters
             : throw ApiException.Invalid("topic-invalid", reason);
     }
 
-    private static string TopicText(HttpContext context) =>
+    /// <summary>Reads the topic in the path, without validating it.</summary>
+    public static string TopicText(HttpContext context) =>
         ((string)context.Request.RouteValues["name"]!)
             .Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
 

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Diagnostics;
 using static Gossip.Host.Api.JsonAnswer;
 
 namespace Gossip.Host.Api;
@@ -58,7 +59,7 @@ internal sealed class SubscriptionRoutes(GossipNode node)
             .FirstOrDefault(subscription => subscription.Name == name)
             ?? throw ApiException.Missing("subscription-unknown",
                 $"Topic '{topic}' has no subscription '{name}' here; see: "
-                + $"gossip subscription list {topic}");
+                + ShellCommand.Format("gossip subscription list", [topic.Value]));
         await node.UnsubscribeAsync(topic, name, context.RequestAborted);
         return Shape(removed);
     }

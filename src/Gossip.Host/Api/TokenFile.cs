@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
 using Gossip.Host.Commands;
 
@@ -17,6 +18,8 @@ internal sealed class TokenFile(string path)
         "# Who may use the API: name scope[,scope] sha256-of-the-token. See: gossip token --help\n";
 
     public string Path => path;
+
+    private string Option => ShellCommand.Option("--tokens", path);
 
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
     public ImmutableArray<AccessToken> Read()
@@ -45,7 +48,7 @@ internal sealed class TokenFile(string path)
         {
             throw CommandException.Failed("token-exists",
                 $"{path} has a token '{token.Name}' already; choose another --name, or revoke it "
-                + $"first: gossip token revoke {token.Name} --tokens {path}");
+                + $"first: {ShellCommand.Format("gossip token revoke", [token.Name], Option)}");
         }
 
         Write(isNew ? Head + token : $"{string.Join('\n', Lines()).TrimEnd()}\n{token}");
@@ -90,5 +93,5 @@ internal sealed class TokenFile(string path)
 
     private CommandException Unusable(string why) => CommandException.Failed("tokens-unusable",
         $"Token file {path}: {why}"
-        + (File.Exists(path) ? "" : $" Make it with: gossip token create --tokens {path}"));
+        + (File.Exists(path) ? "" : $" Make it with: gossip token create{Option}"));
 }

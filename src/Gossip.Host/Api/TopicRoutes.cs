@@ -21,7 +21,9 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         routes.MapGet("/topics/{name}/lanes", Json(async context => new LanesShape(
             [.. await node.LanesAsync(RequestParameters.Topic(context), context.RequestAborted)])))
             .Needs(Scope.Read);
-        routes.MapPost("/topics/{name}/join", Json(JoinAsync)).Needs(Scope.Admin);
+        routes.MapPost("/topics/{name}/join", Json(JoinAsync))
+            .ReadsQuery("public")
+            .Needs(Scope.Admin);
         routes.MapPost("/topics/{name}/entries", PublishAsync)
             .ReadsBody()
             .ReadsQuery(PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.Key)
@@ -50,7 +52,21 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
     {
         RefuseWhenStopping();
         var topic = RequestParameters.TopicRef(context, node);
-        var isNew = await node.JoinAsync(topic, context.RequestAborted);
+        var isPublic = RequestParameters.Flag(context, "public");
+        if (isPublic && !topic.Name.IsPublic)
+        {
+            throw ApiException.Invalid(
+                "topic-invalid", $"'{topic.Name}' has an owner, so it cannot be joined as public.");
+        }
+
+        var isNew = await (isPublic
+            ? node.JoinPublicAsync(topic.Name, context.RequestAborted)
+            : node.JoinAsync(topic, context.RequestAborted));
+        if (isNew)
+        {
+            new TopicWarning(node).Add(context, new(topic.Name.Label));
+        }
+
         return new(topic.Name.Value, isNew, options.Sizes.PayloadBytesMax);
     }
 
@@ -121,11 +137,11 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
     }
 
     public static async Task<TopicStatus> TopicAsync(
-        GossipNode node, TopicName name, CancellationToken stop) =>
-        (await node.TopicsAsync(stop)).FirstOrDefault(topic => topic.Name == name)
-        ?? throw ApiException.Missing("topic-unknown",
-            $"This node does not carry topic '{name}'. To carry it: gossip topics join {name} "
-            + $"(POST /topics/{Uri.EscapeDataString(name.Value)}/join).");
+        GossipNode node, TopicName name, CancellationToken stop)
+    {
+        var id = node.GetTopic(name).Id;
+        return (await node.TopicsAsync(stop)).First(topic => topic.Id == id);
+    }
 
     private void RefuseWhenStopping()
     {

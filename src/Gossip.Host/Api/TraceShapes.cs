@@ -47,7 +47,8 @@ internal sealed record TraceShape(string Topic, string? Id, string? Slot, NodeTr
 
 /// <summary>A reason why a node lacks an entry, and how to mend it.</summary>
 internal sealed record FindingShape(
-    string Code, string Stage, string Cause, string Evidence, string Who, string? Command);
+    string Code, string Stage, string Cause, string Evidence, string Who, string? Command,
+    bool CommandForThisNode = false);
 
 internal sealed record StageShape(string Stage, string State);
 
@@ -58,7 +59,8 @@ internal sealed record DiagnosisShape(
     public static DiagnosisShape Of(EntryDiagnosis found) => new(
         ApiJson.NameOf(found.Verdict), $"{found.Node}",
         [.. found.Findings.Select(f => new FindingShape(
-            f.Code, ApiJson.NameOf(f.Stage), f.Cause, f.Evidence, f.Who, f.Command))],
+            f.Code, ApiJson.NameOf(f.Stage), f.Cause, f.Evidence, f.Who, f.Command,
+            f.IsCommandForThisNode))],
         [.. found.Stages.Select(s => new StageShape(
             ApiJson.NameOf(s.Key), ApiJson.NameOf(s.Value)))],
         TraceShape.Of(found.Route));

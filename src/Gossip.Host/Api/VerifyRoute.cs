@@ -17,7 +17,7 @@ internal sealed class VerifyRoute(GossipNode node, ServerSentEventWriter pump)
     {
         var request = await RequestBody.ReadJsonAsync(
             context, ApiJson.Shared.VerifyRequestShape, "{\"topic\":NAME,\"peer\":DID}");
-        var topic = request?.Topic is { } name ? Carried(name) : default(TopicName?);
+        var topic = request?.Topic is { } name ? Carried(context, name) : default(TopicName?);
         var peer = NodeRoutes.Peer(request?.Peer);
         await pump.RunAsync(
             context, "the peers are compared first", stop => node.VerifyAsync(topic, peer, stop),
@@ -28,8 +28,12 @@ internal sealed class VerifyRoute(GossipNode node, ServerSentEventWriter pump)
     }
 
     /// <summary>Refuses an unknown topic before the stream has begun.</summary>
-    private TopicName Carried(string text) =>
-        TopicName.Refusal(text) is { } reason ? throw ApiException.Invalid("topic-invalid", reason)
-        : node.Find(new(text))?.Name ?? throw ApiException.Missing(
-            "topic-unknown", $"This node does not carry topic '{text}'; see: gossip topics");
+    private TopicName Carried(HttpContext context, string text)
+    {
+        var name = TopicName.Refusal(text) is { } reason
+            ? throw ApiException.Invalid("topic-invalid", reason)
+            : node.GetTopic(new(text)).Name;
+        new TopicWarning(node).Add(context, name);
+        return name;
+    }
 }

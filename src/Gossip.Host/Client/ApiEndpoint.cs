@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Gossip.Actors.Storage;
 using Gossip.Host.Commands;
 
@@ -30,7 +31,10 @@ internal sealed record ApiEndpoint(
     {
         try
         {
-            return PrivateFile.Read(path, BytesMax).Trim();
+            var token = PrivateFile.Read(path, BytesMax).Trim();
+            return Ascii.IsValid(token)
+                ? token
+                : throw new IOException("It has characters that are not ASCII.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

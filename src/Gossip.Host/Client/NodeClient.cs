@@ -38,6 +38,9 @@ internal sealed class NodeClient : IDisposable
 
     public Uri Address { get; }
 
+    /// <summary>Receives the warnings that come with the node's responses.</summary>
+    public Action<string>? Warn { get; init; }
+
     public static string Path(string topic, string rest = "") =>
         topic is "." or ".."
             ? throw CommandException.Usage($"Topic '{topic}' cannot be named in a URL.")
@@ -86,7 +89,10 @@ internal sealed class NodeClient : IDisposable
                 new(HttpMethod.Post, Path(topic, "/join")), stop);
             if (joined.Joined)
             {
-                terminal.Note($"joined topic '{topic}', which this node did not carry before");
+                terminal.Note($"joined topic '{topic}', which this node did not carry before"
+                    + (topic.Contains('@', StringComparison.Ordinal)
+                        ? ""
+                        : "; it is public, so any node can read it"));
             }
 
             return joined;
@@ -122,8 +128,14 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            return await _http.SendAsync(
+            var response = await _http.SendAsync(
                 request, HttpCompletionOption.ResponseHeadersRead, stop);
+            if (response.Headers.TryGetValues(TopicWarning.Header, out var warnings))
+            {
+                Warn?.Invoke(string.Join(' ', warnings));
+            }
+
+            return response;
         }
         catch (Exception e) when (e is HttpRequestException or SocketException)
         {

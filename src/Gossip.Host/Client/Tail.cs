@@ -159,7 +159,7 @@ internal sealed class Tail(
         {
             terminal.Print(terminal.IsJson
                 ? ApiJson.Text(item)
-                : item.Data is { } text ? Terminal.Visible(text) : item.Base64!);
+                : item.Data is { } text ? text : item.Base64!);
             _printed++;
         }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Diagnostics;
 using Gossip.Host.Api;
 using Gossip.Host.Client;
 using static Gossip.Host.Commands.Inputs;
@@ -50,14 +51,18 @@ internal static class ActorCommand
     /// <summary>Prints where and why a topic actor is parked, and the commands that help.</summary>
     private static void Explain(ActorShape actor, ClientCall call)
     {
-        var resume = $"gossip actor resume {actor.Topic} {actor.Name}{call.Again}";
+        var resume = ShellCommand.Format(
+            "gossip actor resume", [actor.Topic, actor.Name], call.Again);
         call.Terminal.Print("");
         call.Terminal.Print(
             $"{actor.Topic}/{actor.Name} is parked {Place(actor)} after {actor.Failures} failures: "
-            + Terminal.Visible(actor.LastError ?? ""));
+            + actor.LastError);
         call.Terminal.Print(actor.ParkedAt is { } position
-            ? $"  see the entry  gossip tail {actor.Topic} --no-follow --from {position - 1}"
-                + $"{call.Again}\n  try it again   {resume}\n  leave it out   {resume} --skip"
+            ? "  see the entry  "
+                + ShellCommand.Format(
+                    "gossip tail", [actor.Topic], $" --no-follow --from {position - 1}{call.Again}")
+                + $"\n  try it again   {resume}"
+                + $"\n  leave it out   {ShellCommand.AddOptions(resume, " --skip")}"
             : $"  mend it        and start the node again\n  try it again   {resume}");
     }
 

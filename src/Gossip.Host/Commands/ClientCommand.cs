@@ -13,10 +13,10 @@ internal static class ClientCommand
         client.AddTo(command);
         return command.Does(async (result, terminal, stop) =>
         {
-            using var node = client.Connect(result);
+            using var node = client.Connect(result, terminal);
             return await action(new(result, node, terminal, client.Again(result), stop)
             {
-                ConnectTo = api => client.Connect(result, api),
+                ConnectTo = api => client.Connect(result, terminal, api),
             });
         });
     }
@@ -56,7 +56,8 @@ internal static class ClientCommand
             using var output = new OutputPipe(stop);
             try
             {
-                await action(result, () => client.Connect(result), terminal, output.Token);
+                await action(
+                    result, () => client.Connect(result, terminal), terminal, output.Token);
             }
             catch (OperationCanceledException) when (output.Token.IsCancellationRequested)
             {

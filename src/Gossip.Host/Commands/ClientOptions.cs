@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Diagnostics;
 using Gossip.Host.Client;
 using Gossip.Host.Configuration;
 using static Gossip.Host.Commands.Inputs;
@@ -43,19 +44,22 @@ internal sealed class ClientOptions
 
     /// <summary>Flags that a suggested command needs in order to ask the same node.</summary>
     public string Again(ParseResult result) =>
-        (result.GetValue(_api) is { } api ? $" --api {api}"
-            : result.GetValue(_data) is { } data ? $" --data {data}"
+        (result.GetValue(_api) is { } api ? ShellCommand.Option(_api.Name, api)
+            : result.GetValue(_data) is { } data ? ShellCommand.Option(_data.Name, $"{data}")
             : "")
-        + (result.GetValue(_token) is { } token ? $" --token-file {token}" : "")
-        + (result.GetValue(_authority) is { } authority ? $" --ca {authority}" : "");
+        + (result.GetValue(_token) is { } token ? ShellCommand.Option(_token.Name, token) : "")
+        + (result.GetValue(_authority) is { } ca ? ShellCommand.Option(_authority.Name, ca) : "");
 
-    public NodeClient Connect(ParseResult result, string? api = null)
+    public NodeClient Connect(ParseResult result, Terminal terminal, string? api = null)
     {
         var file = result.GetValue(_token) ?? Variable(TokenFileVariable);
         return new(new ApiEndpoint(
             Address(result, api ?? result.GetValue(_api)),
             file is null ? Variable(TokenVariable) : ApiEndpoint.ReadToken(file),
-            result.GetValue(_authority) ?? Variable(AuthorityVariable)));
+            result.GetValue(_authority) ?? Variable(AuthorityVariable)))
+        {
+            Warn = terminal.Warn,
+        };
     }
 
     private string Address(ParseResult result, string? api)
@@ -79,7 +83,8 @@ internal sealed class ClientOptions
         catch (IOException)
         {
             throw new CommandException(ExitCode.Unreachable, "unreachable",
-                $"No node runs on {data.FullName}; start it with: gossip member --data {data}");
+                $"No node runs on {data.FullName}; start it with: gossip member"
+                + ShellCommand.Option("--data", $"{data}"));
         }
     }
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Diagnostics;
 using Gossip.Host.Api;
 using static Gossip.Host.Commands.Inputs;
 
@@ -69,7 +70,7 @@ internal static class DiagnoseCommand
     private static async Task<int> FindMissingAsync(string path, ClientCall call)
     {
         var answer = await call.ShowAsync<AllMissingShape>(
-            new(HttpMethod.Get, path), missing => Print(missing, call.Terminal));
+            new(HttpMethod.Get, path), missing => Print(missing, call.Terminal, call.Again));
         return answer.Missing.Length == 0 ? ExitCode.Done : ExitCode.Failed;
     }
 
@@ -89,7 +90,7 @@ internal static class DiagnoseCommand
         }
 
         var found = await call.ShowAsync<DiagnosisShape>(
-            new(HttpMethod.Get, path), answer => Print(answer, call.Terminal));
+            new(HttpMethod.Get, path), answer => Print(answer, call.Terminal, call.Again));
         return found.Verdict switch
         {
             "delivered" => ExitCode.Done,
@@ -98,9 +99,9 @@ internal static class DiagnoseCommand
         };
     }
 
-    private static void Print(DiagnosisShape found, Terminal terminal)
+    private static void Print(DiagnosisShape found, Terminal terminal, string again)
     {
-        terminal.Print(Text(found));
+        terminal.Print(Text(found, again));
         terminal.Print("");
         terminal.Table(found.Stages,
             ("STAGE", s => s.Stage),
@@ -110,7 +111,7 @@ internal static class DiagnoseCommand
     }
 
     /// <summary>The verdict, then each finding with its evidence.</summary>
-    internal static string Text(DiagnosisShape found) => string.Join('\n',
+    internal static string Text(DiagnosisShape found, string again) => string.Join('\n',
     [
         found.Verdict switch
         {
@@ -119,12 +120,17 @@ internal static class DiagnoseCommand
             _ => $"Unknown why {found.Node} lacks the entry.",
         },
         .. found.Findings.Select(finding =>
-            $"{finding.Code} {finding.Cause}\n  evidence   {Terminal.Visible(finding.Evidence)}\n"
+            $"{finding.Code} {finding.Cause}\n  evidence   {finding.Evidence}\n"
             + $"  who mends  {finding.Who}"
-            + (finding.Command is { } command ? $"\n  how        {command}" : "")),
+            + (CommandOf(finding, again) is { } command ? $"\n  how        {command}" : "")),
     ]);
 
-    private static void Print(AllMissingShape answer, Terminal terminal)
+    private static string? CommandOf(FindingShape finding, string again) =>
+        finding is { Command: { } command, CommandForThisNode: true }
+            ? ShellCommand.AddOptions(command, again)
+            : finding.Command;
+
+    private static void Print(AllMissingShape answer, Terminal terminal, string again)
     {
         if (answer.Missing.Length == 0)
         {
@@ -135,7 +141,7 @@ internal static class DiagnoseCommand
         {
             terminal.Print(cause.Key is { } finding
                 ? $"{finding.Code} {finding.Cause}"
-                    + (finding.Command is { } command ? $"\n  how  {command}" : "")
+                    + (CommandOf(finding, again) is { } command ? $"\n  how  {command}" : "")
                 : "Unknown why:");
             foreach (var log in cause)
             {

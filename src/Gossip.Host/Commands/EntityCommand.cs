@@ -60,7 +60,7 @@ internal static class EntityCommand
     private static void Print(EntityShape entity, ClientCall call)
     {
         var terminal = call.Terminal;
-        terminal.Print(Terminal.Visible(entity.State.ToJsonString()));
+        terminal.Print(entity.State.ToJsonString());
         terminal.Print(
             $"{entity.Changes} changes, events {entity.EventsDigest[..16]}, "
             + $"state {entity.StateDigest[..16]}");
@@ -77,6 +77,6 @@ internal static class EntityCommand
         terminal.Table(entity.Newest,
             ("TIME", c => Terminal.Time(c.Time)), ("AUTHOR", c => c.Author[^8..]),
             ("CONCURRENT", c => c.Concurrent ? "yes" : ""),
-            ("EVENTS", c => Terminal.Visible(c.Events.ToJsonString())));
+            ("EVENTS", c => c.Events.ToJsonString()));
     }
 }

@@ -62,7 +62,7 @@ internal static class EventsCommand
 
     private static string Line(EventShape e) =>
         $"{DateTimeOffset.FromUnixTimeMilliseconds(e.Time):HH:mm:ss.fff}  {e.Event,-19}  "
-        + Terminal.Visible(Text(e));
+        + Text(e);
 
     private static string Text(EventShape e) => e.Event switch
     {

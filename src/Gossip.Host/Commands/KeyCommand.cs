@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Keys;
-using Gossip.Actors.Protocol;
 using Gossip.Host.Api;
 using Gossip.Host.Node;
 using static Gossip.Host.Commands.Inputs;
@@ -20,14 +20,26 @@ internal static class KeyCommand
             "Makes a key when there is none, and prints its DID; with a passphrase an encrypted "
             + "one.").Prints(NodeKey.FindOrCreate),
         Rotate(),
-        new Command("encrypt",
-            "Encrypts a data directory's key with a passphrase. A running node goes on; from its "
-            + "next start it needs the passphrase (key-passphrase-file).")
-            .Prints((directory, passphrase) => Rewrite(directory, null, Needed(passphrase))),
+        Encrypt(),
         new Command("decrypt", "Keeps a data directory's key without a passphrase again.")
             .Prints((directory, passphrase) => Rewrite(directory, Needed(passphrase), null)),
     }.Prints((directory, passphrase) =>
         NodeKey.Find(directory, passphrase) ?? throw Missing(directory));
+
+    private static Command Encrypt()
+    {
+        var next = Option<string?>("--new-passphrase-file", "FILE",
+            $"Changes the passphrase of an encrypted key to the one in this file. {FileOption} "
+            + "then names the current one.");
+        return new Command("encrypt",
+            "Encrypts a data directory's key with a passphrase. A running node goes on; from its "
+            + "next start it needs the passphrase (key-passphrase-file).")
+        {
+            next,
+        }.Prints((result, directory, passphrase) => result.GetValue(next) is { } file
+            ? Rewrite(directory, Needed(passphrase), NodeKey.Passphrase(file))
+            : Rewrite(directory, null, Needed(passphrase)));
+    }
 
     private static Command Rotate() => new Command("rotate",
         "Replaces the key of a running node: every log that it writes ends and names the new key, "
@@ -55,7 +67,12 @@ internal static class KeyCommand
         });
 
     /// <summary>Runs an action on the key of a data directory, and prints the key's DID.</summary>
-    private static Command Prints(this Command command, Func<string, Passphrase?, Did> action)
+    private static Command Prints(
+        this Command command, Func<string, Passphrase?, OpenedKey> action) =>
+        command.Prints((_, directory, passphrase) => action(directory, passphrase));
+
+    private static Command Prints(
+        this Command command, Func<ParseResult, string, Passphrase?, OpenedKey> action)
     {
         var data = Option(
             "--data", "DIR", "The data directory.", NodeRole.Member.Options.DataDirectory!);
@@ -66,15 +83,20 @@ internal static class KeyCommand
         command.Options.Add(file);
         return command.Does((result, terminal, _) =>
         {
-            var did = action(
-                result.GetValue(data)!, NodeKey.Passphrase(result.GetValue(file)));
+            var (did, warning) = action(
+                result, result.GetValue(data)!, NodeKey.Passphrase(result.GetValue(file)));
+            if (warning is not null)
+            {
+                terminal.Warn(warning);
+            }
+
             terminal.Print(terminal.IsJson ? $"{{\"did\":\"{did}\"}}" : $"{did}");
             return Task.FromResult(ExitCode.Done);
         });
     }
 
     /// <summary>Replaces the key file as a whole, or not at all.</summary>
-    private static Did Rewrite(string directory, Passphrase? from, Passphrase? to) =>
+    private static OpenedKey Rewrite(string directory, Passphrase? from, Passphrase? to) =>
         File.Exists(Path.Combine(directory, KeyFile.Name))
             ? NodeKey.Rewrite(directory, from, to)
             : throw Missing(directory);
@@ -84,5 +106,7 @@ internal static class KeyCommand
             + $"{FileOption} FILE, or set {NodeKey.PassphraseVariable}.");
 
     private static CommandException Missing(string directory) => CommandException.Failed(
-        "key-missing", $"No key in {directory}; make one with: gossip key new --data {directory}");
+        "key-missing",
+        $"No key in {directory}; make one with: gossip key new"
+        + ShellCommand.Option("--data", directory));
 }

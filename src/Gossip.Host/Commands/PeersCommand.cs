@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Diagnostics;
 using Gossip.Host.Api;
 using static Gossip.Host.Commands.Inputs;
 
@@ -32,7 +33,7 @@ internal static class PeersCommand
     {
         call.Terminal.Table(answer.Peers,
             ("STATE", p => p.State), ("SINCE", SinceOf), ("CLUSTER", ClusterOf),
-            ("REGION", p => Terminal.Visible(p.Region ?? "-")), ("ADDRESS", p => p.Address),
+            ("REGION", p => p.Region ?? "-"), ("ADDRESS", p => p.Address),
             ("TRIES", p => p.Attempts), ("OK", p => p.Successes),
             ("STANDING", p => p.Reputation.Standing), ("SCORE", p => $"{p.Reputation.Score:0.#}"),
             ("DID", p => p.Did ?? "not known yet"), ("LAST ERROR", p => p.LastError));
@@ -51,7 +52,8 @@ internal static class PeersCommand
             p => p.State != "connected" && ClusterOf(p) == "unreachable"))
         {
             call.Terminal.Print($"\n{peer.Address} has been gone since {SinceOf(peer)}\n"
-                + $"  for good?   gossip peers remove {peer.Address}{call.Again}");
+                + "  for good?   "
+                + ShellCommand.Format("gossip peers remove", [peer.Address], call.Again));
         }
     }
 
@@ -89,14 +91,14 @@ internal static class PeersCommand
         call.Terminal.Print(reputation switch
         {
             { Blocked: { } why } =>
-                $"{peer.Did} is blocked by the operator: {Terminal.Visible(why)}",
+                $"{peer.Did} is blocked by the operator: {why}",
             { BannedUntil: { } until } => $"{peer.Did} is banned until {Terminal.Time(until)}:",
             _ => $"{peer.Did} is {reputation.Standing}, score {reputation.Score:0.#}:",
         });
         foreach (var reason in reputation.Reasons)
         {
             call.Terminal.Print($"  {Terminal.Time(reason.Time)}  {reason.Kind ?? "earlier"}  "
-                + Terminal.Visible(reason.Evidence));
+                + reason.Evidence);
         }
 
         call.Terminal.Print(reputation.Blocked is null

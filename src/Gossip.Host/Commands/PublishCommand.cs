@@ -10,7 +10,7 @@ internal static class PublishCommand
 {
     public static Command Create(TimeProvider time)
     {
-        var topic = Argument("TOPIC", "A public topic's name.");
+        var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
         var input = OptionalArgument("FILE", "What to publish; - or nothing: standard input.");
         var whole = Flag("--whole",
             "The input is one payload, byte for byte. Otherwise each line is one, without its end "

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Gossip.Actors.Diagnostics;
 using Gossip.Host.Api;
 using Gossip.Host.Client;
 using static Gossip.Host.Commands.Inputs;
@@ -33,7 +34,7 @@ internal static class SubscriptionCommand
                 ("TOPIC", s => s.Topic), ("NAME", s => s.Name), ("POSITION", s => s.Position),
                 ("LAG", s => s.Lag),
                 ("READER", s => s is { Reader: { } reader, Since: { } since }
-                    ? $"{Terminal.Visible(reader)} since {Terminal.Time(since)}"
+                    ? $"{reader} since {Terminal.Time(since)}"
                     : "")));
     }
 
@@ -87,7 +88,9 @@ internal static class SubscriptionCommand
             ?? throw new CommandException(ExitCode.Refused, "subscription-unknown",
                 $"Topic '{topic}' has no subscription '{name}' here; it has: "
                 + string.Join(", ", all.Subscriptions.Select(s => s.Name).DefaultIfEmpty("none"))
-                + $". Make one with: gossip tail {topic} --name {name}{call.Again}");
+                + ". Make one with: "
+                + ShellCommand.Format(
+                    "gossip tail", [topic], ShellCommand.Option("--name", name) + call.Again));
     }
 
     private static async Task<long> ToAsync(ClientCall call, string text, string topic) =>

@@ -10,7 +10,7 @@ internal static class TailCommand
 {
     public static Command Create(TimeProvider time)
     {
-        var topic = Argument("TOPIC", "A public topic's name.");
+        var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
         var from = Option<string?>("--from", "N|start|now",
             "After position N of this node, from the first, or only what comes. Default: start; "
             + "with --name: where that subscription stands.");

@@ -5,7 +5,8 @@ namespace Gossip.Host.Commands;
 
 /// <summary>
 /// Writes results to standard output, and progress and errors to standard error. A result that
-/// cannot be written ends the command; a message on standard error is then lost.
+/// cannot be written ends the command; a message on standard error is then lost. Any text may come
+/// from a peer, so control characters are escaped, except in results that go to a file or a pipe.
 /// </summary>
 /// <param name="output">Null when standard output is closed.</param>
 /// <param name="error">Standard error, for progress and errors.</param>
@@ -15,20 +16,30 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
     /// <summary>The code of a result that could not be written.</summary>
     public const string Unwritable = "output-unwritable";
 
-    private static readonly bool MayColour =
+    /// <summary>Whether standard error may show colors.</summary>
+    public static readonly bool MayColour =
         !Console.IsErrorRedirected
         && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
+    private readonly HashSet<string> _warnings = [];
+
     public bool IsJson => isJson;
+
+    /// <summary>Whether standard output is a terminal, and not a file or a pipe.</summary>
+    public bool IsScreen { get; init; }
 
     /// <summary>Whether a line on standard error may be rewritten in place.</summary>
     public static bool IsLive => !Console.IsErrorRedirected;
 
     public static Terminal Of(bool isJson) => new(
-        StandardStream.IsClosed(StandardStream.Output) ? null : Console.Out, Console.Error, isJson);
+        StandardStream.IsClosed(StandardStream.Output) ? null : Console.Out, Console.Error, isJson)
+    {
+        IsScreen = !Console.IsOutputRedirected,
+    };
 
     /// <exception cref="CommandException">Standard output cannot be written.</exception>
-    public void Print(string line) => Write($"{line}{Environment.NewLine}");
+    public void Print(string line) =>
+        Write($"{(IsScreen ? ControlCharacters.Escape(line) : line)}{Environment.NewLine}");
 
     /// <summary>Writes to standard output as it is, without a line's end.</summary>
     /// <exception cref="CommandException">Standard output cannot be written.</exception>
@@ -48,13 +59,20 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
 
     public void Print(ReadOnlySpan<byte> utf8) => Print(Encoding.UTF8.GetString(utf8));
 
-    /// <summary>Escapes control characters of foreign text, which could steer a terminal.</summary>
-    public static string Visible(string text) => Console.IsOutputRedirected
-        ? text
-        : string.Concat(text.Select(c =>
-            char.IsControl(c) && c is not ('\t' or '\n') ? $"\\x{(int)c:x2}" : $"{c}"));
+    public void Note(string line) =>
+        Tell($"gossip: {ControlCharacters.Escape(line)}{Environment.NewLine}");
 
-    public void Note(string line) => Tell($"gossip: {line}{Environment.NewLine}");
+    /// <summary>Writes a warning once, however many requests of the command repeat it.</summary>
+    public void Warn(string warning)
+    {
+        lock (_warnings)
+        {
+            if (_warnings.Add(warning))
+            {
+                Note($"warning: {warning}");
+            }
+        }
+    }
 
     /// <summary>Replaces the last line; only on a terminal.</summary>
     public void Live(string line) => Tell($"\r{line}\u001b[K");
@@ -65,7 +83,8 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
     {
         var line = isJson
             ? ApiJson.Text(new ErrorShape(failure.Code, failure.Message))
-            : $"{(MayColour ? "\u001b[31mgossip:\u001b[0m" : "gossip:")} {failure.Message}";
+            : $"{(MayColour ? "\u001b[31mgossip:\u001b[0m" : "gossip:")} "
+                + ControlCharacters.Escape(failure.Message);
         Tell($"{line}{Environment.NewLine}");
         return failure.ExitCode;
     }
@@ -102,7 +121,8 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
     private static IEnumerable<string> Columns(
         IReadOnlyList<string> head, IEnumerable<string[]> rows)
     {
-        string[][] lines = [[.. head], .. rows];
+        string[][] lines =
+            [[.. head], .. rows.Select(row => Array.ConvertAll(row, ControlCharacters.Escape))];
         var widths = head.Select((_, i) => lines.Max(line => line[i].Length)).ToArray();
         var areNumbers = head.Select((_, i) => lines.Skip(1).All(l => IsNumber(l[i]))).ToArray();
         return lines.Select(line => string.Join("  ", line.Select((cell, i) =>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
 using Gossip.Host.Api;
 using static Gossip.Host.Commands.Inputs;
@@ -85,8 +86,8 @@ internal static class TokenCommand
             if (!file.Remove(revoked))
             {
                 throw CommandException.Failed("token-unknown",
-                    $"{file.Path} has no token '{revoked}'; see: gossip token list --tokens "
-                    + file.Path);
+                    $"{file.Path} has no token '{revoked}'; see: gossip token list"
+                    + ShellCommand.Option("--tokens", file.Path));
             }
 
             terminal.Print(terminal.IsJson

@@ -73,6 +73,7 @@ internal static class TopCommand
     {
         var (width, height) = (Console.WindowWidth, Console.WindowHeight - 1);
         var lines = Lines(monitor).Take(height)
+            .Select(ControlCharacters.Escape)
             .Select(line => (line.Length > width ? line[..width] : line) + ClearLine);
         terminal.Write($"{Home}{string.Join("\r\n", lines)}{ClearRest}");
         return false;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using Gossip.Actors.Diagnostics;
 using Gossip.Host.Api;
 using Gossip.Host.Client;
 using static Gossip.Host.Commands.Inputs;
@@ -87,9 +88,10 @@ internal static class TopicPolicyCommand
             {
                 Content = Terms(result, result.GetValue(label)),
             },
-            made => $"created '{made.Topic}'\nref: {made.Ref}\n"
-                + $"invite somebody: gossip topic invite {made.Topic} DID\n"
-                + $"there: gossip topics join {made.Ref}");
+            (made, call) => call.Terminal.Print(
+                $"created '{made.Topic}'\nref: {made.Ref}\ninvite somebody: "
+                + ShellCommand.Format("gossip topic invite", [made.Topic, "DID"], call.Again)
+                + $"\nthere: {ShellCommand.Format("gossip topics join", [made.Ref])}"));
     }
 
     private static Command Invite()

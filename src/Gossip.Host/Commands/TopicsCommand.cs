@@ -79,8 +79,14 @@ internal static class TopicsCommand
     private static Command Join()
     {
         var name = Argument("NAME", "A public topic's name, or the ref of one with an owner.");
-        return new Command("join", "Carries a topic from now on.") { name }.Asks<JoinShape>(
-            result => new(HttpMethod.Post, NodeClient.Path(result.GetValue(name)!, "/join")),
+        var isPublic = Flag("--public",
+            "Joins the public topic even if NAME is the label of an owned topic on the node.");
+        return new Command("join", "Carries a topic from now on.")
+        {
+            name, isPublic,
+        }.Asks<JoinShape>(
+            result => new(HttpMethod.Post, NodeClient.Path(
+                result.GetValue(name)!, result.GetValue(isPublic) ? "/join?public=true" : "/join")),
             joined => joined.Joined
                 ? $"joined topic '{joined.Topic}'"
                 : $"topic '{joined.Topic}' was carried already");

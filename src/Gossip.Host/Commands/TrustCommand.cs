@@ -70,7 +70,7 @@ internal static class TrustCommand
                     ("SCORE", s => Number(s.Score)), ("CLASS", s => s.Class),
                     ("DIRECT", s => s.Direct is { } direct ? Number(direct.Weight) : ""),
                     ("THROUGH", s => s.Intermediaries), ("DID", s => s.Subject),
-                    ("NOTE", s => Terminal.Visible(s.Direct?.Note ?? "")));
+                    ("NOTE", s => s.Direct?.Note ?? ""));
                 if (trusted.Total > trusted.Subjects.Length)
                 {
                     call.Terminal.Note(
@@ -114,7 +114,7 @@ internal static class TrustCommand
     }
 
     private static string Line(EdgeShape edge) =>
-        $"{Number(edge.Weight)}  since {Terminal.Time(edge.Time)}  {Terminal.Visible(edge.Note)}"
+        $"{Number(edge.Weight)}  since {Terminal.Time(edge.Time)}  {edge.Note}"
             .TrimEnd();
 
     private static Option<string?> From() => Option<string?>(

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Api;
 
@@ -31,7 +32,7 @@ internal sealed record SelfShape(
 internal sealed record CarriedTopicShape(
     string Name, string Root, long Entries, long Bytes, int Logs, long Newest, long Position,
     int Peers, int Compared, TopicLagShape[] Lags, int Blocked, int Lost, ClosureShape[] Closures,
-    string Scope)
+    string Scope, string JoinCommand)
 {
     public static CarriedTopicShape Of(TopicStatus topic) => new(
         topic.Name.Value, $"{topic.Root}", topic.Statistics.Entries, topic.Statistics.Bytes,
@@ -42,7 +43,8 @@ internal sealed record CarriedTopicShape(
             .OrderBy(lag => lag.Did, StringComparer.Ordinal)
             .Select(lag => new TopicLagShape(lag.Did, lag.Behind))],
         topic.Blocked.Length, topic.Lost.Length,
-        [.. topic.Closures.Select(ResponseMapper.Shape)], ApiJson.NameOf(topic.Scope));
+        [.. topic.Closures.Select(ResponseMapper.Shape)], ApiJson.NameOf(topic.Scope),
+        ShellCommand.Format("gossip topics join", [$"{new TopicRef(topic.Id, topic.Name)}"]));
 }
 
 /// <summary>Entries that a connected peer lacks.</summary>

@@ -5,6 +5,9 @@ using Gossip.Host.Commands;
 
 namespace Gossip.Host.Node;
 
+/// <summary>The identity of a key, and what should be done about its file.</summary>
+internal sealed record OpenedKey(Did Did, string? Warning);
+
 /// <summary>Finds, creates and re-encrypts the key in a data directory.</summary>
 internal static class NodeKey
 {
@@ -12,16 +15,16 @@ internal static class NodeKey
     public const string PassphraseVariable = "GOSSIP_KEY_PASSPHRASE";
 
     /// <summary>Reads the DID of the directory's key; null when there is no key.</summary>
-    public static Did? Find(string directory, Passphrase? passphrase) =>
+    public static OpenedKey? Find(string directory, Passphrase? passphrase) =>
         File.Exists(Path.Combine(directory, KeyFile.Name))
             ? FindOrCreate(directory, passphrase)
             : null;
 
-    public static Did FindOrCreate(string directory, Passphrase? passphrase) =>
+    public static OpenedKey FindOrCreate(string directory, Passphrase? passphrase) =>
         Try(() => KeyFile.LoadOrCreate(directory, passphrase));
 
     /// <summary>Re-encrypts the key with another passphrase; null: not encrypted.</summary>
-    public static Did Rewrite(string directory, Passphrase? from, Passphrase? to) =>
+    public static OpenedKey Rewrite(string directory, Passphrase? from, Passphrase? to) =>
         Try(() => KeyFile.Rewrite(directory, from, to));
 
     /// <summary>Reads the passphrase from the environment; null when there is none.</summary>
@@ -43,12 +46,12 @@ internal static class NodeKey
         }
     }
 
-    private static Did Try(Func<P256Signer> open)
+    private static OpenedKey Try(Func<P256Signer> open)
     {
         try
         {
             using var keys = open();
-            return keys.Self;
+            return new(keys.Self, keys.Warning);
         }
         catch (GossipException e)
         {

@@ -1,3 +1,4 @@
+using Gossip.Host.Commands;
 using Microsoft.Extensions.Logging.Console;
 
 namespace Gossip.Host.Node;
@@ -28,15 +29,9 @@ internal static class NodeLogs
         }
         else
         {
-            logging.AddSimpleConsole(text =>
-            {
-                text.SingleLine = true;
-                text.TimestampFormat = "HH:mm:ss.fff ";
-                text.ColorBehavior = Console.IsErrorRedirected
-                    || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"))
-                    ? LoggerColorBehavior.Disabled
-                    : LoggerColorBehavior.Default;
-            });
+            logging.AddConsole(console => console.FormatterName = PlainLogFormatter.FormatterName);
+            logging.Services.AddSingleton<ConsoleFormatter>(
+                new PlainLogFormatter(Terminal.MayColour, TimeProvider.System));
         }
     }
 }

@@ -33,7 +33,8 @@ export class Entries {
     const form = $('form', this.root);
     form.hidden = !model.access.publish || !model.topics.length;
     keyed($('select', form), model.topics.slice(0, TOPICS), (topic) => topic.name,
-      (topic) => el('option', {}, topic.name));
+      (topic) => el('option', { value: topic.name },
+        topic.name.includes('@') ? topic.name : `${topic.name} (public)`));
     if (this.held || this.list.matches(':hover')) return;
     keyed(this.list, model.latest('entries/'), (entry) => entry.number, (entry) => el('li', {},
       el('time', {}, clock(entry.time)),

@@ -116,8 +116,7 @@ export class Topics {
 }
 
 const factsOf = (topic) => [
-  topic.peers ? '' : `No connected node carries it. On the others: gossip topics join ${
-    topic.name}`,
+  topic.peers ? '' : `No connected node carries it. On the others: ${topic.joinCommand}`,
   `${plural(topic.logs, 'log')}, ${bytes(topic.bytes)}, root ${topic.root.slice(0, 12)}…`,
   topic.scope === 'global' ? '' : `Shared only within this node's ${topic.scope}`,
   topic.lost ? `${plural(topic.lost, 'log')} with entries that no node has any more` : '',

@@ -1,0 +1,50 @@
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Applies the rule of <see cref="TopicLabels"/> to the settings of a node.</summary>
+internal sealed class TopicLabelSettings(
+    GossipOptions options, CarriedTopics topics, ILogger logger)
+{
+    /// <summary>
+    /// Returns the configured topics to join at the start. The label of a stored owned topic is
+    /// left out, unless the setting lists that topic too and so clearly means both.
+    /// </summary>
+    public IEnumerable<TopicRef> ToJoin(IEnumerable<TopicRef> stored)
+    {
+        var unlisted = new TopicLabels();
+        foreach (var topic in stored.Except(options.Topics))
+        {
+            unlisted.Add(topic.Name);
+        }
+
+        return options.Topics.Where(topic => !unlisted.IsLabel(topic.Name));
+    }
+
+    /// <summary>Logs the warnings about the labels of these topics, which are joined.</summary>
+    public void Warn(IEnumerable<TopicRef> joined)
+    {
+        foreach (var label in joined.Select(topic => new TopicName(topic.Name.Label)).Distinct())
+        {
+            if (topics.WarningFor(label) is { } warning)
+            {
+                logger.TopicNameAmbiguous(warning);
+            }
+            else if (topics.IsOnlyLabel(label) && SettingsWith(label) is { Length: > 0 } settings)
+            {
+                logger.TopicNameAmbiguous(topics.Labels.SettingWarning(settings, label));
+            }
+        }
+    }
+
+    private string SettingsWith(TopicName label) => string.Join(
+        " and ",
+        new (string Key, bool Has)[]
+        {
+            ("topics", options.Topics.Any(topic => topic.Name == label)),
+            ("topic-scopes", options.TopicScopes.Any(scoped => scoped.Topic == label.Value)),
+            ("retention.protected", options.Retention.Protected.Any(kept => kept.Name == label)),
+        }.Where(setting => setting.Has).Select(setting => $"gossip.{setting.Key}"));
+}

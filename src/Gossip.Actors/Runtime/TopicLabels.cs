@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Keeps the label of an owned topic from silently meaning the public topic of that name. A name
+/// without an owner is never resolved to an owned topic: it would then mean different topics on
+/// different nodes, and whoever got a node to join a topic could capture a public name. Instead,
+/// such a public topic is joined only on explicit request, and its use causes a warning.
+/// </summary>
+internal sealed class TopicLabels
+{
+    private readonly ConcurrentDictionary<string, ImmutableSortedSet<string>> _owned = new();
+
+    /// <summary>Records a topic that this node has joined.</summary>
+    public void Add(TopicName name)
+    {
+        if (!name.IsPublic)
+        {
+            _owned.AddOrUpdate(
+                name.Label,
+                _ => ImmutableSortedSet.Create(StringComparer.Ordinal, name.Value),
+                (_, names) => names.Add(name.Value));
+        }
+    }
+
+    /// <summary>Whether a name has no owner, and is the label of an owned topic here.</summary>
+    public bool IsLabel(TopicName name) => _owned.ContainsKey(name.Value);
+
+    /// <summary>Says what to write instead of a label whose public topic is not joined.</summary>
+    public string Advice(TopicName label) =>
+        $"'{label}' is only the label of an owned topic on this node. Use the full name: "
+        + $"{FullNames(label)}. To use the public topic '{label}', which any node can read, join "
+        + "it explicitly (JoinPublicAsync, or POST with ?public=true): "
+        + ShellCommand.Format("gossip topics join", [label.Value], " --public");
+
+    /// <summary>The warning for a label whose public topic is joined too.</summary>
+    public string Warning(TopicName label) =>
+        $"'{label}' means the public topic, which any node can read. For the owned topic with "
+        + $"that label, use the full name: {FullNames(label)}";
+
+    /// <summary>The warning for a setting that names a label whose public topic is not joined.
+    /// </summary>
+    public string SettingWarning(string setting, TopicName label) =>
+        $"The entry '{label}' in {setting} has no effect. {Advice(label)}";
+
+    private string FullNames(TopicName label) => string.Join(" or ", _owned[label.Value]);
+}
