@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Net;
+using System.Net.Sockets;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Discovery;
@@ -11,31 +13,18 @@ namespace Gossip.Actors.Discovery;
 /// <param name="time">Times questions, announcements and their ends.</param>
 internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
 {
-    /// <summary>Nodes that are dialled because of this; they know the others.</summary>
-    private const int NodesMax = 16;
+    /// <summary>Time between two looks at the schedules, which count in seconds.</summary>
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
-    /// <summary>Larger packets do not occur: RFC 6762, section 17.</summary>
-    private const int PacketBytesMax = 9000;
+    /// <summary>Time between two searches for new interfaces and addresses.</summary>
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Time between two announcements; new interfaces are seen then, too.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private readonly long _started = time.GetTimestamp();
 
-    /// <summary>How long a node counts without a new announcement: two may be lost.</summary>
-    private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(3);
+    /// <summary>Kept when this source runs again, so that what it found can expire.</summary>
+    private FoundNodes? _found;
 
-    /// <summary>Shortest time between two answers: RFC 6762, section 6.</summary>
-    private static readonly TimeSpan AnswerInterval = TimeSpan.FromSeconds(1);
-
-    /// <summary>A node that has just started asks again after these.</summary>
-    private static readonly TimeSpan[] Repeats =
-        [TimeSpan.FromSeconds(1.5), TimeSpan.FromSeconds(3)];
-
-    private readonly Lock _gate = new();
-
-    /// <summary>By address, until when its node counts.</summary>
-    private readonly Dictionary<string, DateTimeOffset> _found = new(StringComparer.Ordinal);
-
-    private DateTimeOffset _answeredAt;
+    private TimeSpan Now => time.GetElapsedTime(_started);
 
     /// <summary>The source, where the options ask for it; otherwise none.</summary>
     public static IEnumerable<IPeerSource> WantedBy(GossipOptions options, TimeProvider time)
@@ -50,140 +39,108 @@ internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
     /// <exception cref="IOException">No network takes multicast.</exception>
     public async Task RunAsync(LocalNode node, IPeerAddresses peers, CancellationToken stop)
     {
-        for (var isFirst = true; !stop.IsCancellationRequested; isFirst = false)
+        var found = _found ??= new(peers);
+        var open = new List<OpenLink>();
+        try
         {
-            using var over = new CancellationTokenSource(Interval, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, stop);
-            var segments = LanSegment.OpenAll(own => PacketOf(node, own));
-            try
+            for (var searchAt = Now; ; await Task.Delay(Tick, time, stop).ConfigureAwait(false))
             {
-                if (segments.IsEmpty)
+                if (Now >= searchAt)
+                {
+                    searchAt = Now + SearchInterval;
+                    Search(open, node, found, stop);
+                }
+
+                var isReminderDue = found.Review(Now);
+                Close(open, link => link.Listening.IsCompleted || !TrySpeak(link, isReminderDue));
+                if (open.Count == 0)
                 {
                     throw new IOException(
                         "no network of this machine takes multicast, or another program has port "
                         + "5353 for itself: nodes on the LAN are not found");
                 }
-
-                var listening = segments.Select(s => ListenAsync(s, node, peers, either.Token));
-                var asking = isFirst ? AskAsync(segments, either.Token) : Task.CompletedTask;
-
-                // A socket fails when its network goes away; the next turn opens what is there.
-                await Task.WhenAll(listening.Append(asking))
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await Task.Delay(Timeout.InfiniteTimeSpan, time, either.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            finally
-            {
-                segments.ToList().ForEach(segment => segment.Dispose());
-            }
-
-            Expire(peers);
+        }
+        finally
+        {
+            open.ForEach(link => link.Segment.TrySend(link.Responder.Goodbye()));
+            Close(open, _ => true);
         }
     }
 
-    /// <summary>The announcement of a node; who cannot be dialled only asks for others.</summary>
-    private byte[] PacketOf(LocalNode node, IPAddress own)
+    private static void Close(List<OpenLink> open, Predicate<OpenLink> isOver)
     {
-        if (node.ListenAddress.Length == 0)
+        foreach (var link in open.FindAll(isOver))
         {
-            return ServicePacket.Question();
+            open.Remove(link);
+            link.Segment.Dispose();
         }
+    }
 
+    /// <summary>Opens the links that are new, and closes those that are gone.</summary>
+    private void Search(
+        List<OpenLink> open, LocalNode node, FoundNodes found, CancellationToken stop)
+    {
+        var links = LanSegment.Links.ToList();
+        Close(open, link => !links.Remove(link.Segment.Link));
+        foreach (var segment in links.Select(LanSegment.TryOpen).OfType<LanSegment>())
+        {
+            var responder = new LanResponder(RecordsOf(node, segment.Link.Own));
+            open.Add(new(
+                segment, responder, new(), ListenAsync(segment, responder, node, found, stop)));
+        }
+    }
+
+    /// <summary>A node that cannot be dialled has no records, and only asks for others.</summary>
+    private ImmutableArray<DnsRecord> RecordsOf(LocalNode node, IPAddress own)
+    {
         // On each network the node is where its packet comes from.
         var port = node.ListenAddress[(node.ListenAddress.LastIndexOf(':') + 1)..];
-        return ServicePacket.Announcement(
-            isOnAll ? node with { ListenAddress = $"{own}:{port}" } : node, own, Lifetime);
+        return node.ListenAddress.Length == 0 ? [] : LanService.RecordsOf(
+            isOnAll ? node with { ListenAddress = $"{own}:{port}" } : node, own);
     }
 
-    private async Task AskAsync(IEnumerable<LanSegment> segments, CancellationToken stop)
+    /// <summary>Sends what is due on a link. Returns false if its network is gone.</summary>
+    private bool TrySpeak(OpenLink link, bool isReminderDue)
     {
-        foreach (var wait in Repeats.Prepend(TimeSpan.Zero))
-        {
-            await Task.Delay(wait, time, stop).ConfigureAwait(false);
-            foreach (var segment in segments)
-            {
-                await segment.SendAsync(ServicePacket.Question(), stop).ConfigureAwait(false);
-            }
-        }
+        var (announces, asks) = link.Schedule.Take(Now);
+        return link.Segment.TrySend(announces ? link.Responder.Announce(Now) : null)
+            && link.Segment.TrySend(asks || isReminderDue ? LanService.Query : null);
     }
 
     private async Task ListenAsync(
-        LanSegment segment, LocalNode node, IPeerAddresses peers, CancellationToken stop)
+        LanSegment segment, LanResponder responder, LocalNode node, FoundNodes found,
+        CancellationToken stop)
     {
-        var buffer = new byte[PacketBytesMax];
-        while (true)
+        // A busy link must not keep the caller from opening the others.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
         {
-            var bytes = await segment.ReceiveAsync(buffer, stop).ConfigureAwait(false);
-            if (ServicePacket.Read(buffer.AsSpan(0, bytes)) is not { } packet)
+            while (true)
             {
-                continue;
-            }
-
-            foreach (var other in packet.Nodes.Where(
-                n => n.Network == node.Network && n.Name != ServicePacket.NameOf(node)
-                    && PeerRecord.IsReachable(n.Address, node.ListenAddress)))
-            {
-                Hear(other, peers);
-            }
-
-            if (packet.IsQuestion && node.ListenAddress.Length > 0 && MayAnswer())
-            {
-                await segment.SendAsync(PacketOf(node, segment.Own), stop).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private void Hear(AnnouncedNode other, IPeerAddresses peers)
-    {
-        var address = other.Address;
-        lock (_gate)
-        {
-            var isNew = !_found.ContainsKey(address);
-            if (isNew && (_found.Count >= NodesMax || other.Lifetime == TimeSpan.Zero))
-            {
-                return;
-            }
-
-            var lifetime = other.Lifetime < Lifetime ? other.Lifetime : Lifetime;
-            _found[address] = time.GetUtcNow() + lifetime;
-            if (isNew)
-            {
-                try
+                var (packet, client) = await segment.ReceiveAsync(stop).ConfigureAwait(false);
+                foreach (var other in LanService.NodesIn(packet).Where(
+                    n => n.Network == node.Network && n.Name != LanService.NameOf(node)
+                        && PeerRecord.IsReachable(n.Address, node.ListenAddress)))
                 {
-                    peers.Discover(address);
+                    found.Hear(other, Now);
                 }
-                catch (GossipException)
+
+                if (!packet.IsResponse)
                 {
-                    _found.Remove(address); // It only looked like an address.
+                    var response = client is null
+                        ? responder.Answer(packet, Now)
+                        : responder.AnswerOneShot(packet);
+                    segment.TrySend(response, client);
                 }
             }
         }
-    }
-
-    private bool MayAnswer()
-    {
-        lock (_gate)
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            var now = time.GetUtcNow();
-            var isDue = now - _answeredAt >= AnswerInterval;
-            _answeredAt = isDue ? now : _answeredAt;
-            return isDue;
+            // The link is gone or was closed. The next search opens it again if it still exists.
         }
     }
 
-    private void Expire(IPeerAddresses peers)
-    {
-        lock (_gate)
-        {
-            foreach (var (address, until) in _found.ToArray())
-            {
-                if (until <= time.GetUtcNow())
-                {
-                    _found.Remove(address);
-                    peers.Vanish(address);
-                }
-            }
-        }
-    }
+    private sealed record OpenLink(
+        LanSegment Segment, LanResponder Responder, LanSchedule Schedule, Task Listening);
 }
