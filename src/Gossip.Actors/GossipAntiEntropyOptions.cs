@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
@@ -56,6 +57,7 @@ public sealed record GossipAntiEntropyOptions
 }
 
 /// <summary>A topic, by name, and the method by which its logs are compared.</summary>
+[TypeConverter(typeof(SettingConverter.OfTopicMethod))]
 public sealed record TopicMethod(string Topic, string Method)
 {
     public override string ToString() => $"{Topic}={Method}";

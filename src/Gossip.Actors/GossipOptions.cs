@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Npgsql;
@@ -144,6 +145,11 @@ public sealed record GossipOptions
             Check(refusal is null, $"topic-scopes: {topic}: {refusal}");
         }
 
+        const string TopicForm = "a topic name or label@owner/id";
+        CheckEach("topics", Topics, topic => topic.Name != default, TopicForm);
+        CheckEach(
+            "retention.protected", Retention.Protected, topic => topic.Name != default, TopicForm);
+        CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");
         Check(Transport is TransportKind.Tcp or TransportKind.WebSocket,
             "transport: QUIC is not supported on this platform: this build has no carrier for it, "
             + "which would need libmsquic. Use tcp or websocket");
@@ -175,6 +181,10 @@ public sealed record GossipOptions
                 refusals.Add(refusal);
             }
         }
+
+        void CheckEach<T>(string key, IEnumerable<T> list, Func<T, bool> isValid, string form) =>
+            refusals.AddRange(list.Index().Where(element => !isValid(element.Item))
+                .Select(element => $"{key}: the element at index {element.Index} is not {form}"));
     }
 
     /// <summary>
@@ -201,7 +211,7 @@ public sealed record GossipOptions
             "there are no members in an application's actor system",
         TopicScope.Cluster when Members.Count == 0 && MemberSecretFile is null && !TrustsLoopback =>
             "nobody is a member; set gossip.members or gossip.member-secret-file",
-        _ => Enum.IsDefined(scope) ? null : $"unknown, {scope}",
+        _ => Enum.IsDefined(scope) ? null : "the scope must be global, region or cluster",
     };
 
     /// <summary>Why a connection string cannot be used; empty when it can.</summary>
@@ -238,6 +248,7 @@ public enum TransportKind
 }
 
 /// <summary>A public topic, by name, and the scope in which a node shares it.</summary>
+[TypeConverter(typeof(SettingConverter.OfScopedTopic))]
 public sealed record ScopedTopic(string Topic, TopicScope Scope)
 {
     public override string ToString() => $"{Topic}={Scope.ToString().ToLowerInvariant()}";

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Between which nodes a topic is shared.</summary>
+[TypeConverter(typeof(SettingConverter.OfScope))]
 public enum TopicScope
 {
     /// <summary>Between all nodes that carry it.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace Gossip.Actors.Protocol;
@@ -72,6 +73,7 @@ public readonly record struct TopicName
 /// Id and name of a topic. Its text, which an owner gives to those it invites, is a public topic's
 /// name, or <c>label@owner/id</c>. The id alone gives no access.
 /// </summary>
+[TypeConverter(typeof(SettingConverter.OfTopic))]
 public readonly record struct TopicRef(TopicId Id, TopicName Name)
 {
     /// <exception cref="FormatException">Neither a public name nor label@owner/id.</exception>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Cryptography;
@@ -9,6 +10,7 @@ namespace Gossip.Actors.Protocol;
 /// Identity of a node: <c>did:key:z…</c> of a compressed P-256 point. One key has exactly one
 /// spelling. Source: the did:key method, multicodec p256-pub (0x1200), multibase base58btc.
 /// </summary>
+[TypeConverter(typeof(SettingConverter.OfDid))]
 public sealed class Did : IEquatable<Did>, IComparable<Did>
 {
     public const int KeyBytes = 33;
@@ -19,6 +21,9 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
     private string? _text;
 
     private Did(ReadOnlySpan<byte> key) => key.CopyTo(_key);
+
+    /// <summary>Stands for a setting that is not a DID. No key is equal to it.</summary>
+    internal static Did Invalid { get; } = new([]);
 
     /// <summary>The compressed point: 0x02 or 0x03, then x.</summary>
     public ReadOnlySpan<byte> Key => _key;

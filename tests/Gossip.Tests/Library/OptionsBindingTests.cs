@@ -1,0 +1,65 @@
+using System.Text;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Tests.Protocol;
+using Microsoft.Extensions.Configuration;
+
+namespace Gossip.Tests.Library;
+
+/// <summary>The configuration binder of .NET reads the options without dropping any.</summary>
+public sealed class OptionsBindingTests
+{
+    [Fact]
+    public void Lists_of_topics_keys_scopes_and_methods_are_bound()
+    {
+        var owned = $"plans@{Some.Author(1)}/{new string('a', 64)}";
+        using var member = Gossip.Actors.Keys.P256Signer.Generate();
+        var options = Bind($$"""
+            "Topics": ["orders", "{{owned}}"],
+            "Members": ["{{member.Self}}"],
+            "TopicScopes": ["orders=cluster", { "Topic": "news", "Scope": "Global" }],
+            "AntiEntropy": { "TopicMethods": ["a=bloom", { "Topic": "b", "Method": "merkle" }] },
+            "Retention": { "TopicBytesMax": 1048576, "Protected": ["orders"] }
+            """);
+
+        Assert.Empty(options.Refusals());
+        Assert.Equal([new TopicRef("orders"), new TopicRef(owned)], options.Topics);
+        Assert.Equal([member.Self], options.Members);
+        Assert.Equal("orders=cluster news=global", string.Join(' ', options.TopicScopes));
+        Assert.Equal("a=bloom b=merkle", string.Join(' ', options.AntiEntropy.TopicMethods));
+        Assert.Equal([new TopicRef("orders")], options.Retention.Protected);
+    }
+
+    [Theory]
+    [InlineData(""" "Retention": { "Protected": ["a", "my orders"] }""", "protected", "index 1")]
+    [InlineData(""" "Topics": ["plans@me"]""", "topics", "index 0")]
+    [InlineData(""" "Members": ["did:key:zz"]""", "members", "DID")]
+    [InlineData(""" "TopicScopes": ["orders=clustr"]""", "orders", "region or cluster")]
+    [InlineData(""" "TopicScopes": ["orders"]""", "orders", "region or cluster")]
+    [InlineData(""" "TopicScopes": [{ "Topic": "orders", "Scope": "x" }]""", "orders", "region")]
+    [InlineData(""" "AntiEntropy": { "TopicMethods": ["a=blom"] }""", "anti-entropy", "blom")]
+    public void An_invalid_element_is_refused_instead_of_dropped(
+        string json, string where, string why)
+    {
+        var refusal = Assert.Single(Bind(json).Refusals());
+        Assert.Contains(where, refusal, StringComparison.Ordinal);
+        Assert.Contains(why, refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_strict_binder_reports_a_single_value_in_place_of_a_list() =>
+        Assert.Throws<InvalidOperationException>(
+            () => Bind(""" "Retention": { "Protected": "orders" }""", isStrict: true));
+
+    [Fact]
+    public void Json_NET_still_writes_a_scoped_topic_as_an_object() => Assert.Equal(
+        """{"Topic":"a","Scope":1}""",
+        Newtonsoft.Json.JsonConvert.SerializeObject(new ScopedTopic("a", TopicScope.Region)));
+
+    private static GossipOptions Bind(string members, bool isStrict = false)
+    {
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes($"{{{members}}}"));
+        return new ConfigurationBuilder().AddJsonStream(json).Build()
+            .Get<GossipOptions>(binder => binder.ErrorOnUnknownConfiguration = isStrict)!;
+    }
+}
