@@ -19,18 +19,21 @@ public sealed class MessageTypes
     private readonly ConcurrentDictionary<string, MessageType> _byName =
         new(StringComparer.Ordinal);
 
+    internal JsonMessages Json { get; } = new();
+
     /// <summary>
     /// Adds a type whose messages are sent as JSON. Adding it again under the same name changes
     /// nothing.
     /// </summary>
     /// <exception cref="ArgumentException">The name, or the type, is taken.</exception>
     public MessageTypes Add<T>(string name)
-        where T : notnull => Add<T>(
+        where T : notnull => Register<T>(
         name,
         MediaTypeNames.Application.Json,
-        message => JsonSerializer.SerializeToUtf8Bytes(message),
+        message => Json.Write(typeof(T), message),
         data => JsonSerializer.Deserialize<T>(data.Span)
-            ?? throw new JsonException("null is no message"));
+            ?? throw new JsonException("null is no message"),
+        isJson: true);
 
     /// <summary>As above, with a serializer of your own.</summary>
     /// <param name="name">Letters, digits, '-', '_' and '.'; it is kept with every payload.</param>
@@ -41,6 +44,11 @@ public sealed class MessageTypes
     public MessageTypes Add<T>(
         string name, string mediaType, Func<T, ReadOnlyMemory<byte>> write,
         Func<ReadOnlyMemory<byte>, T> read)
+        where T : notnull => Register(name, mediaType, write, read, isJson: false);
+
+    private MessageTypes Register<T>(
+        string name, string mediaType, Func<T, ReadOnlyMemory<byte>> write,
+        Func<ReadOnlyMemory<byte>, T> read, bool isJson)
         where T : notnull
     {
         if (name.Length == 0
@@ -50,7 +58,7 @@ public sealed class MessageTypes
         }
 
         var type = new MessageType(
-            typeof(T), $"{mediaType}; type={name}", m => write((T)m), data => read(data));
+            typeof(T), $"{mediaType}; type={name}", m => write((T)m), data => read(data), isJson);
         if (_byName.GetOrAdd(name, type).Type != typeof(T)
             || _byType.GetOrAdd(typeof(T), type).Header != type.Header)
         {
@@ -64,12 +72,21 @@ public sealed class MessageTypes
 
     /// <exception cref="GossipException">message-type-unknown.</exception>
     internal Payload Write<T>(T message)
-        where T : notnull => _byType.TryGetValue(typeof(T), out var type)
-        ? new(type.Write(message), [KeyValuePair.Create(ContentType, type.Header)])
-        : throw new GossipException(
-            "message-type-unknown",
-            $"{typeof(T)} has no name: add it where the node is made, "
-            + $"GossipParts.Messages.Add<{typeof(T).Name}>(\"…\").");
+        where T : notnull
+    {
+        // The declared type is used if it can write the whole message: readers know its name.
+        var actual = message.GetType();
+        var type = _byType.GetValueOrDefault(typeof(T));
+        if (type is null || (type.IsJson && Json.Ignores(type.Type, actual)))
+        {
+            type = _byType.GetValueOrDefault(actual) ?? type ?? throw new GossipException(
+                "message-type-unknown",
+                $"The message type {actual} is not registered. Add it to "
+                + $"GossipDependencies.Messages with Add<{actual.Name}>(name).");
+        }
+
+        return new(type.Write(message), [KeyValuePair.Create(ContentType, type.Header)]);
+    }
 
     /// <exception cref="GossipException">message-type-unknown, message-unreadable.</exception>
     internal object Read(Payload payload)
@@ -98,5 +115,5 @@ public sealed class MessageTypes
 
     private sealed record MessageType(
         Type Type, string Header, Func<object, ReadOnlyMemory<byte>> Write,
-        Func<ReadOnlyMemory<byte>, object> Read);
+        Func<ReadOnlyMemory<byte>, object> Read, bool IsJson);
 }

@@ -30,6 +30,17 @@ internal static partial class Log
         "the cluster removed this node, though it runs; it exchanges entries all the same")]
     public static partial void RemovedFromCluster(this ILogger logger);
 
+    [LoggerMessage(LogLevel.Warning,
+        "The member {member} is in another Akka cluster, which this node can join only after a "
+        + "restart. Replication is not affected.")]
+    public static partial void InSecondCluster(this ILogger logger, string member);
+
+    [LoggerMessage(LogLevel.Warning,
+        "Messages are published without these members of {type}: {members}. Mark a field with "
+        + "[JsonInclude], list a derived type in [JsonDerivedType] on its base type, or mark the "
+        + "member with [JsonIgnore] if it is not needed.")]
+    public static partial void MembersLeftOut(this ILogger logger, string type, string members);
+
     [LoggerMessage(LogLevel.Warning, "{actor} failed and restarts in a moment: {reason}")]
     public static partial void ActorFailed(
         this ILogger logger, string actor, string reason, Exception? fault);

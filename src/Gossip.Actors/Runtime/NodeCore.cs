@@ -60,6 +60,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
         Tracer = _effectRunner.Tracer = new(this, _effectRunner, _connectionTable);
         Publisher = new(_effectRunner.Router, Outputs, options.Sizes.PublishesMax);
         Messages = setup.Parts.Messages;
+        Messages.Json.LeftOut = Logger.MembersLeftOut;
         Actors = new(this, _effectRunner.Router);
         _effectRunner.BeforeTrim = Actors.SaveAsync;
         Replacement = new(this, ground.PendingKey);
