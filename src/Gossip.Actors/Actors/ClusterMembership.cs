@@ -40,13 +40,15 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     private readonly PeerConnections _connections;
     private readonly KnownMembers _known;
     private bool _hasAsked;
+    private bool _hasYielded;
 
     public ClusterMembership(NodeCore node, PeerConnections connections)
     {
         (_node, _connections) = (node, connections);
         _known = new(node.Options.DataDirectory);
         Receive<JoinDue>(_ => Join());
-        Receive<NoticeDue>(_ => NotifyRemoved());
+        Receive<NoticeDue>(_ => NotifyOutsiders());
+        Receive<string>(roster => Compare(ClusterRoster.Parse(roster)));
         Receive<int>(_ => Withdraw(), uid => uid == _cluster.SelfUniqueAddress.Uid);
         Receive<Remove>(remove => Down(remove.Address));
         Receive<ClusterEvent.IMemberEvent>(changed => Follow(changed.Member));
@@ -180,15 +182,52 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     }
 
     /// <summary>
-    /// Tells removed members that are connected again: they may have been behind a partition, and
-    /// the cluster ignores them without a message.
+    /// Writes to connected members that the cluster ignores without a message. Those that it
+    /// removed may have been behind a partition. Those that it cannot reach or does not list may
+    /// have founded a second cluster there.
     /// </summary>
-    private void NotifyRemoved()
+    private void NotifyOutsiders()
     {
-        foreach (var member in Connected().Where(_removed.ContainsKey))
+        var state = _cluster.State;
+        var insiders = state.Members.Except(state.Unreachable).Select(m => m.Address).ToHashSet();
+        foreach (var member in Connected())
         {
-            Context.ActorSelection(new RootActorPath(member) / "user" / Name)
-                .Tell(_removed[member]);
+            var other = Context.ActorSelection(new RootActorPath(member) / "user" / Name);
+            if (_removed.TryGetValue(member, out var uid))
+            {
+                other.Tell(uid);
+            }
+
+            if (!_cluster.IsTerminated && insiders.Count > 0 && !insiders.Contains(member))
+            {
+                other.Tell(ClusterRoster.Of(state.Members).ToString());
+            }
+        }
+    }
+
+    /// <summary>
+    /// Leaves a second cluster, because Akka never merges two. A node without a data directory
+    /// stays in it: it would lose its entries in the restart that joining the other one needs.
+    /// </summary>
+    private void Compare(ClusterRoster other)
+    {
+        if (_hasYielded || _cluster.IsTerminated
+            || !ClusterRoster.Of(_cluster.State.Members).YieldsTo(other))
+        {
+            return;
+        }
+
+        _hasYielded = true;
+        _node.Logger.InSecondCluster(AddressOf(Sender.Path.Address));
+        if (_node.Options.DataDirectory is not null)
+        {
+            // After the restart the node waits for this member instead of founding a cluster.
+            if (RemoteAddress.ListenAddressOf(Sender.Path.Address) is { } address)
+            {
+                _known.Add(address);
+            }
+
+            _cluster.Down(_cluster.SelfAddress);
         }
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Cluster;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Nodes;
@@ -176,6 +177,47 @@ public sealed class ClusterMembershipTests
             "b", o => AsMember(o, cluster) with { Listen = b.Address }, a);
         await MembersAsync(2, a, b);
     }
+
+    [Fact]
+    public async Task A_side_that_restarted_during_a_partition_leaves_its_second_cluster()
+    {
+        var network = new MemoryNetwork();
+        await using var cluster = new Cluster(network) { Akka = Quick };
+        Task<GossipNode> StartAtAsync(string name, string seed) => cluster.StartAsync(
+            name, o => AsMember(o, cluster) with { Listen = $"{name}:1", Bootstrap = [seed] });
+        var a = await StartAsync(cluster, "a");
+        var (b, c) = (await StartAtAsync("b", a.Address!), await StartAtAsync("c", a.Address!));
+        await MembersAsync(3, a, b, c);
+
+        network.Cut("a", "b");
+        network.Cut("a", "c");
+        await cluster.KillAsync(b);
+        await cluster.KillAsync(c);
+        (b, c) = (await StartAtAsync("b", a.Address!), await StartAtAsync("c", a.Address!));
+        await MembersAsync(2, b, c);
+
+        network.Heal("a", "b");
+        network.Heal("a", "c");
+        await Cluster.UntilAsync(
+            () => Task.FromResult(b.Status().Cluster == "none" && c.Status().Cluster == "none"),
+            () => $"{b.Status().Cluster}, {c.Status().Cluster}");
+        Assert.Equal("up", a.Status().Cluster);
+
+        await cluster.StopAsync(b);
+        await cluster.StopAsync(c);
+        (b, c) = (await StartAtAsync("b", a.Address!), await StartAtAsync("c", a.Address!));
+        await MembersAsync(3, a, b, c);
+    }
+
+    [Theory]
+    [InlineData("b#2 c#2", "a#1 b#1 c#1", true)]
+    [InlineData("a#1 b#1 c#1", "b#2 c#2", false)]
+    [InlineData("b#1", "a#1", true)]
+    [InlineData("a#1", "b#1", false)]
+    [InlineData("a#1 x#1", "a#1 y#1 z#1", false)]
+    [InlineData("", "a#1", false)]
+    public void Only_one_of_two_separate_clusters_yields(string own, string other, bool yields) =>
+        Assert.Equal(yields, ClusterRoster.Parse(own).YieldsTo(ClusterRoster.Parse(other)));
 
     /// <summary>Waits until each of these nodes has so many members on its list, all up.</summary>
     private static Task MembersAsync(int count, params GossipNode[] nodes) => Cluster.UntilAsync(
