@@ -189,7 +189,9 @@ public sealed partial class GossipNode : IAsyncDisposable
     public ImmutableArray<TopicActorStatus> Actors() => _node.Actors.All;
 
     /// <summary>
-    /// Resumes a parked topic actor, which tries its entry again or skips it for good.
+    /// Resumes a parked topic actor, which tries its entry again or skips it for good. A
+    /// <see cref="TopicActor{T}"/> skips only the message that failed; see
+    /// <see cref="TopicActorStatus.MessagesToSkip"/>.
     /// </summary>
     /// <exception cref="GossipException">
     /// actor-unknown, actor-not-parked, actor-nothing-to-skip, store-….

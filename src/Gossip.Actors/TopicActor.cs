@@ -32,6 +32,8 @@ public abstract class TopicActor : ReceiveActor
     private bool _isCaughtUp;
     private List<(TopicName Topic, Payload Payload)>? _published;
     private long _position;
+    private ImmutableHashSet<MessagePosition> _skipped = [];
+    private int? _index;
 
     /// <summary>Message types of this node; your constructor may add some.</summary>
     protected MessageTypes Messages => _context.Messages;
@@ -63,6 +65,8 @@ public abstract class TopicActor : ReceiveActor
     /// <summary>
     /// Registers the state that is saved, so that a restart need not replay all entries. Call it in
     /// the constructor. Hyperion serializes the state, which may hold whatever its type declares.
+    /// A snapshot is not used after a member of these types was renamed, removed, added or retyped:
+    /// the actor is then replayed, or parked if entries were removed.
     /// </summary>
     /// <param name="save">Returns the current state; it is written at once.</param>
     /// <param name="restore">
@@ -77,7 +81,7 @@ public abstract class TopicActor : ReceiveActor
         _state = new(
             Context.System,
             GetType().Assembly,
-            [typeof(TState), .. types],
+            new(typeof(TState), types),
             () => save(),
             state => restore((TState)state));
 
@@ -143,7 +147,8 @@ public abstract class TopicActor : ReceiveActor
     {
         switch (message)
         {
-            case TopicActorMessage.Entry(var entry):
+            case TopicActorMessage.Entry(var entry, var skipped):
+                _skipped = skipped;
                 ActorTaskScheduler.RunTask(() => TakeAsync(entry));
                 return true;
             case TopicActorMessage.Event(var payload):
@@ -168,6 +173,25 @@ public abstract class TopicActor : ReceiveActor
         }
     }
 
+    /// <summary>
+    /// Handles the payloads of an entry one by one, so that one that fails can be skipped alone.
+    /// </summary>
+    private protected async Task ForEachMessageAsync(
+        DeliveredEntry entry, Func<Payload, Task> handle)
+    {
+        var payloads = entry.Payloads;
+        for (var i = 0; i < payloads.Length; i++)
+        {
+            if (!_skipped.Contains(new(entry.Position, i)))
+            {
+                _index = payloads.Length > 1 ? i : null;
+                await handle(payloads[i]).ConfigureAwait(true);
+            }
+        }
+
+        _index = null;
+    }
+
     private void Begin(TopicActorMessage.Begin begin)
     {
         if (TopicActorClass.RefusalOf(GetType()) is { } outdated)
@@ -180,7 +204,7 @@ public abstract class TopicActor : ReceiveActor
         {
             refusal = begin.IsFormer ? RestoreFormer(bytes)
                 : _state is null ? "it keeps no state any more"
-                : _state.Restore(bytes);
+                : _state.Restore(bytes.ToArray(), begin.Shape);
         }
 
         _position = begin.Position;
@@ -218,7 +242,11 @@ public abstract class TopicActor : ReceiveActor
             || !_context.Stopping.IsCancellationRequested)
         {
             span?.SetStatus(ActivityStatusCode.Error, e.Message);
-            throw new TopicActorFault(entry.Position, e);
+            throw new TopicActorFault(entry.Position, e)
+            {
+                Index = _index,
+                Messages = _index is null ? entry.Entry.PayloadCount : 1,
+            };
         }
 
         _position = entry.Position;

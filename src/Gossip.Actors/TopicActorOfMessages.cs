@@ -43,15 +43,12 @@ public abstract class TopicActor<T> : TopicActor
         return Task.CompletedTask;
     }
 
-    protected sealed override async Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop)
+    protected sealed override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop)
     {
         Entry = entry;
-        foreach (var payload in entry.Payloads)
-        {
-            await (Read(payload, out var reason) is T message
-                ? OnMessageAsync(message, stop)
-                : OnOtherAsync(payload, reason!, stop)).ConfigureAwait(true);
-        }
+        return ForEachMessageAsync(entry, payload => Read(payload, out var reason) is T message
+            ? OnMessageAsync(message, stop)
+            : OnOtherAsync(payload, reason!, stop));
     }
 
     private object? Read(Payload payload, out GossipException? reason)

@@ -42,4 +42,28 @@ public sealed record TopicActorStatus(
     int Failures,
     long? ParkedAt,
     string? LastError,
-    ImmutableArray<long> Skipped);
+    ImmutableArray<long> Skipped)
+{
+    /// <summary>
+    /// The index of the message that failed, if a <see cref="TopicActor{T}"/> is parked at an entry
+    /// with several messages. Only this message is then skipped. Otherwise null.
+    /// </summary>
+    public int? ParkedAtIndex { get; init; }
+
+    /// <summary>
+    /// The number of messages that are left out if the actor is resumed with a skip; null unless it
+    /// is parked at an entry.
+    /// </summary>
+    public int? MessagesToSkip { get; init; }
+
+    /// <summary>
+    /// The messages that are skipped while the rest of their entry is handled.
+    /// <see cref="Skipped"/> lists the entries that are skipped as a whole.
+    /// </summary>
+    public ImmutableArray<MessagePosition> SkippedMessages { get; init; } = [];
+}
+
+/// <summary>A message in this node's order of delivery.</summary>
+/// <param name="Position">The position of its entry.</param>
+/// <param name="Index">Its index among the payloads of that entry, from 0.</param>
+public readonly record struct MessagePosition(long Position, int Index);

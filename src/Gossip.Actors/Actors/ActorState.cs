@@ -16,11 +16,12 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 /// <param name="system">The actor system, which Hyperion requires.</param>
 /// <param name="assembly">The actor's assembly; its load context resolves the types.</param>
-/// <param name="types">The state's type, then further ones that it may contain.</param>
+/// <param name="types">The state's type, and further ones that it may contain.</param>
 /// <param name="save">Returns the current state.</param>
 /// <param name="restore">Restores a saved state.</param>
 internal sealed class ActorState(
-    ActorSystem system, Assembly assembly, Type[] types, Func<object> save, Action<object> restore)
+    ActorSystem system, Assembly assembly, DeclaredTypes types, Func<object> save,
+    Action<object> restore)
 {
     private readonly HyperionSerializer _serializer = new(
         (ExtendedActorSystem)system,
@@ -29,7 +30,9 @@ internal sealed class ActorState(
             .WithSurrogates([Surrogate.Create<Uri, UriText>(
                 uri => new(uri.OriginalString),
                 saved => new(saved.Text, UriKind.RelativeOrAbsolute))])
-            .WithTypeFilter(new DeclaredTypes(types)));
+            .WithTypeFilter(types));
+
+    public StateShape Shape { get; } = new(types.Root, types.OfApplication);
 
     /// <summary>
     /// Serializes the state, and reads it once, so that an undeclared type fails now and not after
@@ -46,8 +49,22 @@ internal sealed class ActorState(
     }
 
     /// <summary>Restores the state; returns why that failed, or null.</summary>
-    public string? Restore(ReadOnlyMemory<byte> bytes) =>
-        FailureOf(() => restore(Read(bytes.ToArray())));
+    /// <param name="bytes">The saved state.</param>
+    /// <param name="shape">Its shape; empty in a snapshot of release 50a6274.</param>
+    public string? Restore(byte[] bytes, IReadOnlyDictionary<string, string>? shape = null)
+    {
+        var hasShape = shape is { Count: > 0 };
+        var difference = hasShape ? Shape.DifferenceFrom(shape!) : Shape.DifferenceFrom(bytes);
+        return difference ?? FailureOf(() =>
+        {
+            var state = Read(bytes);
+            difference = hasShape ? null : Shape.NewEnumIn(_serializer.ToBinary(state), bytes);
+            if (difference is null)
+            {
+                restore(state);
+            }
+        }) ?? difference;
+    }
 
     /// <summary>Runs code that restores a state; returns why it failed, or null.</summary>
     public static string? FailureOf(Action restoring)
@@ -107,7 +124,7 @@ internal sealed class ActorState(
     private object Read(byte[] bytes)
     {
         using var scope = AssemblyLoadContext.EnterContextualReflection(assembly);
-        return _serializer.FromBinary(bytes, types[0]);
+        return _serializer.FromBinary(bytes, types.Root);
     }
 
     /// <summary>Serialized form of a <see cref="Uri"/>, whose fields are .NET's own.</summary>
@@ -121,14 +138,25 @@ internal sealed class ActorState(
 internal sealed class DeclaredTypes : ITypeFilter
 {
     private readonly HashSet<string> _names = [typeof(ActorState.UriText).FullName!];
+    private readonly List<Type> _ofApplication = [];
 
-    public DeclaredTypes(IEnumerable<Type> types)
+    public DeclaredTypes(Type root, params Type[] further)
     {
-        foreach (var type in types)
+        Root = root;
+        foreach (var type in further.Prepend(root))
         {
             Add(type);
         }
     }
+
+    /// <summary>The type of the state.</summary>
+    public Type Root { get; }
+
+    /// <summary>The types that are not part of .NET; generic ones by their definition.</summary>
+    public IReadOnlyList<Type> OfApplication => _ofApplication;
+
+    public static bool IsOfNet(Type type) =>
+        $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
 
     /// <summary>The fields of a type, with the private ones of its base classes.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type type)
@@ -145,8 +173,7 @@ internal sealed class DeclaredTypes : ITypeFilter
     }
 
     public bool IsAllowed(string typeName) =>
-        TypeName.TryParse(typeName.Replace(",%core%", "", StringComparison.Ordinal), out var name)
-        && IsAllowed(name);
+        HyperionManifest.ParseName(typeName) is { } name && IsAllowed(name);
 
     private bool IsAllowed(TypeName name) =>
         name.IsArray ? IsAllowed(name.GetElementType())
@@ -188,19 +215,19 @@ internal sealed class DeclaredTypes : ITypeFilter
             Add(argument);
         }
 
-        var isOfNet = $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+        var isOfNet = IsOfNet(type);
+        var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
         if (type.FullName is null
             || type.IsSubclassOf(typeof(Delegate))
             || type.IsSubclassOf(typeof(CriticalFinalizerObject))
             || isOfNet && !IsValue(type)
-            || !_names.Add(type.IsGenericType
-                ? type.GetGenericTypeDefinition().FullName!
-                : type.FullName)
+            || !_names.Add(definition.FullName!)
             || isOfNet)
         {
             return;
         }
 
+        _ofApplication.Add(definition);
         foreach (var field in FieldsOf(type))
         {
             Add(field.FieldType);

@@ -7,12 +7,16 @@ namespace Gossip.Actors.Runtime;
 /// the oldest entry left.
 /// </param>
 /// <param name="Skipped">
-/// Position of an entry to skip for good; the task completes when that is stored.
+/// Position of an entry to skip for good, with an index if only that message of it is skipped. The
+/// task completes when that is stored.
 /// </param>
 internal sealed record TopicActorBeginning(
     bool IsAnew = false, long? Forgotten = null,
-    (long Position, TaskCompletionSource Done)? Skipped = null)
+    (long Position, int? Index, TaskCompletionSource Done)? Skipped = null)
 {
+    /// <summary>Why the snapshot is ignored; null if an operator discarded it.</summary>
+    public string? Refusal { get; init; }
+
     /// <summary>Whether an operator chose to give up the actor's state.</summary>
     public bool DiscardsState => IsAnew && Forgotten is null;
 }

@@ -98,7 +98,7 @@ internal sealed class TopicActorContext(
             var bytes = state.Save();
             var most = node.Options.Sizes.ActorSnapshotBytesMax;
             feed.Tell(bytes.Length <= most
-                ? new TopicActorMessage.Saved(asked, bytes)
+                ? new TopicActorMessage.Saved(asked, bytes) { Shape = state.Shape.Parts }
                 : Refused($"{bytes.Length} bytes, at most {most} (actor-snapshot-bytes-max)"));
         }
 #pragma warning disable CA1031 // Not swallowed: a snapshot only spares a replay.

@@ -3,6 +3,7 @@ using Akka.Persistence;
 using Google.Protobuf;
 using Gossip.Actors.Diagnostics;
 using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
+using ActorMessagePlace = Gossip.Actors.Wire.Proto.ActorMessagePlace;
 using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
 
 namespace Gossip.Actors.Runtime;
@@ -90,6 +91,15 @@ internal sealed partial class TopicActorFeed
             TakenBack = (ulong)_past.History.TakenBack,
             Forgotten = (ulong)_past.History.Forgotten,
             Skipped = { _progress.Skipped.Select(p => (ulong)p) },
+            SkippedMessages =
+            {
+                _progress.SkippedMessages.Select(message => new ActorMessagePlace
+                {
+                    Position = (ulong)message.Position,
+                    Index = (uint)message.Index,
+                }),
+            },
+            Shape = { saved.Shape.ToDictionary() },
             State = UnsafeByteOperations.UnsafeWrap(state),
         }.ToByteArray());
     }

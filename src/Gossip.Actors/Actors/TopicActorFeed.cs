@@ -90,6 +90,12 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
         {
             _snapshot = ActorSnapshot.Parser.ParseFrom((byte[])offer.Snapshot);
             _progress.Skipped = [.. _snapshot.Skipped.Select(p => (long)p)];
+            _progress.SkippedMessages =
+            [
+                .. _snapshot.SkippedMessages
+                    .Select(message => new MessagePosition(
+                        (long)message.Position, (int)message.Index)),
+            ];
             _savedEvents = offer.Metadata.SequenceNr;
         }
         catch (Exception e) when (e is InvalidProtocolBufferException or InvalidCastException)
@@ -100,7 +106,12 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
 
     private void Recall(ActorEvent recalled)
     {
-        if (recalled.Type.Length == 0)
+        if (recalled.HasIndex)
+        {
+            _progress.SkippedMessages =
+                _progress.SkippedMessages.Add(new((long)recalled.Position, (int)recalled.Index));
+        }
+        else if (recalled.Type.Length == 0)
         {
             _progress.Skipped = _progress.Skipped.Add((long)recalled.Position);
         }
@@ -110,13 +121,18 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
         }
     }
 
-    /// <summary>Stores a person's decision to skip an entry, before it is skipped.</summary>
+    /// <summary>Stores a person's decision to skip an entry or a message, before it is.</summary>
     private void Skip()
     {
         if (_beginning.Skipped is { } skipped
-            && !_progress.Skipped.Contains(skipped.Position))
+            && !_progress.Skips(skipped.Position, skipped.Index))
         {
             var skip = new ActorEvent { Position = (ulong)skipped.Position };
+            if (skipped.Index is { } index)
+            {
+                skip.Index = (uint)index;
+            }
+
             Persist(skip.ToByteArray(), _ =>
             {
                 Recall(skip);
@@ -170,7 +186,10 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
 
         _last = new(position, past.Last ?? default);
         (_savedAt, _progress.Position) = (position, position);
-        _actor.Tell(new TopicActorMessage.Begin(_snapshot.State.Memory, position));
+        _actor.Tell(new TopicActorMessage.Begin(_snapshot.State.Memory, position)
+        {
+            Shape = _snapshot.Shape,
+        });
     }
 
     private void Begin(TopicActorMessage.Begun begun)
@@ -200,7 +219,8 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
         {
             throw new PastLostException(
                 "Its snapshot cannot be used any more, and the log does not reach back to where it "
-                + "began: entries are forgotten. The snapshot is kept.");
+                + "began: entries are forgotten. The snapshot is kept. Reason: "
+                + $"{_beginning.Refusal?.TrimEnd('.')}.");
         }
 
         // This snapshot records where its history began: it cannot be replayed without entries that
@@ -225,7 +245,7 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
     {
         _isBusy = true;
         _node.Logger.ActorReplays(_progress.Registration.Name, reason);
-        Context.Parent.Tell(new TopicActorMessage.Outdated(_past.History.Forgotten));
+        Context.Parent.Tell(new TopicActorMessage.Outdated(_past.History.Forgotten, reason));
     }
 
     private void Read()
@@ -313,7 +333,7 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
             if (!_progress.Skipped.Contains(next.Position))
             {
                 _isBusy = true;
-                _actor.Tell(new TopicActorMessage.Entry(next));
+                _actor.Tell(new TopicActorMessage.Entry(next, _progress.SkippedMessages));
                 return;
             }
 

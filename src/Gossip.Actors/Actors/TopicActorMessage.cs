@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
@@ -11,14 +12,19 @@ internal abstract record TopicActorMessage
     {
         /// <summary>Whether the state is a snapshot of release 228347b.</summary>
         public bool IsFormer { get; init; }
+
+        /// <summary>The <see cref="StateShape.Parts"/> that were saved with the state.</summary>
+        public IReadOnlyDictionary<string, string> Shape { get; init; } =
+            ImmutableDictionary<string, string>.Empty;
     }
 
     /// <summary>Answer to Begin; a refusal says why the state cannot be restored.</summary>
     public sealed record Begun(bool HasState, string? Refusal, bool NeedsWholePast)
         : TopicActorMessage;
 
-    /// <summary>To the actor: the next entry.</summary>
-    public sealed record Entry(DeliveredEntry Next) : TopicActorMessage;
+    /// <summary>To the actor: the next entry, and the messages that are skipped.</summary>
+    public sealed record Entry(DeliveredEntry Next, ImmutableHashSet<MessagePosition> Skipped)
+        : TopicActorMessage;
 
     /// <summary>Answer to Entry, when all that the actor published is durable.</summary>
     public sealed record Taken(long Position) : TopicActorMessage;
@@ -31,7 +37,12 @@ internal abstract record TopicActorMessage
 
     /// <summary>Answer to Save; a refusal says why the state cannot be saved.</summary>
     public sealed record Saved(Save Asked, byte[]? State, string? Refusal = null)
-        : TopicActorMessage;
+        : TopicActorMessage
+    {
+        /// <inheritdoc cref="StateShape.Parts"/>
+        public IReadOnlyDictionary<string, string> Shape { get; init; } =
+            ImmutableDictionary<string, string>.Empty;
+    }
 
     /// <summary>To the feed: store an event of the actor.</summary>
     public sealed record Persist(long Position, Payload Payload, TaskCompletionSource Done)
@@ -44,7 +55,7 @@ internal abstract record TopicActorMessage
     public sealed record CaughtUp : TopicActorMessage;
 
     /// <summary>To the supervisor: the snapshot cannot be used; begin without it.</summary>
-    public sealed record Outdated(long Forgotten) : TopicActorMessage;
+    public sealed record Outdated(long Forgotten, string Reason) : TopicActorMessage;
 
     /// <summary>To the supervisor: retry the entry, or skip it.</summary>
     public sealed record Resume(bool Skip, TaskCompletionSource Done) : TopicActorMessage;
@@ -67,6 +78,12 @@ internal sealed class TopicActorFault(long? position, Exception inner)
     : Exception(inner.Message, inner)
 {
     public long? Position => position;
+
+    /// <summary>Index of the message that failed; null if the entry failed as a whole.</summary>
+    public int? Index { get; init; }
+
+    /// <summary>Number of messages that a skip would leave out.</summary>
+    public int? Messages { get; init; }
 }
 
 /// <summary>A topic actor can neither continue from its snapshot nor be replayed.</summary>

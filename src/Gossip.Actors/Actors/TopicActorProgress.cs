@@ -36,18 +36,32 @@ internal sealed class TopicActorProgress(
     /// <summary>Positions that a person chose to skip.</summary>
     public volatile ImmutableSortedSet<long> Skipped = [];
 
+    /// <summary>Single messages that a person chose to skip, of entries with several.</summary>
+    public volatile ImmutableHashSet<MessagePosition> SkippedMessages = [];
+
     public volatile Condition Now = new(TopicActorState.Restarting, 0, null, null);
+
+    /// <summary>Whether this entry, or with an index this message, is skipped.</summary>
+    public bool Skips(long position, int? index) => index is { } message
+        ? SkippedMessages.Contains(new(position, message))
+        : Skipped.Contains(position);
 
     public TopicActorStatus Status(DeliveryWatermarks watermarks)
     {
-        var (state, failures, failedAt, error) = Now;
+        var now = Now;
+        var (state, failures, failedAt, error) = now;
+        var isParked = state == TopicActorState.Parked;
         var position = Position;
         var isPast = position >= failedAt;
         return new(
             registration.Topic, registration.Name, state, position,
             Math.Max(0, watermarks.Of(topic) - position), isPast ? 0 : failures,
-            state == TopicActorState.Parked ? failedAt : null, isPast ? null : error,
-            [.. Skipped]);
+            isParked ? failedAt : null, isPast ? null : error, [.. Skipped])
+        {
+            ParkedAtIndex = isParked ? now.FailedIndex : null,
+            MessagesToSkip = isParked ? now.MessagesToSkip : null,
+            SkippedMessages = [.. SkippedMessages.OrderBy(m => (m.Position, m.Index))],
+        };
     }
 
     /// <param name="State">What the actor does.</param>
@@ -55,5 +69,12 @@ internal sealed class TopicActorProgress(
     /// <param name="FailedAt">Position of the entry that failed; null: no entry.</param>
     /// <param name="Error">Error message, for people.</param>
     public sealed record Condition(
-        TopicActorState State, int Failures, long? FailedAt, string? Error);
+        TopicActorState State, int Failures, long? FailedAt, string? Error)
+    {
+        /// <inheritdoc cref="TopicActorFault.Index"/>
+        public int? FailedIndex { get; init; }
+
+        /// <inheritdoc cref="TopicActorFault.Messages"/>
+        public int? MessagesToSkip { get; init; }
+    }
 }

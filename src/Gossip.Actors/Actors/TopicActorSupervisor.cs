@@ -78,9 +78,9 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
                 _isOpen = true;
                 Stash.UnstashAll();
                 break;
-            case TopicActorMessage.Outdated(var forgotten):
+            case TopicActorMessage.Outdated(var forgotten, var reason):
                 (_isOutdated, _isOpen) = (true, false);
-                _beginning = new(IsAnew: true, forgotten);
+                _beginning = new(IsAnew: true, forgotten) { Refusal = reason };
                 Context.Stop(_feed);
                 break;
             case TopicActorMessage.SaveNow:
@@ -185,7 +185,11 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
             isParked ? TopicActorState.Parked : TopicActorState.Restarting,
             failures,
             fault.Position,
-            ErrorOf(fault.InnerException!));
+            ErrorOf(fault.InnerException!))
+        {
+            FailedIndex = fault.Index,
+            MessagesToSkip = fault.Messages,
+        };
         if (isParked)
         {
             Park(fault);
@@ -230,7 +234,8 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         _progress.Now = _progress.Now with { Failures = 0 };
         if (resume.Skip && failedAt is { } position)
         {
-            _beginning = _beginning with { Skipped = (position, resume.Done) };
+            var index = _progress.Now.FailedIndex;
+            _beginning = _beginning with { Skipped = (position, index, resume.Done) };
             Begin();
             return;
         }

@@ -45,5 +45,10 @@ internal sealed class ActorRoutes(GossipNode node)
 
     internal static ActorShape Shape(TopicActorStatus actor) => new(
         actor.Topic.Value, actor.Name, ApiJson.NameOf(actor.State), actor.Position, actor.Lag,
-        actor.Failures, actor.ParkedAt, actor.LastError, [.. actor.Skipped]);
+        actor.Failures, actor.ParkedAt, actor.LastError, [.. actor.Skipped])
+    {
+        ParkedAtIndex = actor.ParkedAtIndex,
+        MessagesToSkip = actor.MessagesToSkip,
+        SkippedMessages = [.. actor.SkippedMessages],
+    };
 }

@@ -1,16 +1,28 @@
 using System.Text.Json.Serialization;
+using Gossip.Actors;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
 namespace Gossip.Host.Api;
 
 /// <summary>
 /// Status of a topic actor. State is running, restarting or parked; parkedAt is the entry that it
-/// failed on, left out when creating the actor failed.
+/// failed on, left out when creating the actor failed. The other fields are those of
+/// <see cref="TopicActorStatus"/>.
 /// </summary>
 internal sealed record ActorShape(
     string Topic, string Name, string State, long Position, long Lag, int Failures,
     [property: JsonIgnore(Condition = WhenWritingNull)] long? ParkedAt,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? LastError,
-    long[] Skipped);
+    long[] Skipped)
+{
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public int? ParkedAtIndex { get; init; }
+
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public int? MessagesToSkip { get; init; }
+
+    /// <summary>Null in the answer of a node of release 50a6274.</summary>
+    public MessagePosition[]? SkippedMessages { get; init; }
+}
 
 internal sealed record ActorsShape(ActorShape[] Actors);

@@ -41,7 +41,7 @@ internal static class ActorCommand
         call.Terminal.Table(actors,
             ("TOPIC", a => a.Topic), ("NAME", a => a.Name), ("STATE", a => a.State),
             ("POSITION", a => a.Position), ("LAG", a => a.Lag), ("FAILURES", a => a.Failures),
-            ("SKIPPED", a => a.Skipped.Length));
+            ("SKIPPED", a => a.Skipped.Length + (a.SkippedMessages?.Length ?? 0)));
         foreach (var actor in actors.Where(actor => actor.State == Parked))
         {
             Explain(actor, call);
@@ -63,16 +63,26 @@ internal static class ActorCommand
                     "gossip tail", [actor.Topic], $" --no-follow --from {position - 1}{call.Again}")
                 + $"\n  try it again   {resume}"
                 + $"\n  leave it out   {ShellCommand.AddOptions(resume, " --skip")}"
+                + (actor.MessagesToSkip > 1 ? $"\n                 This skips {Loss(actor)}." : "")
             : $"  mend it        and start the node again\n  try it again   {resume}");
     }
 
     private static string Place(ActorShape actor) => actor.ParkedAt is { } position
-        ? $"at position {position}"
+        ? $"at position {position}{(actor.ParkedAtIndex is { } index ? $", index {index}" : "")}"
         : "at its start";
 
+    private static string Loss(ActorShape actor) => actor switch
+    {
+        { ParkedAtIndex: { } index } =>
+            $"the message with index {index} at position {actor.ParkedAt}",
+        { MessagesToSkip: > 1 and var count } =>
+            $"all {count} messages of the entry at position {actor.ParkedAt}",
+        _ => $"position {actor.ParkedAt}",
+    };
+
     /// <summary>An actor that is not parked at an entry gives up its state instead.</summary>
-    private static string DescribeSkip(ActorShape actor) => actor.ParkedAt is { } position
-        ? $"{actor.Topic}/{actor.Name} goes on without position {position}"
+    internal static string DescribeSkip(ActorShape actor) => actor.ParkedAt is not null
+        ? $"{actor.Topic}/{actor.Name} goes on without {Loss(actor)}"
         : $"{actor.Topic}/{actor.Name} discards its saved state and starts again from the oldest "
             + "entry that is left";
 
@@ -81,7 +91,8 @@ internal static class ActorCommand
         var topic = Argument("TOPIC", "Whose entries it is given.");
         var name = Argument("NAME", "As gossip actor list shows it.");
         var skip = Flag("--skip",
-            "Leave that entry out, for this actor and for good. Without it: try the entry again. "
+            "Skip the message that failed, for this actor and permanently. An actor that handles "
+            + "whole entries skips all messages of the entry; gossip actor list says how many. "
             + "If the actor is parked because of its snapshot, discard its saved state.");
         return new Command("resume", "Lets a parked topic actor go on.")
         {

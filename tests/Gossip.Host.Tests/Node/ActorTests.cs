@@ -60,6 +60,24 @@ public sealed class ActorTests : IDisposable
         await UntilAsync(actor => actor.GetProperty("position").GetInt64() == 3);
     }
 
+    [Theory]
+    [Row("G1")]
+    [InlineData(null, 4, "all 4 messages of the entry at position 7")]
+    [InlineData(2, 1, "the message with index 2 at position 7")]
+    public void A_skip_says_what_it_leaves_out(int? index, int messages, string expected)
+    {
+        var status = new Actors.TopicActorStatus(
+            new("news"), "sum", Actors.TopicActorState.Parked, 6, 1, 3, 7, "oops", [])
+        {
+            ParkedAtIndex = index,
+            MessagesToSkip = messages,
+        };
+
+        Assert.Equal(
+            $"news/sum goes on without {expected}",
+            ActorCommand.DescribeSkip(Host.Api.ActorRoutes.Shape(status)));
+    }
+
     [Fact]
     [Row("G1")]
     public async Task What_was_skipped_stays_skipped_after_SIGKILL()

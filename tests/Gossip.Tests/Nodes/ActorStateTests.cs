@@ -84,7 +84,7 @@ public sealed class ActorStateTests : IDisposable
     public void What_acts_is_not_allowed_even_if_it_is_named()
     {
         var types = new DeclaredTypes(
-            [typeof(Acting), typeof(GCHandle), typeof(FileStream), typeof(Memory<byte>)]);
+            typeof(Acting), typeof(GCHandle), typeof(FileStream), typeof(Memory<byte>));
         Assert.True(types.IsAllowed(typeof(Acting).AssemblyQualifiedName!));
         Assert.All(
             [
@@ -103,7 +103,7 @@ public sealed class ActorStateTests : IDisposable
             .DefineDynamicModule("Monitor")
             .DefineType("SystemMonitor.Load", TypeAttributes.Public)
             .CreateType();
-        Assert.True(new DeclaredTypes([type]).IsAllowed("SystemMonitor.Load, Monitor"));
+        Assert.True(new DeclaredTypes(type).IsAllowed("SystemMonitor.Load, Monitor"));
     }
 
     [Fact]
@@ -132,13 +132,14 @@ public sealed class ActorStateTests : IDisposable
         Assert.All(kept, state =>
         {
             var actor = Of(() => state, state.GetType());
-            Assert.Null(actor.Restore(actor.Save()));
+            Assert.Null(actor.Restore(actor.Save(), actor.Shape.Parts));
             Assert.Equal(state, _restored);
         });
     }
 
     private ActorState Of(Func<object> save, params Type[] types) => new(
-        _system, typeof(ActorStateTests).Assembly, types, save, state => _restored = state);
+        _system, typeof(ActorStateTests).Assembly, new(types[0], types[1..]), save,
+        state => _restored = state);
 
     private sealed record Order(
         string Name, Size Size, decimal Price, Guid Id, DateTimeOffset At, int? Count)

@@ -1,4 +1,6 @@
+using System.Text;
 using Google.Protobuf;
+using Gossip.Actors;
 using Gossip.Actors.Runtime;
 using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
 
@@ -9,6 +11,9 @@ public sealed class SnapshotFormatTests : IDisposable
 {
     /// <summary>This actor could be replayed, which would overwrite its snapshot.</summary>
     private const string OfCareful = "WHERE persistence_id LIKE 'news/careful/%'";
+
+    /// <summary>Retention has removed entries that this actor would need for a replay.</summary>
+    private const string OfSum = "WHERE persistence_id LIKE 'numbers/sum/%'";
 
     private static readonly string[] Actors =
         ReleaseComparison.LinesOf(ReleaseFixture.ReportOf("50a6274/sqlite"), "actor ");
@@ -29,6 +34,39 @@ public sealed class SnapshotFormatTests : IDisposable
         }
 
         Assert.Equal(1u, ReadSnapshot().Version);
+        Assert.Contains("Payloads", ReadSnapshot().Shape[typeof(Tally).FullName!]);
+    }
+
+    /// <summary>The snapshots get another member name, as if the class had changed since.</summary>
+    [Fact]
+    public async Task A_snapshot_of_another_shape_is_replaced_by_a_replay_or_parks_its_actor()
+    {
+        var careful = ReadSnapshot();
+        careful.Shape[typeof(Tally).FullName!] = "(Count: System.Int32)";
+        WriteSnapshot(careful, OfCareful);
+        var sum = ReadSnapshot(OfSum);
+        sum.State = ByteString.CopyFrom(
+            sum.State.ToString(Encoding.Latin1)
+                .Replace("<Bonus>", "<Added>", StringComparison.Ordinal),
+            Encoding.Latin1);
+        WriteSnapshot(sum, OfSum);
+
+        await using (var release = await _fixture.StartAsync())
+        {
+            await release.AttachActorsAsync();
+
+            Assert.Contains(
+                "Tally was (Added, Bytes, Payloads) and is now (Bonus, Bytes, Payloads)",
+                await ReleaseFixture.ParkedAsync(release, "sum"));
+            Assert.Null(release.StateOf("sum"));
+            await Nodes.Cluster.UntilAsync(
+                () => Task.FromResult(
+                    release.StatusOf("careful") is { State: TopicActorState.Running, Lag: 0 }),
+                () => $"{release.StatusOf("careful")}");
+        }
+
+        Assert.Equal(sum, ReadSnapshot(OfSum));
+        Assert.Contains("Payloads", ReadSnapshot().Shape[typeof(Tally).FullName!]);
     }
 
     [Fact]
@@ -36,10 +74,7 @@ public sealed class SnapshotFormatTests : IDisposable
     {
         var newer = ReadSnapshot();
         newer.Version = SnapshotFormat.Version + 1;
-        _fixture.Query(
-            ActorPersistence.FileName,
-            $"UPDATE snapshot SET snapshot = x'{Convert.ToHexString(newer.ToByteArray())}' "
-            + OfCareful);
+        WriteSnapshot(newer, OfCareful);
 
         await using (var release = await _fixture.StartAsync())
         {
@@ -55,7 +90,12 @@ public sealed class SnapshotFormatTests : IDisposable
         Assert.Equal(newer, ReadSnapshot());
     }
 
-    private ActorSnapshot ReadSnapshot() => ActorSnapshot.Parser.ParseFrom((byte[])_fixture.Query(
+    private ActorSnapshot ReadSnapshot(string of = OfCareful) =>
+        ActorSnapshot.Parser.ParseFrom((byte[])_fixture.Query(
+            ActorPersistence.FileName,
+            $"SELECT snapshot FROM snapshot {of} ORDER BY sequence_number DESC")!);
+
+    private void WriteSnapshot(ActorSnapshot snapshot, string of) => _fixture.Query(
         ActorPersistence.FileName,
-        $"SELECT snapshot FROM snapshot {OfCareful} ORDER BY sequence_number DESC")!);
+        $"UPDATE snapshot SET snapshot = x'{Convert.ToHexString(snapshot.ToByteArray())}' {of}");
 }
