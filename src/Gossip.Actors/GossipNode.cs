@@ -185,6 +185,13 @@ public sealed partial class GossipNode : IAsyncDisposable
             .ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Logs a warning for each topic actor that stored something in an earlier run and has not been
+    /// attached in this one, for example because it was renamed. The node does this by itself a
+    /// minute after its start; call this method to do it as soon as all actors are attached.
+    /// </summary>
+    public void ReportAbsentActors() => _node.Actors.Stored.ReportAbsent();
+
     /// <summary>The topic actors that run here, by topic and name.</summary>
     public ImmutableArray<TopicActorStatus> Actors() => _node.Actors.All;
 

@@ -312,6 +312,12 @@ public sealed record GossipTimeoutOptions
     public TimeSpan ActorRetry { get; init; } = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
+    /// After a restore, a publish with an unknown key waits until its topic has caught up with the
+    /// peers. It stops waiting when no peer connects, or no entry arrives, for this long.
+    /// </summary>
+    public TimeSpan KeyRecoveryTimeout { get; init; } = TimeSpan.FromSeconds(15);
+
+    /// <summary>
     /// A replicated entity that is not used for so long leaves the memory; the next use reads its
     /// events again.
     /// </summary>
@@ -345,6 +351,7 @@ public sealed record GossipTimeoutOptions
             ("partition-threshold", PartitionThreshold),
             ("acks-timeout", AcksTimeout),
             ("actor-retry", ActorRetry),
+            ("key-recovery-timeout", KeyRecoveryTimeout),
             ("entity-idle", EntityIdle),
             ("write-timeout", WriteTimeout),
             ("redial-min", RedialMin),

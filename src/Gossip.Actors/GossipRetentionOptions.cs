@@ -15,6 +15,12 @@ public sealed record GossipRetentionOptions
     /// </summary>
     public TimeSpan Keep { get; init; }
 
+    /// <summary>
+    /// Time for which a publish key is remembered. Zero, the default, keeps keys permanently, so
+    /// that no retry is too late. The keys of topic actors never expire.
+    /// </summary>
+    public TimeSpan KeepKeys { get; init; }
+
     /// <summary>Bytes of entries of one topic; 0: no bound.</summary>
     public long TopicBytesMax { get; init; }
 
@@ -57,6 +63,7 @@ public sealed record GossipRetentionOptions
         return GossipLimitOptions
             .OutOfRange(
                 ("keep", Keep, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
+                ("keep-keys", KeepKeys, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
                 ("grace", Grace, TimeSpan.Zero, year, "0 to 365 days"),
                 ("clock-grace", ClockGrace, TimeSpan.FromMinutes(1), year, "1 minute to 365 days"),
                 ("entity-settle", EntitySettle, TimeSpan.FromMilliseconds(100), year,

@@ -16,11 +16,17 @@ public sealed record PublishOptions
     public TimeSpan? AcksTimeout { get; init; }
 
     /// <summary>
-    /// Key that prevents double publishing, unique per identity and topic as long as this node
-    /// keeps its store: a second publish with the same key writes nothing and returns the first
-    /// receipts.
+    /// Key that prevents double publishing in this topic at this node. A second publish with the
+    /// same key writes nothing. It returns the first receipts if its payloads and headers are the
+    /// same, apart from the trace context, and fails with key-conflict otherwise.
     /// </summary>
     public PublishKey? Key { get; init; }
+
+    /// <summary>
+    /// Whether the key may be repeated with other content. A topic actor that is replayed may
+    /// compute other bytes.
+    /// </summary>
+    internal bool AllowsAnyContent { get; init; }
 }
 
 /// <summary>Where an entry must be durable: on this node, or also on a number of peers.</summary>

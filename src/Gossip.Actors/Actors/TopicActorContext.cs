@@ -60,14 +60,18 @@ internal sealed class TopicActorContext(
     /// <exception cref="GossipException">The publish is refused permanently.</exception>
     public async Task PublishAsync(TopicName to, ImmutableArray<Payload> payloads, EntryId cause)
     {
-        var key = new PublishKey($"actor/{registration.Name}/{cause}");
+        node.Actors.Stored.Record(registration);
+        var options = new PublishOptions
+        {
+            Key = new($"actor/{registration.Name}/{cause}"),
+            AllowsAnyContent = true,
+        };
         while (true)
         {
             try
             {
                 await node.Publisher
-                    .PublishAsync(
-                        new TopicRef(node.Topics.IdOf(to), to), payloads, new() { Key = key }, stop)
+                    .PublishAsync(new TopicRef(node.Topics.IdOf(to), to), payloads, options, stop)
                     .ConfigureAwait(false);
                 return;
             }
@@ -82,6 +86,7 @@ internal sealed class TopicActorContext(
 
     public Task PersistAsync(long position, Payload payload)
     {
+        node.Actors.Stored.Record(registration);
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         feed.Tell(new TopicActorMessage.Persist(position, payload, done));
         return done.Task;
@@ -93,6 +98,7 @@ internal sealed class TopicActorContext(
     /// </summary>
     public void Save(TopicActorMessage.Save asked, ActorState state)
     {
+        node.Actors.Stored.Record(registration);
         try
         {
             var bytes = state.Save();

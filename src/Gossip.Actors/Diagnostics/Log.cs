@@ -124,6 +124,20 @@ internal static partial class Log
     public static partial void ActorReplays(this ILogger logger, string name, string reason);
 
     [LoggerMessage(
+        LogLevel.Warning,
+        "topic actor {name} has stored data but was not started. If it was renamed, give it its "
+        + "former name: under a new name it starts without its state and publishes its output "
+        + "again")]
+    public static partial void ActorAbsent(this ILogger logger, string name);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "topic {topic} has not caught up with its peers since the store was restored or replaced "
+        + "(times.key-recovery-timeout). Publishes continue; a key that is only in entries at "
+        + "those peers is not recognized until they arrive")]
+    public static partial void KeysNotRecovered(this ILogger logger, string topic);
+
+    [LoggerMessage(
         LogLevel.Information,
         "topic actor {name} continues from its snapshot of Gossip 228347b at position {position}")]
     public static partial void FormerStateRestored(this ILogger logger, string name, long position);

@@ -11,8 +11,8 @@ namespace Gossip.Actors.Diagnostics;
 /// </summary>
 internal static class MessageTracing
 {
-    private const string Parent = "traceparent";
-    private const string State = "tracestate";
+    private const string Parent = Payload.TraceParent;
+    private const string State = Payload.TraceState;
 
     private static readonly ActivitySource Source = new(
         GossipNode.TraceSourceName, typeof(MessageTracing).Assembly.GetName().Version!.ToString(3));

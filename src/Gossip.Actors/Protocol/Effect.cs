@@ -92,6 +92,9 @@ public abstract record Effect
     /// </summary>
     public sealed record LookUpPublishKey(Signal.Publish Asked, PublishKey Key) : Effect;
 
+    /// <summary>Deletes the publish keys from before this time, in Unix milliseconds.</summary>
+    public sealed record ExpirePublishKeys(long Before) : Effect;
+
     /// <summary>
     /// Read a page and send it as the <see cref="GossipMessage.PullResponse"/> to this request.
     /// The wants are already clipped to what is held and may be served.

@@ -60,6 +60,12 @@ public abstract record Signal
 
         /// <summary>Whether the payload says which entries are erased.</summary>
         public bool Erases { get; init; }
+
+        /// <inheritdoc cref="PublishOptions.AllowsAnyContent"/>
+        internal bool AllowsAnyContent { get; init; }
+
+        /// <summary>The hash that is stored with the key; the topic computes it.</summary>
+        internal Hash? Content { get; init; }
     }
 
     /// <summary>Erases the payloads of an entry.</summary>

@@ -22,9 +22,10 @@ internal sealed partial class EffectRunner
                     : answer);
             }
         }
-        catch (StoreException) when (effect is Effect.FollowClock or Effect.RestoreEntry)
+        catch (StoreException)
+            when (effect is Effect.FollowClock or Effect.RestoreEntry or Effect.ExpirePublishKeys)
         {
-            // Both are tried again; retention and reading must continue on a full disk.
+            // All are tried again; retention and reading must continue on a full disk.
         }
         catch (StoreException e)
             when (effect is Effect.SaveDenylistEntry or Effect.DeleteDenylistEntry)

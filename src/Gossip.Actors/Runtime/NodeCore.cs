@@ -29,6 +29,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
     private readonly NodeActors _actors;
     private readonly ConnectionTable _connectionTable;
     private readonly PeerConnections _connections;
+    private readonly PublishKeyRecovery _keyRecovery;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<TopicId, bool> _uncertain = new();
     private readonly TaskCompletionSource _stopped =
@@ -58,7 +59,8 @@ internal sealed partial class NodeCore : IAsyncDisposable
         _effectRunner.KnownPeers = new(options.DataDirectory);
         _actors = new(system, _effectRunner, _stopTimeout);
         Tracer = _effectRunner.Tracer = new(this, _effectRunner, _connectionTable);
-        Publisher = new(_effectRunner.Router, Outputs, options.Sizes.PublishesMax);
+        _keyRecovery = new(this);
+        Publisher = new(_effectRunner.Router, Outputs, _keyRecovery, options.Sizes.PublishesMax);
         Messages = setup.Parts.Messages;
         Messages.Json.LeftOut = Logger.MembersLeftOut;
         Actors = new(this, _effectRunner.Router);
@@ -315,6 +317,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
         }
 
         await CarryAllAsync(stop).ConfigureAwait(false);
+        await Actors.Stored.BeginAsync(_effectRunner.Stopping).ConfigureAwait(false);
 
         // Last, because it dials: peers that answer find every topic here.
         await StartAsync(
@@ -339,6 +342,9 @@ internal sealed partial class NodeCore : IAsyncDisposable
     private async Task CarryAllAsync(CancellationToken stop)
     {
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
+        _keyRecovery.Begin(
+            isRestored: Store is SqlStore { MovedReason: not null },
+            isReplaced: remembered.IsEmpty && !_ground.HasNewKey);
         var known = remembered.ToHashSet();
         var configured = Labels.ToJoin(remembered);
         TopicRef[] all = [.. remembered.Concat(configured).Concat(Trust.Topics).Distinct()];

@@ -53,6 +53,9 @@ internal sealed class NodeOutputs
     /// <summary>Where logs are closed, by topic: topic actors are told.</summary>
     public ConcurrentDictionary<TopicId, ImmutableArray<LogClosure>> Closures { get; } = new();
 
+    /// <summary>The connected peers of each topic, and when each was found equal.</summary>
+    public ConcurrentDictionary<TopicId, ImmutableArray<LagView>> Comparisons { get; } = new();
+
     /// <summary>Policies by which trust admits and removes members.</summary>
     public TrustGatePolicies GatePolicies { get; } = new();
 
@@ -75,6 +78,9 @@ internal sealed class NodeOutputs
                 break;
             case StatusView.Delivery delivery:
                 Closures[delivery.Id] = delivery.Closures;
+                break;
+            case StatusView.Topic compared:
+                Comparisons[compared.Id] = compared.Lags;
                 break;
             case StatusView.Policy(var topic, var policy):
                 GatePolicies.Set(topic, policy);

@@ -68,8 +68,9 @@ internal sealed class NodeResources : IAsyncDisposable
         }
 
         var directory = options.DataDirectory is { } path ? DataDirectory.Open(path) : null;
-        var hasLostKey = directory is not null && parts.Signer is null
-            && !File.Exists(Path.Combine(directory.Path, KeyFile.Name))
+        var hasNewKey = parts.Signer is null
+            && (directory is null || !File.Exists(Path.Combine(directory.Path, KeyFile.Name)));
+        var hasLostKey = hasNewKey && directory is not null
             && File.Exists(Path.Combine(directory.Path, SqliteStore.FileName));
         IEntryStore? store = null;
         try
@@ -101,6 +102,7 @@ internal sealed class NodeResources : IAsyncDisposable
                     : null)
             {
                 HasLostKey = hasLostKey,
+                HasNewKey = hasNewKey,
             };
         }
         catch (Exception e)
@@ -119,6 +121,9 @@ internal sealed class NodeResources : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>Whether the key was generated at this start, and so has written nothing.</summary>
+    public bool HasNewKey { get; private init; }
 
     /// <summary>Logs what is odd about the data directory.</summary>
     public void Warn(ILogger logger)

@@ -10,15 +10,17 @@ namespace Gossip.Actors.Runtime;
 internal sealed class Publisher
 {
     private readonly NodeOutputs _outputs;
+    private readonly PublishKeyRecovery _keys;
     private readonly int _callsMax;
     private readonly PublishAccumulator _accumulator;
 
     // Never disposed: calls that wait for a place when the node stops must still get an error.
     private readonly SemaphoreSlim _room;
 
-    public Publisher(SignalRouter router, NodeOutputs outputs, int callsMax)
+    public Publisher(
+        SignalRouter router, NodeOutputs outputs, PublishKeyRecovery keys, int callsMax)
     {
-        (_outputs, _callsMax, _room) = (outputs, callsMax, new(callsMax));
+        (_outputs, _keys, _callsMax, _room) = (outputs, keys, callsMax, new(callsMax));
         _accumulator = new(router, outputs.Calls, _room);
     }
 
@@ -67,9 +69,9 @@ internal sealed class Publisher
     public Task<ImmutableArray<Receipt>> PublishAsync(
         TopicId topic, ImmutableArray<Payload> payloads, PublishOptions how, CancellationToken stop)
     {
-        var committed = how.Key is null && !payloads.IsEmpty
-            ? EnterAsync(AddAsync, stop)
-            : AskAsync(topic, call => new Signal.Publish(topic, call, payloads, how.Key), stop);
+        var committed = how.Key is null && !payloads.IsEmpty ? EnterAsync(AddAsync, stop)
+            : how.Key is { } key && !_keys.IsDone(topic) ? SendAfterRecoveryAsync(key)
+            : SendAsync();
         return how.Acks.PeerCount == 0
             ? committed
             : _outputs.ReplicationAcks.HoldAsync(topic, committed, how, stop);
@@ -79,6 +81,20 @@ internal sealed class Publisher
             var call = new IPublishCall.OfMany(payloads.Length);
             _accumulator.Add(topic, call, payloads.AsSpan());
             return call.Task;
+        }
+
+        Task<ImmutableArray<Receipt>> SendAsync() => AskAsync(
+            topic,
+            call => new Signal.Publish(topic, call, payloads, how.Key)
+            {
+                AllowsAnyContent = how.AllowsAnyContent,
+            },
+            stop);
+
+        async Task<ImmutableArray<Receipt>> SendAfterRecoveryAsync(PublishKey unknown)
+        {
+            await _keys.WaitAsync(topic, unknown, stop).ConfigureAwait(false);
+            return await SendAsync().ConfigureAwait(false);
         }
     }
 

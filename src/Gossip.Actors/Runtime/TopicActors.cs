@@ -17,6 +17,8 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
     private readonly ActorPersistence _persistence = new(node.Options, node.System);
     private readonly CancellationTokenSource _stop = new();
 
+    public StoredActorNames Stored { get; } = new(node);
+
     public ImmutableArray<TopicActorStatus> All =>
     [
         .. _attached.Values.Select(a => a.Status(node.Outputs.Watermarks))
@@ -50,6 +52,8 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
             throw new GossipException(
                 "actor-exists", $"Topic '{topicName}' already has an actor '{name}'.");
         }
+
+        Stored.NoteAttached(registration);
 
         // The name is registered: from here on only the end of the node cancels.
         var stopping = _stop.Token;

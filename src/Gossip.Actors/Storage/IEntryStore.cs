@@ -84,6 +84,12 @@ public interface IEntryStore : IConsumerStore, IDenylistStore, IAsyncDisposable
     /// </summary>
     Task<StoredPublish?> FindKeyAsync(TopicId topic, PublishKey key, CancellationToken stop);
 
+    /// <summary>
+    /// Deletes the keys that have a <see cref="StoredPublish.Content"/> and were committed before
+    /// this time, in Unix milliseconds. The default implementation keeps all keys.
+    /// </summary>
+    Task ExpireKeysAsync(long before, CancellationToken stop) => Task.CompletedTask;
+
     /// <summary>Counts the entries of one log in these slots, disputed or not.</summary>
     Task<long> CountAsync(TopicId topic, LogId log, SeqRange slots, CancellationToken stop);
 

@@ -25,6 +25,9 @@ internal static class StoreEffects
                 var published = await store.FindKeyAsync(publish.Topic, key, stop)
                     .ConfigureAwait(false);
                 return new Signal.PublishKeyLookedUp(publish, published);
+            case Effect.ExpirePublishKeys(var before):
+                await store.ExpireKeysAsync(before, stop).ConfigureAwait(false);
+                return null;
             case Effect.FollowClock(var now, var passedMax):
                 return new Signal.ClockFollowed(
                     await store.FollowClockAsync(now, passedMax, stop).ConfigureAwait(false));

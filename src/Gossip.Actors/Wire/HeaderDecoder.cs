@@ -18,7 +18,7 @@ internal static class HeaderDecoder
         var (seq, time, count, size) = (0UL, 0UL, 0UL, 0UL);
         var (isEnd, isPolicy, erases) = (false, false, false);
         ReadOnlyMemory<byte> network = default, topic = default, prev = default, hash = default;
-        ReadOnlyMemory<byte> successor = default, signature = default;
+        ReadOnlyMemory<byte> successor = default, signature = default, keyMarks = default;
         LogId? log = null;
         var reader = new ProtobufReader(bytes);
         while (reader.Next())
@@ -67,6 +67,10 @@ internal static class HeaderDecoder
                 case Proto.Header.ErasesFieldNumber:
                     erases = reader.Varint != 0;
                     break;
+                case Proto.Header.KeyMarksFieldNumber when reader.IsBytes:
+                    // A copy, because a header may be kept longer than the frame it came in.
+                    keyMarks = reader.Bytes.ToArray();
+                    break;
             }
         }
 
@@ -87,6 +91,7 @@ internal static class HeaderDecoder
             IsPolicy = isPolicy,
             Statement = Rotation(successor, signature),
             Erases = erases,
+            KeyMarks = keyMarks,
         };
     }
 

@@ -29,7 +29,7 @@ internal static class ErrorCodes
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
                 + "entity-newer entity-topic "
-                + "erase-refused key-given log-full peer-alive peer-self "
+                + "erase-refused key-conflict key-given log-full peer-alive peer-self "
                 + "position-ahead store-named subscription-taken topic-exists topic-public "
                 + "topic-ambiguous topics-too-many trust-not-carried trust-off"),
             (StatusCodes.Status410Gone, "entity-deleted"),

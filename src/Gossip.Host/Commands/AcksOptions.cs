@@ -23,9 +23,9 @@ internal sealed class AcksOptions
         "How long to wait for them: 500ms, 5s, 2m. Default: the node's.").Check(TimeoutRefusal);
 
     private readonly Option<string?> _key = Option<string?>("--key", "K",
-        "Names this publish: again under the same key, this node writes nothing and gives the "
-        + $"receipts of the first time. The input is one publish, at most {LineBatch.LinesMax} "
-        + "lines.")
+        "Makes a retry at this node safe: with the same key and input, it writes nothing and "
+        + "returns the first receipts. With other input, it fails with key-conflict. The input is "
+        + $"one publish of at most {LineBatch.LinesMax} lines.")
         .Check(key => PublishKey.IsValid(key!)
             ? null
             : $"--key: 1 to {PublishKey.BytesMax} bytes.");

@@ -115,6 +115,7 @@ internal static class Schema
         new("mesh.heads-burst", Count(1, 1000)),
         new("mesh.backoff", Duration("1 s", "1 h")),
         new("retention.keep", Duration("0", "36500 d")),
+        new("retention.keep-keys", Duration("0", "36500 d")),
         new("retention.topic-bytes-max", Bytes(0, PiB)),
         new("retention.bytes-max", Bytes(0, PiB)),
         new("retention.grace", Duration("0", "365 d")),

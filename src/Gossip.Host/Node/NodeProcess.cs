@@ -118,6 +118,7 @@ internal static class NodeProcess
                 await node.AttachAsync(topic, name, create, stop);
             }
 
+            node.ReportAbsentActors();
             return node;
         }
         catch (Exception e)

@@ -57,6 +57,7 @@ public sealed partial class ErrorCodesTests
     [InlineData("store-corrupt", 500, ExitCode.Refused)]
     [InlineData("store-full", 507, ExitCode.Refused)]
     [InlineData("store-io", 500, ExitCode.Refused)]
+    [InlineData("key-conflict", 409, ExitCode.Refused)]
     [InlineData("store-locked", 503, ExitCode.Refused)]
     [InlineData("store-newer", 500, ExitCode.Refused)]
     [InlineData("store-read-only", 500, ExitCode.Refused)]

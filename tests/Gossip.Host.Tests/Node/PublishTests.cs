@@ -48,7 +48,7 @@ public sealed class PublishTests : IDisposable
 
     [Fact]
     [Row("G12")]
-    public async Task A_command_that_is_repeated_with_its_key_publishes_once()
+    public async Task A_command_that_is_repeated_with_its_key_publishes_once_and_other_input_fails()
     {
         using var node = await StartAsync("a");
         string[] command = ["publish", "news", "--key", "order 17", "--json", "--api", node.Api];
@@ -57,6 +57,9 @@ public sealed class PublishTests : IDisposable
 
         Assert.Equal((ExitCode.Done, ExitCode.Done), (code, again));
         Assert.Equal(output.Split('\n')[..2], repeated.Split('\n')[..2]);
+        var (refused, _, error) = await GossipProcess.RunAsync("one\nthree\n", command);
+        Assert.Equal(ExitCode.Refused, refused);
+        Assert.StartsWith("{\"error\":\"key-conflict\"", error, StringComparison.Ordinal);
         var (_, lines, _) = await InProcess.RunAsync(
             "tail", "news", "--no-follow", "--api", node.Api);
         Assert.Equal("one\ntwo\n", lines);

@@ -90,7 +90,9 @@ public sealed class RollingUpgradeTests : IDisposable
             ];
             foreach (var payload in payloads)
             {
-                await node.PublishAsync(topic, payload);
+                // A key adds a field to the entry's header, which the old build does not know.
+                var key = published.Count % 2 == 0 ? $"key-{published.Count}" : null;
+                await node.PublishAsync(topic, payload, key);
                 published.Add(payload);
             }
         }

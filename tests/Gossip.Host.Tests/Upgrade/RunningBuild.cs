@@ -62,10 +62,11 @@ internal sealed class RunningBuild : IDisposable
     public async Task<JsonNode> PostAsync(string path, JsonObject? body = null) => await ReadAsync(
         body is null ? _http.PostAsync(path, null) : _http.PostAsJsonAsync(path, body));
 
-    public async Task PublishAsync(string topic, string payload)
+    public async Task PublishAsync(string topic, string payload, string? key = null)
     {
         using var content = new StringContent(payload);
-        await ReadAsync(_http.PostAsync($"{PathOf(topic)}/entries", content));
+        var query = key is null ? "" : $"?key={key}";
+        await ReadAsync(_http.PostAsync($"{PathOf(topic)}/entries{query}", content));
     }
 
     /// <summary>Waits until the node has delivered the given payloads, and no others.</summary>

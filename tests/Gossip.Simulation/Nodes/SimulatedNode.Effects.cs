@@ -119,7 +119,8 @@ public sealed partial class SimulatedNode
             case Effect.FollowClock:
                 Answer(inbox, Done(StoreEffects.PerformAsync(Disk.Store, effect, default))!);
                 break;
-            case Effect.SaveDenylistEntry or Effect.DeleteDenylistEntry:
+            case Effect.SaveDenylistEntry or Effect.DeleteDenylistEntry
+                or Effect.ExpirePublishKeys:
                 Done(StoreEffects.PerformAsync(Disk.Store, effect, default));
                 break;
             case Effect.Acknowledge(var call, _):

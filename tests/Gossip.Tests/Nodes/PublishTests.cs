@@ -33,11 +33,52 @@ public sealed class PublishTests
     {
         await using var cluster = new Cluster(_network);
         var node = await cluster.StartAsync("a", null);
-        var all = await Task.WhenAll(
-            Enumerable.Range(0, 100).Select(i => PublishAsync(node, "same", $"{i}")));
-        Assert.Single(all.Select(r => Assert.Single(r)).Distinct());
-        Assert.Single(await Cluster.ReadAllAsync(node));
+        var calls = Enumerable.Range(0, 100)
+            .Select(i => (Text: $"{i % 2}", Call: PublishAsync(node, "same", $"{i % 2}")))
+            .ToArray();
+        await ((Task)Task.WhenAll(calls.Select(c => c.Call)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing
+                | ConfigureAwaitOptions.ContinueOnCapturedContext);
+
+        var written = Assert.Single(await Cluster.ReadAllAsync(node));
+        var same = await Task.WhenAll(calls.Where(c => c.Text == written).Select(c => c.Call));
+        Assert.Single(same.Select(r => Assert.Single(r)).Distinct());
+        await Assert.AllAsync(calls.Where(c => c.Text != written), c => ConflictsAsync(c.Call));
     }
+
+    [Fact]
+    [Row("G12")]
+    public async Task A_stored_key_with_other_content_is_a_conflict_and_writes_nothing()
+    {
+        await using var cluster = new Cluster(_network);
+        var node = await cluster.StartAsync("a", null);
+        await PublishAsync(node, "order-1", "one", "two");
+
+        // The exact retry waits behind a call that conflicts.
+        var other = PublishAsync(node, "order-1", "one");
+        Assert.Equal(2, (await PublishAsync(node, "order-1", "one", "two")).Length);
+        await ConflictsAsync(other);
+        Assert.Equal(["one", "two"], await Cluster.ReadAllAsync(node));
+    }
+
+    [Fact]
+    [Row("G12")]
+    public async Task Each_of_many_keyed_publishes_at_once_is_marked_in_its_entry()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => PublishAsync(node, $"{i}", "x")));
+
+        var marks = (await node.ReadAsync(Cluster.Topic, 0, 1000, Go))
+            .Select(delivered => PublishKeyMarks.KeysIn(delivered.Entry).Count())
+            .ToArray();
+
+        Assert.Equal(1000, marks.Sum());
+        Assert.InRange(marks.Max(), 1, PublishKeyMarks.PerEntryMax);
+    }
+
+    private static async Task ConflictsAsync(Task publish) => Assert.Equal(
+        "key-conflict", (await Assert.ThrowsAsync<GossipException>(() => publish)).Code);
 
     /// <summary>As many may wait for their commit as for room in front of it.</summary>
     [Fact]

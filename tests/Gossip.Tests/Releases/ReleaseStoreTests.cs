@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Releases;
 
@@ -25,6 +26,20 @@ public sealed class ReleaseStoreTests
         GossipBackup.Restore(fixture.FileOf("backup.zip"), fixture.DataDirectory, null, default);
 
         await ReleaseComparison.RunAsync(fixture, ReleaseFixture.ReportOf(name));
+    }
+
+    [Fact]
+    public async Task A_key_of_50a6274_returns_its_first_receipts_for_any_content()
+    {
+        using var fixture = new ReleaseFixture("50a6274/sqlite");
+        await using var release = await fixture.StartAsync();
+
+        var receipts = await release.Node.PublishAsync(
+            ReleaseNode.News, [new Payload("other"u8.ToArray())], new() { Key = new("order-17") },
+            default);
+
+        Assert.Equal(2, receipts.Length);
+        Assert.Equal((await release.PublishKeyedAsync()).AsEnumerable(), receipts);
     }
 
     [Fact]

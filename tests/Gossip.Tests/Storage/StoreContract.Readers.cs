@@ -38,6 +38,50 @@ public abstract partial class StoreContract
     }
 
     [StoreFact]
+    [Row("G12")]
+    public async Task A_recovered_key_is_found_with_the_position_that_its_entry_gets()
+    {
+        var key = new PublishKey("order-1");
+        var hash = PublishKeyMarks.HashOf(Id, key);
+        var earlier = new StoredPublish(_log[1].Id, _log[1].Dot, 0, 1, 0);
+        var place = new StoredPublish(_log[2].Id, _log[2].Dot, 0, 1, 0) { Content = Id.Hash };
+
+        await CommitAsync(_log.Append(1, 2, position: 1) with
+        {
+            RecoveredKeys = [new(hash, earlier), new(hash, place), new(hash, earlier)],
+        });
+        Store = await ReopenAsync(Store);
+
+        Assert.Equal(place with { Position = 2 }, await Store.FindKeyAsync(Id, key, Go));
+    }
+
+    [StoreFact]
+    [Row("G12")]
+    public async Task Only_old_keys_with_a_content_hash_expire_and_a_clock_leap_ages_none()
+    {
+        const long Leap = 1_000_000;
+        PublishKey own = new("a"), recovered = new("b"), ofActor = new("c");
+        var place = new StoredPublish(_log[1].Id, _log[1].Dot, 0, 1, 1) { Content = Id.Hash };
+        await Store.FollowClockAsync(100, TimeSpan.FromSeconds(1), Go);
+        await CommitAsync(_log.Append(1, 1, position: 1) with
+        {
+            Arrived = 100,
+            Keys = [new(own, place), new(ofActor, place with { Content = null })],
+            RecoveredKeys = [new(PublishKeyMarks.HashOf(Id, recovered), place)],
+        });
+        await Store.FollowClockAsync(100 + Leap, TimeSpan.FromSeconds(1), Go);
+
+        await Store.ExpireKeysAsync(100 + Leap, Go);
+        Assert.Equal(place, await Store.FindKeyAsync(Id, own, Go));
+        Assert.Equal(place, await Store.FindKeyAsync(Id, recovered, Go));
+
+        await Store.ExpireKeysAsync(101 + Leap, Go);
+        Assert.Null(await Store.FindKeyAsync(Id, own, Go));
+        Assert.Null(await Store.FindKeyAsync(Id, recovered, Go));
+        Assert.NotNull(await Store.FindKeyAsync(Id, ofActor, Go));
+    }
+
+    [StoreFact]
     [Row("G13")]
     public async Task Readers_are_kept_by_name_and_replaced()
     {

@@ -63,6 +63,9 @@ public sealed record Header
     /// </summary>
     public bool Erases { get; init; }
 
+    /// <summary>The keys of its publishes; see <see cref="PublishKeyMarks"/>.</summary>
+    internal ReadOnlyMemory<byte> KeyMarks { get; init; }
+
     /// <summary>
     /// The first entry of a topic with an owner. The topic is named by its id, so it cannot name
     /// the topic itself.

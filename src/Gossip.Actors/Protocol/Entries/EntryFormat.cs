@@ -28,6 +28,7 @@ public static class EntryFormat
             End = header.IsEnd,
             Policy = header.IsPolicy,
             Erases = header.Erases,
+            KeyMarks = UnsafeByteOperations.UnsafeWrap(header.KeyMarks),
         };
         if (header.Statement is { } statement)
         {

@@ -12,6 +12,12 @@ public sealed record Payload(
     /// <summary>Marks the manifest or a part of a checkpoint of entities.</summary>
     internal const string CheckpointHeader = "checkpoint";
 
+    /// <summary>The first header of the W3C Trace Context.</summary>
+    internal const string TraceParent = "traceparent";
+
+    /// <summary>The second header of the W3C Trace Context.</summary>
+    internal const string TraceState = "tracestate";
+
     public Payload(ReadOnlyMemory<byte> data)
         : this(data, [])
     {

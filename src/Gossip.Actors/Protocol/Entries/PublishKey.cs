@@ -4,9 +4,9 @@ using System.Text;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Idempotency key of one publish of this node in one topic, as long as its store lives. A second
-/// publish under it returns the receipts of the first, and writes nothing. A restored copy of a
-/// store has forgotten later keys.
+/// Idempotency key of one publish of this node in one topic. A second publish under it writes
+/// nothing: it returns the receipts of the first, or fails with key-conflict if its content
+/// differs. Other nodes do not know the key.
 /// </summary>
 public readonly record struct PublishKey
 {
@@ -54,6 +54,12 @@ public readonly record struct PublishKey
 /// </summary>
 public sealed record StoredPublish(EntryId Entry, Dot Dot, int First, int Count, long Position)
 {
+    /// <summary>
+    /// The hash of what was published under a key; a store keeps it with the key. It is null for
+    /// the keys of topic actors and of release 50a6274, which never conflict and never expire.
+    /// </summary>
+    public Hash? Content { get; init; }
+
     public ImmutableArray<Receipt> Receipts => Count == 1
         ? [new(Entry, Dot, First, Position)]
         : [.. Enumerable.Range(First, Count).Select(i => new Receipt(Entry, Dot, i, Position))];

@@ -46,6 +46,7 @@ public sealed class Retention(GossipOptions options) : IStateMachine
                 break;
             case Signal.SweepDue:
                 Follow(now, outbox);
+                ExpireKeys(now, outbox);
                 Survey(outbox);
                 break;
             case Signal.ClockFollowed(var leap):
@@ -69,6 +70,15 @@ public sealed class Retention(GossipOptions options) : IStateMachine
     }
 
     private TopicRetention? ShelfOf(TopicId topic) => _shelves.GetValueOrDefault(topic);
+
+    private void ExpireKeys(ClockReading now, Outbox outbox)
+    {
+        if (options.Retention.KeepKeys > TimeSpan.Zero && _clock.IsBelieved)
+        {
+            outbox.Add(new Effect.ExpirePublishKeys(
+                now.UnixMilliseconds - (long)options.Retention.KeepKeys.TotalMilliseconds));
+        }
+    }
 
     private void Survey(Outbox outbox)
     {

@@ -179,6 +179,7 @@ internal sealed class EntryIngest(
             own.Renounce(outbox);
         }
 
+        own.RecoverKeys(entry);
         Hold(entry, outbox);
         return true;
     }

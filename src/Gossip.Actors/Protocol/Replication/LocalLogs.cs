@@ -72,6 +72,15 @@ internal sealed class LocalLogs(
         outbox.Count(Counter.IncarnationsBegun);
     }
 
+    /// <summary>Stores the publish keys of an entry from a peer, if this node wrote it.</summary>
+    public void RecoverKeys(Entry entry)
+    {
+        if (!entry.Header.KeyMarks.IsEmpty && entry.Header.Log.Author.Equals(author.Did))
+        {
+            topic.Next.RecoveredKeys.AddRange(PublishKeyMarks.KeysIn(entry));
+        }
+    }
+
     /// <summary>Takes the head of an own log, read back; false for other headers.</summary>
     public bool Take(Signal.HeadersLoaded loaded)
     {

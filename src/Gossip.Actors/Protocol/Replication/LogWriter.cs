@@ -92,6 +92,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             IsEnd = publishes.All(p => p.IsEnd),
             IsPolicy = isPolicy,
             Erases = publishes[0].Erases,
+            KeyMarks = PublishKeyMarks.Encode(publishes),
         };
         return (Entry.Sign(header, list, author.Signer), publishes);
     }
@@ -100,12 +101,14 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     {
         var taken = ImmutableArray.CreateBuilder<Signal.Publish>();
         var size = default(PayloadListSize);
+        var keys = 0;
         while (_waiting.TryPeek(out var next))
         {
             size = size.With(next.Payloads.AsSpan());
+            keys += next.Key is null ? 0 : 1;
             if (taken.Count > 0
                 && (isPolicy || next.Erases || taken[0].Erases || !size.FitsEntry
-                    || next.IsEnd != taken[0].IsEnd))
+                    || next.IsEnd != taken[0].IsEnd || keys > PublishKeyMarks.PerEntryMax))
             {
                 break;
             }

@@ -16,6 +16,9 @@ internal sealed class PendingCommit
     public List<(Entry Entry, ImmutableArray<Signal.Publish> Publishes, long Position)> Publishes
     { get; } = [];
 
+    /// <summary>Publish keys of own entries that peers sent back.</summary>
+    public List<RecoveredPublishKey> RecoveredKeys { get; } = [];
+
     /// <summary>From whom entries came, and how.</summary>
     public List<ArrivedEntries> Arrived { get; } = [];
 
@@ -69,6 +72,8 @@ internal sealed class PendingCommit
     public void Clip(LogState log)
     {
         Entries.RemoveAll(e => e.Header.Log == log.Log && !log.Holds(e.Header.Seq));
+        RecoveredKeys.RemoveAll(
+            key => key.Publish.Dot.Log == log.Log && !log.Holds(key.Publish.Dot.Seq));
         Touched.Add(log.Log);
     }
 
@@ -97,6 +102,7 @@ internal sealed class PendingCommit
                     .Where(p => p.Publish.Key is not null)
                     .Select(p => new PublishKeyRecord(p.Publish.Key!.Value, p.Place)),
             ],
+            RecoveredKeys = [.. RecoveredKeys],
             OwnIncarnation = ownIncarnation,
         };
     }
@@ -110,7 +116,10 @@ internal sealed class PendingCommit
             foreach (var publish in publishes)
             {
                 var count = publish.Payloads.Length;
-                yield return (publish, new(entry.Id, entry.Dot, first, count, position));
+                yield return (publish, new(entry.Id, entry.Dot, first, count, position)
+                {
+                    Content = publish.Content,
+                });
                 first += count;
             }
         }

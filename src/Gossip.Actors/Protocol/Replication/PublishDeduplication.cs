@@ -2,21 +2,30 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Keeps publishes under one key from being written twice. The store knows what is durable, this
-/// class what is on its way: the first is written, and all of them get its receipts.
+/// class what is on its way: the first is written, and all calls with its content get its receipts.
+/// A call with other content is declined.
 /// </summary>
 internal sealed class PublishDeduplication
 {
     /// <summary>Keys on their way, with the later calls that wait for the same receipts.</summary>
-    private readonly Dictionary<PublishKey, List<CallId>> _followers = [];
+    private readonly Dictionary<PublishKey, List<Signal.Publish>> _followers = [];
 
     /// <summary>
     /// Asks the store for the key, unless a publish under it is on its way: then waits for that.
     /// </summary>
     public void Ask(Signal.Publish publish, PublishKey key, Outbox outbox)
     {
+        if (!publish.AllowsAnyContent)
+        {
+            publish = publish with
+            {
+                Content = PublishKeyMarks.ContentOf(publish.Payloads.AsSpan()),
+            };
+        }
+
         if (_followers.TryGetValue(key, out var followers))
         {
-            followers.Add(publish.Call);
+            followers.Add(publish);
             return;
         }
 
@@ -24,7 +33,7 @@ internal sealed class PublishDeduplication
         outbox.Add(new Effect.LookUpPublishKey(publish, key));
     }
 
-    /// <summary>True when the publish is new and to be written; else it is acknowledged.</summary>
+    /// <summary>True when the publish is new and to be written; else it is answered.</summary>
     public bool IsNew(Signal.PublishKeyLookedUp recalled, Outbox outbox)
     {
         if (recalled.Published is { } storedPublish)
@@ -35,14 +44,13 @@ internal sealed class PublishDeduplication
         return recalled.Published is null;
     }
 
-    /// <summary>Acknowledges a durable publish to every call that came with its key.</summary>
+    /// <summary>Answers every call that came with the key of a durable publish.</summary>
     public void Acknowledge(Signal.Publish publish, StoredPublish storedPublish, Outbox outbox)
     {
-        var receipts = storedPublish.Receipts;
-        outbox.Add(new Effect.Acknowledge(publish.Call, receipts));
-        foreach (var call in TakeFollowers(publish))
+        outbox.Add(AnswerTo(publish, storedPublish));
+        foreach (var follower in TakeFollowers(publish))
         {
-            outbox.Add(new Effect.Acknowledge(call, receipts));
+            outbox.Add(AnswerTo(follower, storedPublish));
         }
     }
 
@@ -50,12 +58,19 @@ internal sealed class PublishDeduplication
     public void Decline(Signal.Publish publish, string code, string reason, Outbox outbox)
     {
         outbox.Add(new Effect.Decline(publish.Call, code, reason));
-        foreach (var call in TakeFollowers(publish))
+        foreach (var follower in TakeFollowers(publish))
         {
-            outbox.Add(new Effect.Decline(call, code, reason));
+            outbox.Add(new Effect.Decline(follower.Call, code, reason));
         }
     }
 
-    private List<CallId> TakeFollowers(Signal.Publish publish) =>
+    private static Effect AnswerTo(Signal.Publish asked, StoredPublish stored) =>
+        asked.Content is null || stored.Content is null || asked.Content == stored.Content
+            ? new Effect.Acknowledge(asked.Call, stored.Receipts)
+            : new Effect.Decline(asked.Call, "key-conflict",
+                $"This key was already used for other content, in entry {stored.Entry}. Nothing "
+                + "was published. Repeat the same payloads and headers, or use a new key.");
+
+    private List<Signal.Publish> TakeFollowers(Signal.Publish publish) =>
         publish.Key is { } key && _followers.Remove(key, out var followers) ? followers : [];
 }

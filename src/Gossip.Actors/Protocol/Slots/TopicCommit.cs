@@ -93,6 +93,9 @@ public sealed record TopicCommit
     /// <summary>Publish keys of entries in this commit.</summary>
     public ImmutableArray<PublishKeyRecord> Keys { get; init; } = [];
 
+    /// <summary>Publish keys of this node's own entries that peers sent back.</summary>
+    internal ImmutableArray<RecoveredPublishKey> RecoveredKeys { get; init; } = [];
+
     /// <summary>
     /// Entries of policy logs, also those past the end of their log: a topic's state machine starts
     /// from all that were ever held.

@@ -137,6 +137,6 @@ internal sealed class MemoryLog(LogId log)
             .Concat(Record.Edges.Where(Holds).Select(seq => _entries[seq]))
             .Select(e => new OutOfOrderEntry(e.Dot, e.Id, e.Header.Prev));
 
-    private long? PositionOf(long seq) =>
+    public long? PositionOf(long seq) =>
         _positions.TryGetValue(seq, out var position) ? position : null;
 }

@@ -88,7 +88,15 @@ public sealed class MemoryStore : IEntryStore
 
     public Task<StoredPublish?> FindKeyAsync(
         TopicId topic, PublishKey key, CancellationToken stop) =>
-        Do(() => Held(topic)?.Find(key), stop);
+        Do(() => Held(topic)?.Keys.Find(key), stop);
+
+    public Task ExpireKeysAsync(long before, CancellationToken stop) => Do(
+        () =>
+        {
+            _topics.Values.ToList().ForEach(topic => topic.Keys.Expire(before));
+            return true;
+        },
+        stop);
 
     public Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) => Do(

@@ -9,7 +9,6 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
     private readonly SortedDictionary<LogId, MemoryLog> _logs = [];
     private readonly SortedList<long, DeliveredEntry> _delivered = [];
     private readonly Dictionary<EntryId, Entry> _byId = [];
-    private readonly Dictionary<PublishKey, StoredPublish> _byKey = [];
     private readonly List<Entry> _policies = [];
     private readonly List<Erasure> _erasures = [];
     private readonly SortedSet<long> _takenBack = [];
@@ -28,17 +27,12 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
 
     public SortedDictionary<string, ConsumerOffset> Readers { get; } = new(StringComparer.Ordinal);
 
+    public MemoryPublishKeys Keys => field ??= new(id, log => _logs[log]);
+
     /// <summary>Sets the newest generation; commits of lower ones are refused.</summary>
     public void Advance(long newest) => _generation = newest >= _generation
         ? newest
         : throw CommitValidator.Superseded(name, newest, _generation);
-
-    /// <summary>Finds an earlier publish; null when it is disputed: it does not count.</summary>
-    public StoredPublish? Find(PublishKey key) =>
-        _byKey.TryGetValue(key, out var storedPublish)
-        && !_logs[storedPublish.Dot.Log].IsDisputed(storedPublish.Dot.Seq)
-            ? storedPublish
-            : null;
 
     public Entry? Find(EntryId entry) => _byId.GetValueOrDefault(entry);
 
@@ -98,11 +92,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
             _delivered.Add(position, new(position, log[dot.Seq]) { IsLate = placement.IsLate });
         }
 
-        foreach (var (key, storedPublish) in commit.Keys)
-        {
-            _byKey[key] = storedPublish;
-        }
-
+        Keys.Write(commit);
         _policies.AddRange(commit.Policies.Except(_policies));
         _erasures.AddRange(commit.Erasures.Except(_erasures));
         _ownIncarnation = commit.OwnIncarnation ?? _ownIncarnation;
@@ -127,7 +117,11 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
 
     public IEnumerable<Segment> Survey() => _logs.Values.SelectMany(l => l.Segments);
 
-    public void Follow(ClockLeap leap) => _logs.Values.ToList().ForEach(log => log.Follow(leap));
+    public void Follow(ClockLeap leap)
+    {
+        _logs.Values.ToList().ForEach(log => log.Follow(leap));
+        Keys.Follow(leap);
+    }
 
     public StoreStatistics Count() => LogStatistics.Sum(_logs.Values.Select(l => l.Tally));
 
@@ -186,7 +180,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
 
         foreach (var key in commit.Keys.Select(k => k.Key))
         {
-            Invariant.Holds(Find(key) is null, $"key {key} is already used.");
+            Invariant.Holds(Keys.FindOwn(key) is null, $"key {key} is already used.");
         }
 
         var arriving = commit.Entries.Select(e => e.Dot).ToHashSet();

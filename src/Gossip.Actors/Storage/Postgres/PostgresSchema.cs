@@ -75,7 +75,18 @@ internal static class PostgresSchema
         CREATE TABLE former_actors(topic bigint NOT NULL, name text NOT NULL);
         """;
 
-    private static readonly string[] Migrations = [First];
+    /// <summary>See <see cref="SqlPublishKeys"/>. Older keys have no content and no time.</summary>
+    private const string KeyContents = """
+        ALTER TABLE keys ADD COLUMN content bytea, ADD COLUMN time bigint;
+        CREATE INDEX keys_by_time ON keys(time) WHERE time IS NOT NULL;
+        CREATE TABLE recovered_keys(
+            topic bigint NOT NULL, key text COLLATE "C" NOT NULL, log bigint NOT NULL,
+            seq bigint NOT NULL, first bigint NOT NULL, count bigint NOT NULL, id bytea NOT NULL,
+            position bigint NOT NULL, content bytea, time bigint, PRIMARY KEY(topic, key));
+        CREATE INDEX recovered_keys_by_time ON recovered_keys(time) WHERE time IS NOT NULL;
+        """;
+
+    private static readonly string[] Migrations = [First, KeyContents];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>
     public static void Migrate(PostgresWriterSession session, string database) =>

@@ -40,11 +40,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
                 "INSERT INTO late(topic, position) VALUES(?1, ?2)", topic.Number, late.Position);
         }
 
-        foreach (var record in commit.Keys)
-        {
-            var log = LogOf(topic, record.StoredPublish.Dot.Log);
-            SqlConsumers.WriteKey(session, topic.Number, log.Number, record);
-        }
+        SqlPublishKeys.Write(session, topic.Number, commit, log => LogOf(topic, log).Number);
 
         foreach (var policy in commit.Policies)
         {

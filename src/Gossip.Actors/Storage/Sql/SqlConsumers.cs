@@ -4,9 +4,11 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 
-/// <summary>Reads and writes consumers' positions and publish keys in the tables.</summary>
+/// <summary>Reads and writes consumers' positions and names in the tables.</summary>
 internal static class SqlConsumers
 {
+    private const string ActorPrefix = "actor:";
+
     private const string Query =
         $"SELECT name, position FROM subscriptions WHERE topic = {SqlQueries.TopicNumber}";
 
@@ -61,32 +63,24 @@ internal static class SqlConsumers
             row.GetInt64(1), row.GetInt64(2), row.GetInt64(3), row.GetString(4)))
         .SingleOrDefault() ?? throw CommitValidator.TopicUnknown(topic);
 
-    public static StoredPublish? FindKey(SqlSession session, TopicId topic, PublishKey key) =>
-        session.Rows(
-            $"SELECT {SqlRowMapper.LogColumns}, keys.seq, first, count, keys.id, keys.position "
-            + "FROM keys JOIN logs ON logs.number = keys.log "
-            + $"WHERE keys.topic = {SqlQueries.TopicNumber} AND key = ?2 "
-            + "AND (closed_at IS NULL OR keys.seq < closed_at)",
-            topic.Hash.ToArray(), key.Value)
-            .Select(row => new StoredPublish(
-                SqlRowMapper.Id(row, 7), new(SqlRowMapper.Log(row, 0), row.GetInt64(4)),
-                row.GetInt32(5), row.GetInt32(6), row.GetInt64(8)))
-            .SingleOrDefault();
+    /// <summary>Reads the names of topic actors; see <see cref="WriteActorName"/>.</summary>
+    public static string[] ActorNames(SqlSession session) =>
+    [
+        .. session.Rows($"SELECT key FROM meta WHERE key LIKE '{ActorPrefix}%'")
+            .Select(row => row.GetString(0)[ActorPrefix.Length..]),
+    ];
 
-    /// <summary>Writes a key; replaces only a disputed publish, which does not count.</summary>
-    public static void WriteKey(
-        SqlSession session, long topic, long log, PublishKeyRecord record)
+    /// <summary>Records that a topic actor has stored something, or removes that record.</summary>
+    public static void WriteActorName(SqlSession session, string name, bool isStored)
     {
-        var written = session.Change(
-            "INSERT INTO keys(topic, key, log, seq, first, count, id, position) "
-            + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT(topic, key) DO UPDATE SET "
-            + "log = excluded.log, seq = excluded.seq, first = excluded.first, "
-            + "count = excluded.count, id = excluded.id, position = excluded.position "
-            + "WHERE keys.seq >= (SELECT closed_at FROM logs WHERE number = keys.log)",
-            topic, record.Key.Value, log, record.StoredPublish.Dot.Seq, record.StoredPublish.First,
-            record.StoredPublish.Count, record.StoredPublish.Entry.Hash.ToArray(),
-            record.StoredPublish.Position);
-        Invariant.Holds(written == 1, $"key {record.Key} is already used.");
+        if (isStored)
+        {
+            session.SetMeta(ActorPrefix + name, "");
+        }
+        else
+        {
+            session.Run("DELETE FROM meta WHERE key = ?1", ActorPrefix + name);
+        }
     }
 
     private static ConsumerOffset Of(

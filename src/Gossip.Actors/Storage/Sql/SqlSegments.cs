@@ -76,6 +76,7 @@ internal static class SqlSegments
                 session.Run(
                     "UPDATE segments SET newest = newest + ?1 WHERE newest BETWEEN ?2 AND ?3",
                     leap.By, leap.First, leap.Last);
+                SqlPublishKeys.Follow(session, leap);
             }
 
             session.SetMeta("clock", $"{now}");

@@ -79,7 +79,24 @@ public abstract class SqlStore : IEntryStore
 
     public Task<StoredPublish?> FindKeyAsync(
         TopicId topic, PublishKey key, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlConsumers.FindKey(session, topic, key), stop);
+        _reads.ReadAsync(session => SqlPublishKeys.Find(session, topic, key), stop);
+
+    public async Task ExpireKeysAsync(long before, CancellationToken stop)
+    {
+        var hasMore = true;
+        while (hasMore)
+        {
+            hasMore = await Writer
+                .WithAsync((session, _) => SqlPublishKeys.Expire(session, before), stop)
+                .ConfigureAwait(false);
+        }
+    }
+
+    internal Task<string[]> ActorNamesAsync() => QueryAsync(SqlConsumers.ActorNames);
+
+    internal Task WriteActorNameAsync(string name, bool isStored) => Writer.DoAsync(
+        (session, _) => SqlConsumers.WriteActorName(session, name, isStored),
+        CancellationToken.None);
 
     public Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) =>

@@ -141,8 +141,24 @@ internal static class SqliteSchema
         CREATE INDEX extents_by_slot ON extents(log, seq, length);
         """;
 
+    /// <summary>See <see cref="SqlPublishKeys"/>. Older keys have no content and no time.</summary>
+    private const string KeyContents = """
+        ALTER TABLE keys ADD COLUMN content BLOB;
+        ALTER TABLE keys ADD COLUMN time INTEGER;
+        CREATE INDEX keys_by_time ON keys(time) WHERE time IS NOT NULL;
+        CREATE TABLE recovered_keys(
+            topic INTEGER NOT NULL, key TEXT NOT NULL, log INTEGER NOT NULL, seq INTEGER NOT NULL,
+            first INTEGER NOT NULL, count INTEGER NOT NULL, id BLOB NOT NULL,
+            position INTEGER NOT NULL, content BLOB, time INTEGER,
+            PRIMARY KEY(topic, key)) WITHOUT ROWID;
+        CREATE INDEX recovered_keys_by_time ON recovered_keys(time) WHERE time IS NOT NULL;
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
-        [First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents];
+    [
+        First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
+        KeyContents,
+    ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>
     public static bool HasExtents(SqliteSession session) =>

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Gossip.Actors;
+using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Host.Configuration;
@@ -67,6 +68,18 @@ internal static class ActorRows
                 _ => time.Saw(TimeSpan.FromMilliseconds(77))
                     || time.Saw(new GossipTimeoutOptions().ActorRetry),
                 _ => "");
+            return time.Saw(TimeSpan.FromMilliseconds(77)) ? "waits 77 ms" : "waits otherwise";
+        }),
+        new("times.key-recovery-timeout", "77 ms", "waits 77 ms", async s =>
+        {
+            // An identity that exists and an empty store: the node may have lost its disk.
+            var time = new Bench.RecordingTime();
+            using var signer = P256Signer.Generate();
+            await using var node = await GossipNode.StartAsync(
+                Bench.WithoutRounds(s).Options, new GossipDependencies { Signer = signer },
+                NullLoggerFactory.Instance, time, default);
+            await node.PublishAsync(
+                Cluster.Topic, [new Payload(new byte[1])], new() { Key = new("k") }, default);
             return time.Saw(TimeSpan.FromMilliseconds(77)) ? "waits 77 ms" : "waits otherwise";
         }),
     ];

@@ -13,6 +13,10 @@ internal static class RetentionRows
     public static readonly KeyRow[] All =
     [
         new("retention.keep", "100 s", "from #1024 on", s => Sweep(s.Options)),
+        new("retention.keep-keys", "100 s", "keys of 100 s expire", s =>
+            Effects(s.Options).OfType<Effect.ExpirePublishKeys>()
+                .Select(e => $"keys of {(Now + 60_000 - e.Before) / 1000} s expire")
+                .SingleOrDefault("all are kept")),
         new("retention.topic-bytes-max", "25 B", "from #1024 on", s => Sweep(s.Options)),
         new("retention.bytes-max", "15 B", "from #1024 on", s => Sweep(s.Options)),
         new("retention.grace", "2000 s", "all is kept", s => Sweep(s.Options with
@@ -36,10 +40,14 @@ internal static class RetentionRows
         return outbox.Drain();
     }
 
+    private static string Sweep(GossipOptions options) => Effects(options)
+        .OfType<Effect.Tell>().Select(t => t.Signal).OfType<Signal.Trim>()
+        .Select(t => $"from #{t.Floors.Single().Seq} on").SingleOrDefault("all is kept");
+
     /// <summary>
     /// Three segments of ten bytes: the first is old. A second look confirms the clock.
     /// </summary>
-    private static string Sweep(GossipOptions options)
+    private static Effect[] Effects(GossipOptions options)
     {
         var retention = new Retention(options);
         var log = new LogId(P256Signer.Generate().Self, 1, InvitationId.None);
@@ -51,8 +59,7 @@ internal static class RetentionRows
         passed = TimeSpan.FromMinutes(1);
         outbox.Drain();
         Look();
-        return outbox.Drain().OfType<Effect.Tell>().Select(t => t.Signal).OfType<Signal.Trim>()
-            .Select(t => $"from #{t.Floors.Single().Seq} on").SingleOrDefault("all is kept");
+        return outbox.Drain();
 
         void Look()
         {

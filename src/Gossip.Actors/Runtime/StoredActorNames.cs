@@ -1,0 +1,88 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Remembers the topic actors that have stored a state, an event or a publish key, and reports
+/// those that are no longer attached. All of that is stored under the actor's name, so an actor
+/// that was renamed starts from the first entry and publishes its output again.
+/// </summary>
+internal sealed class StoredActorNames(NodeCore node)
+{
+    /// <summary>The time that an application has to attach its actors after the start.</summary>
+    private static readonly TimeSpan AttachTime = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<string, bool> _recorded = new(StringComparer.Ordinal);
+
+    /// <summary>Stored actors that have not been attached since the start.</summary>
+    private readonly ConcurrentDictionary<string, bool> _absent = new(StringComparer.Ordinal);
+
+    private SqlStore? Store => node.Store as SqlStore;
+
+    /// <summary>Reads the names, and reports absent actors after a while.</summary>
+    public async Task BeginAsync(CancellationToken stopping)
+    {
+        foreach (var name in Store is { } store
+            ? await store.ActorNamesAsync().ConfigureAwait(false)
+            : [])
+        {
+            _absent[name] = _recorded[name] = true;
+        }
+
+        if (!_absent.IsEmpty)
+        {
+            _ = ReportLaterAsync(stopping);
+        }
+    }
+
+    public void NoteAttached(TopicActorRegistration actor) =>
+        _absent.TryRemove(NameOf(actor), out _);
+
+    /// <summary>Records an actor that stores something. The actor does not wait for it.</summary>
+    public void Record(TopicActorRegistration actor)
+    {
+        var name = NameOf(actor);
+        if (_recorded.TryAdd(name, true))
+        {
+            _ = WriteAsync(name, isStored: true);
+        }
+    }
+
+    /// <summary>Logs a warning for each absent actor, once: it may be gone on purpose.</summary>
+    public void ReportAbsent()
+    {
+        foreach (var name in _absent.Keys.Order(StringComparer.Ordinal))
+        {
+            if (_absent.TryRemove(name, out _))
+            {
+                node.Logger.ActorAbsent(name);
+                _ = WriteAsync(name, isStored: false);
+                _recorded.TryRemove(name, out _);
+            }
+        }
+    }
+
+    private static string NameOf(TopicActorRegistration actor) => $"{actor.Topic}/{actor.Name}";
+
+    private async Task ReportLaterAsync(CancellationToken stopping)
+    {
+        await Task.Delay(AttachTime, node.Time, stopping).ConfigureAwait(false);
+        ReportAbsent();
+    }
+
+    private async Task WriteAsync(string name, bool isStored)
+    {
+        try
+        {
+            await (Store?.WriteActorNameAsync(name, isStored) ?? Task.CompletedTask)
+                .ConfigureAwait(false);
+        }
+        catch (StoreException)
+        {
+            // The store reports its own faults. The actor's next write tries again.
+            _recorded.TryRemove(name, out _);
+        }
+    }
+}
