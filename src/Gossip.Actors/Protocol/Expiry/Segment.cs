@@ -16,11 +16,11 @@ public readonly record struct Segment(
     public bool CanGo { get; init; }
 
     /// <summary>The floor of a log that keeps nothing before the next segment.</summary>
-    public long FloorAbove => (Number + 1) * Header.FullClockEvery;
+    public long FloorAbove => (Number + 1) * SegmentLength.Slots;
 
     /// <summary>The highest slot up to this one where a floor may lie; 0 in the first segment.
     /// </summary>
-    public static long FloorAt(long seq) => NumberOf(seq) * Header.FullClockEvery;
+    public static long FloorAt(long seq) => NumberOf(seq) * SegmentLength.Slots;
 
-    public static long NumberOf(long seq) => seq / Header.FullClockEvery;
+    public static long NumberOf(long seq) => seq / SegmentLength.Slots;
 }

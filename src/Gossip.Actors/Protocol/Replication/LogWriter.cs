@@ -125,7 +125,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     /// </summary>
     private ImmutableArray<CausalDependency> ClockFor(long seq, VectorClock delivered)
     {
-        var isWhole = seq == 1 || seq % Header.FullClockEvery == 0;
+        var isWhole = seq == 1 || seq % SegmentLength.Slots == 0;
         var changed = delivered.Since(isWhole ? VectorClock.Zero : _written);
         _written = delivered;
         return topic.ClockOf(changed, Log!);
