@@ -42,12 +42,16 @@ public sealed partial class GossipNode
     {
         var id = IdOf(topic);
         var all = ImmutableArray.CreateBuilder<SubscriptionStatus>();
-        foreach (var (name, position) in await _node
+        foreach (var offset in await _node
             .AskAsync(store => store.ReadersAsync(id, stop))
             .ConfigureAwait(false))
         {
+            var (name, position) = offset;
             var lag = await CountAsync(topic, position, stop).ConfigureAwait(false);
-            all.Add(new(topic, name, position, lag, _node.Outputs.Readers.Of((id, name))));
+            all.Add(new(topic, name, position, lag, _node.Outputs.Readers.Of((id, name)))
+            {
+                AcknowledgedPayloads = offset.Payloads,
+            });
         }
 
         return all.DrainToImmutable();

@@ -9,7 +9,11 @@ namespace Gossip.Actors;
 /// State of a named subscription: position, number of unacknowledged entries, current reader.
 /// </summary>
 public sealed record SubscriptionStatus(
-    TopicName Topic, string Name, long Position, long Lag, SubscriptionReader? Reader = null);
+    TopicName Topic, string Name, long Position, long Lag, SubscriptionReader? Reader = null)
+{
+    /// <inheritdoc cref="Subscription.AcknowledgedPayloads"/>
+    public int AcknowledgedPayloads { get; init; }
+}
 
 /// <summary>Reader of a named subscription, and when it began.</summary>
 public sealed record SubscriptionReader(string Name, DateTimeOffset Since);
@@ -31,6 +35,7 @@ public sealed partial class Subscription
     private readonly string? _reader;
     private readonly SemaphoreSlim _writing = new(1);
     private long _position;
+    private volatile int _payloads;
 
     private Subscription(
         GossipNode node, NodeCore running, TopicId id, TopicName topic, string name,
@@ -43,6 +48,12 @@ public sealed partial class Subscription
 
     /// <summary>The last position that was acknowledged; 0 before the first.</summary>
     public long Position => Interlocked.Read(ref _position);
+
+    /// <summary>
+    /// How many payloads of the entry at the next position are acknowledged too. <see
+    /// cref="ReadAsync"/> returns that entry whole, and the reader skips these payloads.
+    /// </summary>
+    public int AcknowledgedPayloads => _payloads;
 
     /// <summary>How many entries after the acknowledged position can be read.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -95,16 +106,48 @@ public sealed partial class Subscription
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task AcknowledgeAsync(long position, CancellationToken stop) =>
-        MoveAsync(position, mayGoBack: false, stop);
+        MoveAsync(position, 0, mayGoBack: false, stop);
 
     /// <summary>Sets the position, forward or back; 0 is before the first entry.</summary>
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
     public Task ResetAsync(long position, CancellationToken stop) =>
-        MoveAsync(position, mayGoBack: true, stop);
+        MoveAsync(position, 0, mayGoBack: true, stop);
 
-    private async Task MoveAsync(long position, bool mayGoBack, CancellationToken stop)
+    /// <summary>
+    /// Sets the position to one payload of an entry, forward or back. The later payloads of that
+    /// entry remain unacknowledged.
+    /// </summary>
+    /// <param name="position">Position of the entry.</param>
+    /// <param name="index">Index of the last payload that is acknowledged, from 0.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    /// <exception cref="GossipException">
+    /// position-ahead, subscription-taken (by another reader), store-…, stopped.
+    /// </exception>
+    public async Task ResetAsync(long position, int index, CancellationToken stop)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(index);
+
+        // An entry that was erased, withdrawn or deleted has no payloads left to deliver.
+        var count = await _node.ReadAsync(Topic, position - 1, 1, stop).ConfigureAwait(false)
+            is [var next] && next.Position == position
+            ? next.Entry.Payloads.Length
+            : 0;
+        if (count > 0 && index >= count)
+        {
+            throw new GossipException(
+                "position-ahead",
+                $"The entry at position {position} has the payloads 0 to {count - 1}, "
+                + $"not {index}.");
+        }
+
+        var (whole, payloads) = index < count - 1 ? (position - 1, index + 1) : (position, 0);
+        await MoveAsync(whole, payloads, mayGoBack: true, stop).ConfigureAwait(false);
+    }
+
+    private async Task MoveAsync(
+        long position, int payloads, bool mayGoBack, CancellationToken stop)
     {
         await _node.CheckAsync(Topic, position, stop).ConfigureAwait(false);
         await _writing.WaitAsync(stop).ConfigureAwait(false);
@@ -119,7 +162,7 @@ public sealed partial class Subscription
 
             if (position > Position || mayGoBack)
             {
-                await WriteAsync(position, stop).ConfigureAwait(false);
+                await WriteAsync(position, payloads, stop).ConfigureAwait(false);
             }
         }
         finally
@@ -147,7 +190,7 @@ public sealed partial class Subscription
         var opened = new Subscription(node, running, id, topic, name, reader);
         if (!await opened.LoadAsync(stop).ConfigureAwait(false))
         {
-            await opened.WriteAsync(0, stop).ConfigureAwait(false);
+            await opened.WriteAsync(0, 0, stop).ConfigureAwait(false);
         }
 
         return opened;
@@ -162,13 +205,16 @@ public sealed partial class Subscription
         var record = await _running.AskAsync(store => store.FindReaderAsync(_id, Name, stop))
             .ConfigureAwait(false);
         Interlocked.Exchange(ref _position, record?.Position ?? 0);
+        _payloads = record?.Payloads ?? 0;
         return record is not null;
     }
 
-    private async Task WriteAsync(long position, CancellationToken stop)
+    private async Task WriteAsync(long position, int payloads, CancellationToken stop)
     {
-        await _running.DoAsync(store => store.WriteReaderAsync(_id, new(Name, position), stop))
+        var offset = new ConsumerOffset(Name, position) { Payloads = payloads };
+        await _running.DoAsync(store => store.WriteReaderAsync(_id, offset, stop))
             .ConfigureAwait(false);
         Interlocked.Exchange(ref _position, position);
+        _payloads = payloads;
     }
 }

@@ -109,7 +109,7 @@ internal sealed class NamedSubscriber(int node, TimeProvider time)
         await SubscriptionCursor.PutAsync(
             life.Client,
             SubscriptionCursor.Path(CrashSettings.Topic, Name),
-            new(position),
+            new(Cursor.AfterEntry(position)),
             life.Over);
         _acknowledged = position;
     }

@@ -35,7 +35,14 @@ public interface IConsumerStore
 /// The position that a named subscription acknowledged last, in this node's order of delivery; 0 is
 /// before the first entry.
 /// </summary>
-public sealed record ConsumerOffset(string Name, long Position);
+public sealed record ConsumerOffset(string Name, long Position)
+{
+    /// <summary>
+    /// How many payloads of the entry at the next position are acknowledged too. If a store does
+    /// not keep this, they are delivered again.
+    /// </summary>
+    public int Payloads { get; init; }
+}
 
 /// <summary>Tells whether a consumer can read again what it was given once.</summary>
 /// <param name="Id">Identifies this order of delivery; each store has its own.</param>

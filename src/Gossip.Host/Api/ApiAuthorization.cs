@@ -32,7 +32,7 @@ internal sealed class ApiAuthorization(
                 context.Features.Get<Connections.Open>()?.Trust();
             }
         }
-        else if (tokens is null || token?.Scopes.HasFlag(Scope.Read) == true)
+        else if (tokens is null || token?.Scopes.Admit(Scope.Read) == true)
         {
             context.Features.Set(new Caller(tokens, given));
         }
@@ -48,6 +48,17 @@ internal sealed class ApiAuthorization(
     /// </summary>
     public static Scope ScopesOf(HttpContext context) =>
         context.Features.Get<Caller>()?.Scopes ?? Scope.Open;
+
+    /// <summary>Refuses a caller that may only view: subscriptions belong to consumers.</summary>
+    public static void CheckConsumer(HttpContext context)
+    {
+        if (!ScopesOf(context).HasFlag(Scope.Read))
+        {
+            throw new ApiException(StatusCodes.Status403Forbidden, "scope-missing",
+                "A token with the scope view cannot use or move a named subscription. That needs "
+                + "the scope read.");
+        }
+    }
 
     /// <summary>
     /// Checks the token's scope. An unknown route needs any valid token, so that callers without
@@ -72,7 +83,7 @@ internal sealed class ApiAuthorization(
                     : "This node does not know that token: it was revoked, or is another node's.");
         }
 
-        if (need is { } scope && !token.Scopes.HasFlag(scope))
+        if (need is { } scope && !token.Scopes.Admit(scope))
         {
             throw refusals.Refuse(ApiLimit.Scope, StatusCodes.Status403Forbidden, "scope-missing",
                 $"Token '{token.Name}' has {Scopes.Show(token.Scopes)}; {context.Request.Method} "

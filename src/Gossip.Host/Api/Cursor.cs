@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text.Json.Serialization;
 
 namespace Gossip.Host.Api;
 
@@ -7,6 +8,7 @@ namespace Gossip.Host.Api;
 /// A reader's progress in a topic. <c>position</c>: through that whole entry;
 /// <c>position.index</c>: through that payload of it.
 /// </summary>
+[JsonConverter(typeof(CursorConverter))]
 internal readonly record struct Cursor(long Position, int Index)
 {
     public static readonly Cursor Start = AfterEntry(0);
@@ -14,9 +16,15 @@ internal readonly record struct Cursor(long Position, int Index)
     /// <summary>
     /// The position to read after, so that the rest of a half-read entry comes again.
     /// </summary>
-    public long After => Index == int.MaxValue ? Position : Position - 1;
+    public long After => IsWholeEntry ? Position : Position - 1;
+
+    public bool IsWholeEntry => Index == int.MaxValue;
 
     public static Cursor AfterEntry(long position) => new(position, int.MaxValue);
+
+    /// <summary>The cursor after an entry and some payloads of the next one.</summary>
+    public static Cursor Of(long position, int payloads) =>
+        payloads == 0 ? AfterEntry(position) : new(position + 1, payloads - 1);
 
     public bool Covers(long position, int index) =>
         position < Position || (position == Position && index <= Index);
@@ -37,7 +45,5 @@ internal readonly record struct Cursor(long Position, int Index)
         return cursor is not null;
     }
 
-    public override string ToString() => Index == int.MaxValue
-        ? $"{Position}"
-        : $"{Position}.{Index}";
+    public override string ToString() => IsWholeEntry ? $"{Position}" : $"{Position}.{Index}";
 }

@@ -2,7 +2,7 @@ namespace Gossip.Host.Api;
 
 /// <summary>
 /// Permissions of a token. No scope includes another: publish does not permit reading, and admin
-/// permits neither.
+/// permits neither. The exception is view, which is a part of read.
 /// </summary>
 [Flags]
 internal enum Scope
@@ -17,20 +17,30 @@ internal enum Scope
 
     /// <summary>Changes to the node: its topics, actors, peers, trust and key.</summary>
     Admin = 4,
+
+    /// <summary>As read, but cannot create, read as, move or take over a subscription.</summary>
+    View = 8,
 }
 
 /// <summary>Declares the scope that a route needs; a route without one is refused.</summary>
 internal static class Scopes
 {
-    public const string Names = "read, publish, admin";
+    public const string Names = "view, read, publish, admin";
 
-    private static readonly Scope[] All = [Scope.Read, Scope.Publish, Scope.Admin];
+    private static readonly Scope[] All = [Scope.View, Scope.Read, Scope.Publish, Scope.Admin];
 
     public static void Needs(this IEndpointConventionBuilder route, Scope scope) =>
         route.WithMetadata(new Need(scope));
 
     /// <summary>Scope that a route needs; null when it declares none.</summary>
     public static Scope? Of(Endpoint endpoint) => endpoint.Metadata.GetMetadata<Need>()?.Scope;
+
+    /// <summary>
+    /// Whether a token's scopes admit it to a route. The routes that change a subscription also
+    /// call <see cref="ApiAuthorization.CheckConsumer"/>.
+    /// </summary>
+    public static bool Admit(this Scope scopes, Scope need) =>
+        scopes.HasFlag(need) || (need == Scope.Read && scopes.HasFlag(Scope.View));
 
     /// <summary>Parses <c>read,publish</c>; null when empty or a name is unknown.</summary>
     public static Scope? Parse(string text)

@@ -47,14 +47,23 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
     private async Task StreamAsync(
         HttpContext context, TopicName topic, string name, Cursor? after)
     {
+        ApiAuthorization.CheckConsumer(context);
         var reader = (string?)context.Request.Query["reader"]
             ?? $"{context.Connection.RemoteIpAddress}:{context.Connection.RemotePort}";
         var subscription = await node.SubscribeAsync(topic, name, reader, context.RequestAborted);
         await subscription.WaitUntilFreeAsync(context.RequestAborted);
         using var watch = HalfOpen.Watch(context, time);
-        var start = after ?? Cursor.AfterEntry(subscription.Position);
-        await pump.RunAsync(context, $"from {start}",
-            subscription.ReadAsync, entry => Events(entry, after ?? Cursor.Start));
+        await pump.RunAsync(context, $"from {after ?? Stored()}",
+            subscription.ReadAsync, entry => Events(entry, SkippedOf(entry)));
+
+        // Not read in advance: the subscription loads its position again when reading begins.
+        Cursor Stored() => Cursor.Of(subscription.Position, subscription.AcknowledgedPayloads);
+
+        // An entry that was erased when half read still needs an event that can be acknowledged.
+        Cursor SkippedOf(DeliveredEntry entry) =>
+            after is { } seen && seen.Covers(Stored().Position, Stored().Index) ? seen
+            : entry.Entry.Payloads.IsEmpty ? Cursor.Start
+            : Stored();
     }
 
     internal static string Events(DeliveredEntry entry, Cursor after)

@@ -29,10 +29,11 @@ internal sealed class SubscriptionRoutes(GossipNode node)
         return Shape(all);
     }
 
-    /// <summary>Acknowledges all entries up to a position, or goes back to it.</summary>
+    /// <summary>Acknowledges everything up to a position or an event, or goes back to it.</summary>
     private async Task<SubscriptionShape> PutAsync(HttpContext context)
     {
         var (topic, stop) = (RequestParameters.Topic(context), context.RequestAborted);
+        ApiAuthorization.CheckConsumer(context);
         var asked = await RequestAsync(context);
         var subscription = await node.SubscribeAsync(
             topic, RequestParameters.LastSegment(context), asked?.Reader, stop);
@@ -41,14 +42,16 @@ internal sealed class SubscriptionRoutes(GossipNode node)
             subscription.TakeOver();
         }
 
-        if (asked?.Position is { } position)
+        if (asked?.Position is { } cursor)
         {
-            await subscription.ResetAsync(position, stop);
+            await (cursor.IsWholeEntry
+                ? subscription.ResetAsync(cursor.Position, stop)
+                : subscription.ResetAsync(cursor.Position, cursor.Index, stop));
         }
 
         return new(
             topic.Value, subscription.Name, subscription.Position,
-            await subscription.LagAsync(stop));
+            await subscription.LagAsync(stop), Payloads: subscription.AcknowledgedPayloads);
     }
 
     private async Task<SubscriptionShape> RemoveAsync(HttpContext context)
@@ -75,5 +78,6 @@ internal sealed class SubscriptionRoutes(GossipNode node)
 
     private static SubscriptionShape Shape(SubscriptionStatus subscription) => new(
         subscription.Topic.Value, subscription.Name, subscription.Position, subscription.Lag,
-        subscription.Reader?.Name, subscription.Reader?.Since.ToUnixTimeMilliseconds());
+        subscription.Reader?.Name, subscription.Reader?.Since.ToUnixTimeMilliseconds(),
+        subscription.AcknowledgedPayloads);
 }

@@ -5,12 +5,16 @@ namespace Gossip.Host.Api;
 
 /// <summary>
 /// A named subscription: its acknowledged position, how many entries are left to read, and its
-/// present reader since when.
+/// present reader since when. Payloads counts those of the next entry that are acknowledged too.
 /// </summary>
 internal sealed record SubscriptionShape(
     string Topic, string Name, long Position, long Lag,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Reader = null,
-    [property: JsonIgnore(Condition = WhenWritingNull)] long? Since = null);
+    [property: JsonIgnore(Condition = WhenWritingNull)] long? Since = null,
+    [property: JsonIgnore(Condition = WhenWritingDefault)] int Payloads = 0)
+{
+    public Cursor ToCursor() => Cursor.Of(Position, Payloads);
+}
 
 internal sealed record SubscriptionsShape(SubscriptionShape[] Subscriptions);
 
@@ -20,4 +24,4 @@ internal sealed record SubscriptionsShape(SubscriptionShape[] Subscriptions);
 /// </summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record SubscriptionRequestShape(
-    long? Position, string? Reader = null, bool TakeOver = false);
+    Cursor? Position, string? Reader = null, bool TakeOver = false);

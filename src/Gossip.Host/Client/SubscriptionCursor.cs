@@ -4,8 +4,8 @@ using Gossip.Host.Commands;
 namespace Gossip.Host.Client;
 
 /// <summary>
-/// The reader's side of a named subscription: acknowledges what has been written out. What is not
-/// acknowledged is delivered again.
+/// The reader's side of a named subscription: acknowledges what was taken from the output. What is
+/// not acknowledged is delivered again.
 /// </summary>
 /// <param name="topic">Name of the topic.</param>
 /// <param name="name">Name of the subscription.</param>
@@ -16,38 +16,48 @@ internal sealed class SubscriptionCursor(string topic, string name, bool takesOv
         $"gossip tail, process {Environment.ProcessId} on {Environment.MachineName}";
 
     private readonly string _path = Path(topic, name);
-    private long _written;
     private long _acknowledged;
-
-    /// <summary>Positions written out, and not acknowledged yet.</summary>
-    public long Behind => _written - _acknowledged;
 
     /// <summary>Path of the stream, which only one reader can read at a time.</summary>
     public string Stream => NodeClient.Path(
         topic, $"/stream?name={Uri.EscapeDataString(name)}&reader={Uri.EscapeDataString(Reader)}");
 
+    /// <summary>The number of items that were taken, and are not acknowledged yet.</summary>
+    public long Behind(TailOutput output) => output.TakenCount - _acknowledged;
+
     /// <summary>
     /// Opens the subscription and moves it to the position, if one is given. A new one begins
     /// before the first entry.
     /// </summary>
-    public async Task OpenAsync(NodeClient node, long? position, CancellationToken stop) =>
-        _written = _acknowledged =
-            (await PutAsync(node, _path, new(position, Reader, takesOver), stop)).Position;
+    public Task OpenAsync(NodeClient node, Cursor? position, CancellationToken stop) =>
+        MoveAsync(node, new(position, Reader, takesOver), stop);
 
-    /// <summary>Records that all payloads up to this position have been written out.</summary>
-    public void Write(long position) => _written = position;
-
-    /// <summary>
-    /// Acknowledges what was written out, unless the output pipe is closed: its content is lost.
-    /// </summary>
+    /// <summary>Acknowledges what the reader of the output has taken.</summary>
     /// <returns>How many entries are left to read.</returns>
-    public async Task<long> AcknowledgeAsync(NodeClient node, CancellationToken stop)
+    public async Task<long> AcknowledgeAsync(
+        NodeClient node, TailOutput output, CancellationToken stop)
     {
-        var position = _written;
-        var isNews = Behind > 0 && !OutputPipe.IsClosed;
-        var now = await PutAsync(node, _path, new(isNews ? position : null, Reader), stop);
-        _acknowledged = isNews ? position : _acknowledged;
+        var count = output.TakenCount;
+        var isNews = Behind(output) > 0 && !output.IsInDoubt;
+        var now = await MoveAsync(node, new(isNews ? output.Taken : null, Reader), stop);
+        _acknowledged = isNews ? count : _acknowledged;
         return now.Lag;
+    }
+
+    private async Task<SubscriptionShape> MoveAsync(
+        NodeClient node, SubscriptionRequestShape request, CancellationToken stop)
+    {
+        try
+        {
+            return await PutAsync(node, _path, request, stop);
+        }
+        catch (CommandException e) when (e.Code == "body-invalid"
+            && request.Position is { IsWholeEntry: false } inside)
+        {
+            // Nodes up to release 50a6274 store only whole entries.
+            return await PutAsync(
+                node, _path, request with { Position = Cursor.AfterEntry(inside.After) }, stop);
+        }
     }
 
     /// <summary>Creates or moves a subscription; without a position, only reads it.</summary>

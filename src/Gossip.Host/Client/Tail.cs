@@ -8,17 +8,30 @@ internal sealed record TailStart(Cursor? After);
 
 /// <summary>
 /// Prints a topic's payloads once each, in the node's order; a broken stream resumes after the last
-/// one printed. With a subscription the node stores the position, by whole entries: so the tail
-/// ends only between two entries.
+/// one printed. With a subscription the node stores how far the reader of the output has got, and
+/// a count ends the tail only between two entries.
 /// </summary>
 internal sealed class Tail(
     Func<NodeClient> connect, string topic, SubscriptionCursor? cursor, Terminal terminal,
     long count, TimeProvider time)
 {
-    /// <summary>Positions until an acknowledgement is due; when idle, it is sent at once.</summary>
+    /// <summary>Payloads until an acknowledgement is due; when idle, it is sent at once.</summary>
     private const int BehindMax = 1000;
 
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
+
+    /// <summary>Time between two checks of a pipe: a pipe does not signal that it was read.
+    /// </summary>
+    private static readonly TimeSpan PipeInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Time that a finished tail waits for a reader that has taken nothing. Such a reader may be
+    /// waiting for the tail to exit; one that has begun to read gets all the time it needs.
+    /// </summary>
+    private static readonly TimeSpan FirstReadTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly TailOutput _output =
+        new(terminal, cursor is null ? null : terminal.OpenPipe());
 
     private Cursor? _last;
     private long _printed;
@@ -65,7 +78,7 @@ internal sealed class Tail(
             return after ?? Cursor.Start;
         }
 
-        await cursor.OpenAsync(node, after?.After, stop);
+        await cursor.OpenAsync(node, after, stop);
         return after;
     }
 
@@ -112,13 +125,11 @@ internal sealed class Tail(
             while (!IsDone)
             {
                 next = items.MoveNextAsync().AsTask();
-                if (cursor is not null && (!next.IsCompleted || cursor.Behind > BehindMax))
+                if (cursor is not null
+                    && (!next.IsCompleted || cursor.Behind(_output) > BehindMax)
+                    && await AcknowledgeUntilAsync(node, next, mayEnd: !follows, stop))
                 {
-                    var left = await cursor.AcknowledgeAsync(node, stop);
-                    if (!follows && left == 0 && !next.IsCompleted)
-                    {
-                        return true;
-                    }
+                    return true;
                 }
 
                 if (!await next)
@@ -127,6 +138,11 @@ internal sealed class Tail(
                 }
 
                 Take(items.Current);
+            }
+
+            if (_output.HasUnread)
+            {
+                await AcknowledgeUntilAsync(node, next: null, mayEnd: true, stop);
             }
 
             return true;
@@ -147,6 +163,38 @@ internal sealed class Tail(
         }
     }
 
+    /// <summary>
+    /// Acknowledges lines as the reader takes them, until it has all or the next item arrives.
+    /// </summary>
+    /// <returns>Whether the tail may end, and has nothing more to do.</returns>
+    private async Task<bool> AcknowledgeUntilAsync(
+        NodeClient node, Task? next, bool mayEnd, CancellationToken stop)
+    {
+        var begun = time.GetTimestamp();
+        var left = await cursor!.AcknowledgeAsync(node, _output, stop);
+        while (_output.HasUnread && next is not { IsCompleted: true })
+        {
+            if (mayEnd && _output.IsUntouched && time.GetElapsedTime(begun) > FirstReadTimeout)
+            {
+                terminal.Note(
+                    $"nothing was read from the pipe for {FirstReadTimeout.TotalSeconds} s, so its "
+                    + "lines are not acknowledged and will be delivered again");
+                return true;
+            }
+
+            var pause = Task.Delay(PipeInterval, time, stop);
+            await Task.WhenAny(pause, next ?? pause);
+            stop.ThrowIfCancellationRequested();
+            _output.Refresh();
+            if (cursor.Behind(_output) > 0)
+            {
+                left = await cursor.AcknowledgeAsync(node, _output, stop);
+            }
+        }
+
+        return mayEnd && left == 0 && next is not { IsCompleted: true };
+    }
+
     private void Take(StreamShape item)
     {
         if (item.Missed is { } missed)
@@ -155,26 +203,19 @@ internal sealed class Tail(
                 + $"read; the oldest left is at position {missed.Oldest}");
         }
 
-        if (item.Of > 0)
-        {
-            terminal.Print(terminal.IsJson
-                ? ApiJson.Text(item)
-                : item.Data is { } text ? text : item.Base64!);
-            _printed++;
-        }
-
-        _last = new(item.Position, item.Index);
         _isInsideEntry = item.Index + 1 < item.Of;
-        if (!_isInsideEntry)
-        {
-            _last = Cursor.AfterEntry(item.Position);
-            cursor?.Write(item.Position);
-        }
+        _last = _isInsideEntry ? new(item.Position, item.Index) : Cursor.AfterEntry(item.Position);
+        var line = item.Of == 0 ? null
+            : terminal.IsJson ? ApiJson.Text(item)
+            : item.Data ?? item.Base64;
+        _output.Write(line, _last.Value);
+        _printed += line is null ? 0 : 1;
     }
 
     private async Task AcknowledgeLastAsync()
     {
-        if (cursor is null or { Behind: 0 })
+        _output.Refresh();
+        if (cursor is null || cursor.Behind(_output) == 0)
         {
             return;
         }
@@ -183,12 +224,12 @@ internal sealed class Tail(
         {
             using var late = new CancellationTokenSource(Grace, time);
             using var node = connect();
-            await cursor.AcknowledgeAsync(node, late.Token);
+            await cursor.AcknowledgeAsync(node, _output, late.Token);
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
         {
-            terminal.Note($"the last {cursor.Behind} positions could not be acknowledged: they "
-                + $"come again ({e.Message})");
+            terminal.Note($"the last {cursor.Behind(_output)} payloads could not be acknowledged: "
+                + $"they come again ({e.Message})");
         }
     }
 }

@@ -36,6 +36,13 @@ internal sealed class OutputPipe : IDisposable
 
     public void Dispose() => _closed.Cancel();
 
+    /// <summary>Waits for events of a file, or its end; returns the events that happened.</summary>
+    public static int Poll(int file, short events, int milliseconds)
+    {
+        var descriptor = new PollDescriptor { File = file, Asked = events };
+        return Native.Poll(ref descriptor, 1, milliseconds) > 0 ? descriptor.Happened : 0;
+    }
+
     private void Watch()
     {
         while (!_closed.IsCancellationRequested)
@@ -47,12 +54,8 @@ internal sealed class OutputPipe : IDisposable
         }
     }
 
-    private static bool IsClosedWithin(int milliseconds)
-    {
-        var descriptor = new PollDescriptor { File = StandardOutput };
-        return Native.Poll(ref descriptor, 1, milliseconds) > 0
-            && (descriptor.Happened & (Error | HungUp)) != 0;
-    }
+    private static bool IsClosedWithin(int milliseconds) =>
+        (Poll(StandardOutput, 0, milliseconds) & (Error | HungUp)) != 0;
 
     [StructLayout(LayoutKind.Sequential)]
     private struct PollDescriptor

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Gossip.Actors.Diagnostics;
 using Gossip.Host.Api;
 using Gossip.Host.Client;
@@ -31,7 +30,7 @@ internal static class SubscriptionCommand
                 ? NodeClient.Path(name, "/subscriptions")
                 : "/subscriptions"),
             (answer, call) => call.Terminal.Table(answer.Subscriptions,
-                ("TOPIC", s => s.Topic), ("NAME", s => s.Name), ("POSITION", s => s.Position),
+                ("TOPIC", s => s.Topic), ("NAME", s => s.Name), ("POSITION", s => s.ToCursor()),
                 ("LAG", s => s.Lag),
                 ("READER", s => s is { Reader: { } reader, Since: { } since }
                     ? $"{reader} since {Terminal.Time(since)}"
@@ -40,7 +39,8 @@ internal static class SubscriptionCommand
 
     private static Command Reset()
     {
-        var position = Argument("POSITION", "It goes on after this one: a number, start or now.");
+        var position = Argument(
+            "POSITION", "It goes on after this one: a number, an event's id, start or now.");
         return One("reset",
             "Moves a named subscription: what lies after POSITION comes (again). Refused while "
             + "somebody reads it.",
@@ -49,8 +49,8 @@ internal static class SubscriptionCommand
                 SubscriptionCursor.Put(SubscriptionCursor.Path(found.Topic, found.Name), new(
                     await ToAsync(call, call.Result.GetValue(position)!, found.Topic), Reader)),
                 moved => call.Terminal.Print(
-                    $"'{moved.Name}' of '{moved.Topic}' goes on after {moved.Position} "
-                    + $"(was {found.Position}); {moved.Lag} to come")));
+                    $"'{moved.Name}' of '{moved.Topic}' goes on after {moved.ToCursor()} "
+                    + $"(was {found.ToCursor()}); {moved.Lag} to come")));
     }
 
     private static Command Remove() => One("remove",
@@ -58,7 +58,7 @@ internal static class SubscriptionCommand
         (call, found) => call.ShowAsync<SubscriptionShape>(
             new(HttpMethod.Delete, SubscriptionCursor.Path(found.Topic, found.Name)),
             _ => call.Terminal.Print($"'{found.Name}' of '{found.Topic}' is forgotten (it stood "
-                + $"at {found.Position})")));
+                + $"at {found.ToCursor()})")));
 
     /// <summary>
     /// Command for an existing subscription: a misspelt name must not create another.
@@ -93,14 +93,13 @@ internal static class SubscriptionCommand
                     "gossip tail", [topic], ShellCommand.Option("--name", name) + call.Again));
     }
 
-    private static async Task<long> ToAsync(ClientCall call, string text, string topic) =>
+    private static async Task<Cursor> ToAsync(ClientCall call, string text, string topic) =>
         text switch
         {
-            "start" => 0,
-            "now" => (await call.Node.GetAsync(
-                NodeClient.Path(topic), ApiJson.Shared.TopicShape, call.Stop)).Position,
-            _ when long.TryParse(
-                text, NumberStyles.None, CultureInfo.InvariantCulture, out var at) => at,
+            "start" => Cursor.Start,
+            "now" => Cursor.AfterEntry((await call.Node.GetAsync(
+                NodeClient.Path(topic), ApiJson.Shared.TopicShape, call.Stop)).Position),
+            _ when Cursor.TryParse(text, out var cursor) => cursor.Value,
             _ => throw CommandException.Usage($"Position '{text}': a number, start or now."),
         };
 }

@@ -15,9 +15,9 @@ internal static class TailCommand
             "After position N of this node, from the first, or only what comes. Default: start; "
             + "with --name: where that subscription stands.");
         var name = Option<string?>("--name", "NAME",
-            "As a named subscription: the node remembers what was written out, and next time it "
-            + "goes on there; with --from it moves there first. One reader at a time. See: gossip "
-            + "subscription list.");
+            "As a named subscription: the node remembers what was written out or, for a pipe on "
+            + "Linux, what its reader has taken, and next time it goes on there; with --from it "
+            + "moves there first. One reader at a time. See: gossip subscription list.");
         var takeOver = Flag("--take-over",
             "With --name: end another reader of that subscription, instead of being refused while "
             + "it reads.");
@@ -25,8 +25,8 @@ internal static class TailCommand
             "Go on with what comes, also after the node restarts (default).", true);
         var noFollow = Flag("--no-follow", "End at the last one.");
         var count = Option<long?>("--count", "N",
-            "End after so many payloads; with --name after the entry that holds the last of them, "
-            + "because positions are those of entries.").Check(EventsCommand.AtLeastOne);
+            "End after so many payloads; with --name after the entry that holds the last of them.")
+            .Check(EventsCommand.AtLeastOne);
         return new Command("tail",
             "Prints payloads as lines: text as it is, other bytes as base64 (with --json the field "
             + "base64 instead of data). A topic that the node does not carry yet is joined.\n\n"

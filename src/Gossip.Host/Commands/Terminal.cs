@@ -28,6 +28,9 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
     /// <summary>Whether standard output is a terminal, and not a file or a pipe.</summary>
     public bool IsScreen { get; init; }
 
+    /// <summary>Opens standard output as a pipe that is counted; null if it is not one.</summary>
+    public Func<CountedPipe?> OpenPipe { get; init; } = () => null;
+
     /// <summary>Whether a line on standard error may be rewritten in place.</summary>
     public static bool IsLive => !Console.IsErrorRedirected;
 
@@ -35,6 +38,9 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
         StandardStream.IsClosed(StandardStream.Output) ? null : Console.Out, Console.Error, isJson)
     {
         IsScreen = !Console.IsOutputRedirected,
+        OpenPipe = () => StandardStream.IsClosed(StandardStream.Output)
+            ? null
+            : CountedPipe.Open(StandardStream.Output),
     };
 
     /// <exception cref="CommandException">Standard output cannot be written.</exception>
@@ -51,11 +57,12 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
         }
         catch (Exception e) when (IsUnwritable(e))
         {
-            var why = (e.InnerException ?? e).Message;
-            throw CommandException.Failed(
-                Unwritable, $"Standard output cannot be written: {why}.");
+            throw CannotWrite((e.InnerException ?? e).Message);
         }
     }
+
+    public static CommandException CannotWrite(string why) =>
+        CommandException.Failed(Unwritable, $"Standard output cannot be written: {why}.");
 
     public void Print(ReadOnlySpan<byte> utf8) => Print(Encoding.UTF8.GetString(utf8));
 

@@ -23,7 +23,8 @@ internal static class TokenCommand
     {
         var tokens = Tokens();
         var scope = Option<string>("--scope", "SCOPE,…",
-            $"What it may do: {Scopes.Names}. Each stands alone.");
+            $"What it may do: {Scopes.Names}. Each stands alone. view only looks; read can also "
+            + "use, move and take over every named subscription.");
         scope.Required = true;
         var name = Option<string?>("--name", "NAME",
             "What it is called in the file and in refusals; never secret. Default: the next free "

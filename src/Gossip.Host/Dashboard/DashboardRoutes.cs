@@ -35,7 +35,7 @@ internal sealed class DashboardRoutes(
         await foreach (var view in _feed.ReadAsync(stop))
         {
             var scopes = ApiAuthorization.ScopesOf(context);
-            if (!scopes.HasFlag(Scope.Read))
+            if (!scopes.Admit(Scope.Read))
             {
                 yield break;
             }

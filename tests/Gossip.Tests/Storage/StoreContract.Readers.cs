@@ -83,6 +83,20 @@ public abstract partial class StoreContract
 
     [StoreFact]
     [Row("G13")]
+    public async Task A_position_inside_an_entry_is_kept_and_replaced()
+    {
+        var inside = new ConsumerOffset("zoo", 1) { Payloads = 3 };
+        await Store.WriteReaderAsync(Id, inside, Go);
+
+        Store = await ReopenAsync(Store);
+        Assert.Equal(inside, await Store.FindReaderAsync(Id, "zoo", Go));
+
+        await Store.WriteReaderAsync(Id, new("zoo", 2), Go);
+        Assert.Equal(new ConsumerOffset("zoo", 2), await Store.FindReaderAsync(Id, "zoo", Go));
+    }
+
+    [StoreFact]
+    [Row("G13")]
     public async Task Readers_are_kept_by_name_and_replaced()
     {
         await Store.WriteReaderAsync(Id, new("zoo", 1), Go);

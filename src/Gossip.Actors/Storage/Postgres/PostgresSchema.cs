@@ -86,7 +86,11 @@ internal static class PostgresSchema
         CREATE INDEX recovered_keys_by_time ON recovered_keys(time) WHERE time IS NOT NULL;
         """;
 
-    private static readonly string[] Migrations = [First, KeyContents];
+    /// <summary>See <see cref="ConsumerOffset.Payloads"/>.</summary>
+    private const string AcknowledgedPayloads =
+        "ALTER TABLE subscriptions ADD COLUMN payloads integer NOT NULL DEFAULT 0";
+
+    private static readonly string[] Migrations = [First, KeyContents, AcknowledgedPayloads];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>
     public static void Migrate(PostgresWriterSession session, string database) =>

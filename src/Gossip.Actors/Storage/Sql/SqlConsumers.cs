@@ -10,7 +10,8 @@ internal static class SqlConsumers
     private const string ActorPrefix = "actor:";
 
     private const string Query =
-        $"SELECT name, position FROM subscriptions WHERE topic = {SqlQueries.TopicNumber}";
+        "SELECT name, position, payloads FROM subscriptions "
+        + $"WHERE topic = {SqlQueries.TopicNumber}";
 
     public static ImmutableArray<ConsumerOffset> Read(SqlSession session, TopicId topic) =>
         [.. session.Rows($"{Query} ORDER BY name", topic.Hash.ToArray()).Select(Of)];
@@ -22,9 +23,10 @@ internal static class SqlConsumers
 
     public static void Write(SqlSession session, SqlTopic topic, ConsumerOffset reader) =>
         session.Run(
-            "INSERT INTO subscriptions(topic, name, position) VALUES(?1, ?2, ?3) "
-            + "ON CONFLICT(topic, name) DO UPDATE SET position = excluded.position",
-            topic.Number, reader.Name, reader.Position);
+            "INSERT INTO subscriptions(topic, name, position, payloads) VALUES(?1, ?2, ?3, ?4) "
+            + "ON CONFLICT(topic, name) DO UPDATE SET position = excluded.position, "
+            + "payloads = excluded.payloads",
+            topic.Number, reader.Name, reader.Position, reader.Payloads);
 
     public static void Remove(SqlSession session, TopicId topic, string name) => session.Run(
         $"DELETE FROM subscriptions WHERE topic = {SqlQueries.TopicNumber} AND name = ?2",
@@ -83,6 +85,6 @@ internal static class SqlConsumers
         }
     }
 
-    private static ConsumerOffset Of(
-        DbDataReader row) => new(row.GetString(0), row.GetInt64(1));
+    private static ConsumerOffset Of(DbDataReader row) =>
+        new(row.GetString(0), row.GetInt64(1)) { Payloads = row.GetInt32(2) };
 }

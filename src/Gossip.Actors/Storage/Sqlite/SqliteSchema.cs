@@ -154,10 +154,14 @@ internal static class SqliteSchema
         CREATE INDEX recovered_keys_by_time ON recovered_keys(time) WHERE time IS NOT NULL;
         """;
 
+    /// <summary>See <see cref="ConsumerOffset.Payloads"/>.</summary>
+    private const string AcknowledgedPayloads =
+        "ALTER TABLE subscriptions ADD COLUMN payloads INTEGER NOT NULL DEFAULT 0";
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
-        KeyContents,
+        KeyContents, AcknowledgedPayloads,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

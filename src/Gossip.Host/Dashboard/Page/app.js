@@ -96,7 +96,7 @@ function refused({ error, message }) {
   headline({
     state: 'away',
     title: asks ?? 'This token may not look.',
-    detail: asks ? 'Whoever runs the node makes one: gossip token create --scope read' : message,
+    detail: asks ? 'Whoever runs the node makes one: gossip token create --scope view' : message,
   });
 }
 

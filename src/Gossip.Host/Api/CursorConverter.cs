@@ -1,0 +1,43 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace Gossip.Host.Api;
+
+/// <summary>
+/// Converts a cursor in JSON: a number for a whole entry, or the id of an event as a string. An id
+/// without quotes is read by its digits, because <c>1.10</c> and <c>1.1</c> are different ids.
+/// </summary>
+internal sealed class CursorConverter : JsonConverter<Cursor>
+{
+    public override Cursor Read(
+        ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+    {
+        if (reader.TokenType == JsonTokenType.Number && reader.TryGetInt64(out var position))
+        {
+            return Cursor.AfterEntry(position);
+        }
+
+        var text = reader.TokenType switch
+        {
+            JsonTokenType.String => reader.GetString()!,
+            JsonTokenType.Number => Encoding.UTF8.GetString(reader.ValueSpan),
+            _ => "",
+        };
+        return Cursor.TryParse(text, out var cursor)
+            ? cursor.Value
+            : throw new JsonException("A position is a number, or an event's id such as \"17.0\".");
+    }
+
+    public override void Write(Utf8JsonWriter writer, Cursor value, JsonSerializerOptions options)
+    {
+        if (value.IsWholeEntry)
+        {
+            writer.WriteNumberValue(value.Position);
+        }
+        else
+        {
+            writer.WriteStringValue(value.ToString());
+        }
+    }
+}
