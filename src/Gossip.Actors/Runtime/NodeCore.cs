@@ -342,9 +342,9 @@ internal sealed partial class NodeCore : IAsyncDisposable
     private async Task CarryAllAsync(CancellationToken stop)
     {
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
-        _keyRecovery.Begin(
-            isRestored: Store is SqlStore { MovedReason: not null },
-            isReplaced: remembered.IsEmpty && !_ground.HasNewKey);
+        await _keyRecovery
+            .BeginAsync(remembered.IsEmpty && !_ground.HasNewKey, _effectRunner.Stopping)
+            .ConfigureAwait(false);
         var known = remembered.ToHashSet();
         var configured = Labels.ToJoin(remembered);
         TopicRef[] all = [.. remembered.Concat(configured).Concat(Trust.Topics).Distinct()];

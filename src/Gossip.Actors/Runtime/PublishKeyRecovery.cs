@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -27,10 +28,13 @@ internal sealed class PublishKeyRecovery(NodeCore node)
     private TimeSpan? _peersExpectedUntil;
 
     /// <summary>Call this method before the first publish.</summary>
-    /// <param name="isRestored">Whether the store may be an earlier copy.</param>
     /// <param name="isReplaced">Whether the store is new while the identity is not.</param>
-    public void Begin(bool isRestored, bool isReplaced)
+    /// <param name="stopping">Cancelled when the node stops.</param>
+    public async Task BeginAsync(bool isReplaced, CancellationToken stopping)
     {
+        var isRestored = node.Store is SqlStore store
+            && await IsRestoredAsync(store, stopping).ConfigureAwait(false);
+
         // A first start with a prepared identity looks like a replaced store, and must not be slow.
         var expectsPeers = isRestored
             && (node.Options.Listen is not null || node.Options.Bootstrap.Count > 0);
@@ -51,6 +55,34 @@ internal sealed class PublishKeyRecovery(NodeCore node)
         {
             await _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id))).Value
                 .WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// A store reports a restore only when it is first opened. A mark keeps that knowledge through
+    /// restarts, until the node has run for as long as a topic can wait.
+    /// </summary>
+    private async Task<bool> IsRestoredAsync(SqlStore store, CancellationToken stopping)
+    {
+        if (store.MovedReason is not null)
+        {
+            // A node on a full disk must still start.
+            await store.SetRecoveringKeysAsync(true)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        else if (!await store.IsRecoveringKeysAsync().ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        _ = EndLaterAsync();
+        return true;
+
+        // If this fails, the next run of the node removes the mark.
+        async Task EndLaterAsync()
+        {
+            await Task.Delay(TimeoutsMax * _timeout, node.Time, stopping).ConfigureAwait(false);
+            await store.SetRecoveringKeysAsync(false).ConfigureAwait(false);
         }
     }
 

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Nodes;
@@ -45,6 +46,9 @@ public sealed class KeyRecoveryTests : IAsyncLifetime, IDisposable
         await _cluster.StopAsync(peer);
         Directory.Delete(_cluster.DirectoryOf("a"), recursive: true);
         GossipBackup.Restore(backup, _cluster.DirectoryOf("a"), null, Go);
+
+        // Only the first start detects the restore.
+        await _cluster.StopAsync(await _cluster.StartAsync("a", Patient));
 
         // The actor has its first entry, and the client retries, before any peer is connected.
         node = await _cluster.StartAsync("a", Patient);
@@ -97,6 +101,21 @@ public sealed class KeyRecoveryTests : IAsyncLifetime, IDisposable
         await PublishAsync(node, "order-17", "two");
 
         Assert.Single(_warnings.With("topic news has not caught up"));
+    }
+
+    [Fact]
+    public async Task The_mark_of_a_restore_is_removed_after_the_longest_wait()
+    {
+        await using var store = await SqliteStore.OpenAsync(
+            Directory.CreateDirectory(_cluster.DirectoryOf("store")).FullName, Go);
+        await store.SetRecoveringKeysAsync(true);
+        Assert.True(await store.IsRecoveringKeysAsync());
+
+        var node = await _cluster.StartAsync(
+            "a", o => WithTimeout(o, TimeSpan.FromMilliseconds(1)), store);
+
+        await Cluster.UntilAsync(async () => !await store.IsRecoveringKeysAsync(), () => "marked");
+        await _cluster.StopAsync(node);
     }
 
     [Fact]

@@ -10,6 +10,9 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal static class SqlPublishKeys
 {
+    /// <summary>The row of <c>meta</c> that is set while keys may still come back.</summary>
+    public const string RecoveryMark = "recovering-keys";
+
     /// <summary>Keys that one statement deletes, so that commits wait only briefly.</summary>
     private const int ExpiredMax = 10_000;
 

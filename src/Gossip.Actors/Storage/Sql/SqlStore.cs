@@ -92,6 +92,13 @@ public abstract class SqlStore : IEntryStore
         }
     }
 
+    internal Task<bool> IsRecoveringKeysAsync() =>
+        QueryAsync(session => session.GetMeta(SqlPublishKeys.RecoveryMark) is not null);
+
+    internal Task SetRecoveringKeysAsync(bool isRecovering) => Writer.DoAsync(
+        (session, _) => session.SetMeta(SqlPublishKeys.RecoveryMark, isRecovering ? "" : null),
+        CancellationToken.None);
+
     internal Task<string[]> ActorNamesAsync() => QueryAsync(SqlConsumers.ActorNames);
 
     internal Task WriteActorNameAsync(string name, bool isStored) => Writer.DoAsync(
