@@ -82,14 +82,25 @@ public abstract record GossipMessage
 
         /// <summary>Whether the sender answers an <see cref="EntryQuery"/>.</summary>
         public bool TracesEntries { get; init; }
+
+        /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
+        internal long Time { get; init; }
     }
 
     /// <summary>Last message of a connection that ends in order.</summary>
     public sealed record Goodbye(GoodbyeCode Code, string Reason) : GossipMessage;
 
-    public sealed record Ping(ulong Token) : GossipMessage;
+    public sealed record Ping(ulong Token) : GossipMessage
+    {
+        /// <inheritdoc cref="Hello.Time"/>
+        internal long Time { get; init; }
+    }
 
-    public sealed record Pong(ulong Token) : GossipMessage;
+    public sealed record Pong(ulong Token) : GossipMessage
+    {
+        /// <inheritdoc cref="Hello.Time"/>
+        internal long Time { get; init; }
+    }
 
     /// <summary>The sender carries this topic and will take its entries.</summary>
     public sealed record Subscribe(TopicToken Token) : GossipMessage;

@@ -176,6 +176,12 @@ public sealed record PeerView(
     /// <summary>Name of the region that the peer says it is in; empty for none.</summary>
     public string Region { get; init; } = "";
 
+    /// <summary>
+    /// Milliseconds by which the peer's clock is ahead of this node's; negative if it is behind.
+    /// Null while the peer is not connected, and for a release that does not send its time.
+    /// </summary>
+    public long? ClockOffset { get; init; }
+
     /// <summary>This node's trust in the peer, and the reason.</summary>
     public PeerReputation Reputation { get; init; } = PeerReputation.Unknown;
 

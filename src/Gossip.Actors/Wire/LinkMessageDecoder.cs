@@ -78,6 +78,7 @@ internal static class LinkMessageDecoder
                     $"A peer takes frames of {WireLimits.FrameBytesMin} bytes at least, "
                     + $"not {frameBytesMax}."))
         {
+            Time = TimeIn(body, Proto.Hello.TimeMsFieldNumber),
             TakesCompressed = takesCompressed,
             TakesMaskedHashes = takesMaskedHashes,
             TakesKeyedRounds = takesKeyedRounds,
@@ -117,6 +118,25 @@ internal static class LinkMessageDecoder
                 ? (GoodbyeCode)code
                 : GoodbyeCode.None,
             Text(reason, WireLimits.ReasonBytesMax));
+    }
+
+    public static GossipMessage.Ping Ping(ReadOnlyMemory<byte> body) =>
+        new(Token(body)) { Time = TimeIn(body, Proto.Ping.TimeMsFieldNumber) };
+
+    public static GossipMessage.Pong Pong(ReadOnlyMemory<byte> body) =>
+        new(Token(body)) { Time = TimeIn(body, Proto.Pong.TimeMsFieldNumber) };
+
+    /// <summary>Reads the sender's time. One that is no date counts as not given.</summary>
+    private static long TimeIn(ReadOnlyMemory<byte> body, int field)
+    {
+        var time = 0UL;
+        var reader = new ProtobufReader(body);
+        while (reader.Next())
+        {
+            time = reader.Field == field ? reader.Varint : time;
+        }
+
+        return time <= ProtocolLimits.TimeMax ? (long)time : 0;
     }
 
     /// <summary>Reads the number in a ping or a pong.</summary>

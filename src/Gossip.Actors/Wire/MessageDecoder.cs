@@ -85,8 +85,8 @@ internal sealed class MessageDecoder(
         {
             Field.Hello => LinkMessageDecoder.Hello(body),
             Field.Goodbye => LinkMessageDecoder.Goodbye(body),
-            Field.Ping => new GossipMessage.Ping(LinkMessageDecoder.Token(body)),
-            Field.Pong => new GossipMessage.Pong(LinkMessageDecoder.Token(body)),
+            Field.Ping => LinkMessageDecoder.Ping(body),
+            Field.Pong => LinkMessageDecoder.Pong(body),
             Field.Subscribe => new GossipMessage.Subscribe(LinkMessageDecoder.Topic(body)),
             Field.Unsubscribe => new GossipMessage.Unsubscribe(LinkMessageDecoder.Topic(body)),
             Field.Announcement => Announcement(body),

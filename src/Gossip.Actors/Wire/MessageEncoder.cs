@@ -58,8 +58,10 @@ internal static class MessageEncoder
     {
         GossipMessage.Hello hello => new Proto.Frame { Hello = Of(hello) },
         GossipMessage.Goodbye goodbye => new Proto.Frame { Goodbye = Of(goodbye) },
-        GossipMessage.Ping(var token) => new Proto.Frame { Ping = new() { Token = token } },
-        GossipMessage.Pong(var token) => new Proto.Frame { Pong = new() { Token = token } },
+        GossipMessage.Ping ping =>
+            new Proto.Frame { Ping = new() { Token = ping.Token, TimeMs = (ulong)ping.Time } },
+        GossipMessage.Pong pong =>
+            new Proto.Frame { Pong = new() { Token = pong.Token, TimeMs = (ulong)pong.Time } },
         GossipMessage.Subscribe(var token) => new Proto.Frame
         {
             Subscribe = new() { Topic = EntryFormat.ToBytes(token.Hash) },
@@ -100,6 +102,7 @@ internal static class MessageEncoder
         Network = ByteString.CopyFromUtf8(hello.Network),
         Key = ByteString.CopyFrom(hello.From.Key),
         Instance = hello.Instance,
+        TimeMs = (ulong)hello.Time,
         Nonce = EntryFormat.ToBytes(hello.Nonce.Value),
         ListenAddress = ByteString.CopyFromUtf8(hello.ListenAddress),
         FrameBytesMax = (uint)hello.FrameBytesMax,

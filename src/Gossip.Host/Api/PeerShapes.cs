@@ -6,17 +6,18 @@ namespace Gossip.Host.Api;
 /// <summary>
 /// A peer: state of the connection, reputation, cluster membership (null: not a member), and
 /// the region that it says it is in (null: none).
-/// Standing is good, quarantined, banned or blocked; times are Unix milliseconds.
+/// Standing is good, quarantined, banned or blocked; times are Unix milliseconds. ClockOffset is
+/// the number of milliseconds by which its clock is ahead (null: unknown).
 /// </summary>
 internal sealed record PeerShape(
     string? Did, string Address, string State, long LastSeen, int Attempts, int Successes,
     string? LastError, ReputationShape Reputation, ClusterMemberView? Member,
-    string? Region)
+    string? Region, long? ClockOffset = null)
 {
     public static PeerShape Of(PeerView peer) => new(
         peer.Did, peer.Address, peer.State, peer.LastSeen, peer.Attempts, peer.Successes,
         peer.LastError, Of(peer.Reputation), peer.Member,
-        peer.Region.Length > 0 ? peer.Region : null);
+        peer.Region.Length > 0 ? peer.Region : null, peer.ClockOffset);
 
     public static ReputationShape Of(PeerReputation reputation) => new(
         ApiJson.NameOf(reputation.Level),

@@ -51,6 +51,7 @@ internal static class DoctorCommand
                 .DefaultIfEmpty(new("configuration", FindingLevel.Ok, "It is valid.")),
             .. StorageCheck.Run(settings.Options.DataDirectory),
             .. ClockCheck.Run(time),
+            .. await PeerClockCheck.RunAsync(settings.Options.DataDirectory, stop),
             .. node is null ? NetworkCheck.OwnPorts(settings) : [node],
             .. await NetworkCheck.BootstrapAsync(settings, time, stop),
         ];

@@ -15,7 +15,8 @@ internal static class PeersCommand
         + "what the Akka cluster says of it, and what the node holds against it. The node connects "
         + "to its peers by itself. The cluster's list may follow later: nobody joins or leaves it "
         + "while one of its members is unreachable. Nothing is asked of a quarantined peer while "
-        + "there are others; with a banned or a blocked one there is no link.\n\n"
+        + "there are others; with a banned or a blocked one there is no link. CLOCK shows how "
+        + "far the peer's clock is ahead of this node's (+) or behind it (-).\n\n"
         + ExitCode.Explanation)
     {
         Remove(),
@@ -34,7 +35,7 @@ internal static class PeersCommand
         call.Terminal.Table(answer.Peers,
             ("STATE", p => p.State), ("SINCE", SinceOf), ("CLUSTER", ClusterOf),
             ("REGION", p => p.Region ?? "-"), ("ADDRESS", p => p.Address),
-            ("TRIES", p => p.Attempts), ("OK", p => p.Successes),
+            ("TRIES", p => p.Attempts), ("OK", p => p.Successes), ("CLOCK", OffsetOf),
             ("STANDING", p => p.Reputation.Standing), ("SCORE", p => $"{p.Reputation.Score:0.#}"),
             ("DID", p => p.Did ?? "not known yet"), ("LAST ERROR", p => p.LastError));
         foreach (var peer in answer.Peers.Where(p => p.Reputation.Standing != "good"))
@@ -60,6 +61,21 @@ internal static class PeersCommand
     /// <summary>Time of the last connection, or since when the cluster misses the peer.</summary>
     private static string SinceOf(PeerShape peer) => Terminal.Time(
         peer.LastSeen != 0 ? peer.LastSeen : peer.Member?.GoneSince ?? 0);
+
+    /// <summary>Formats how far the peer's clock is ahead of the node's, or behind it.</summary>
+    internal static string OffsetOf(PeerShape peer)
+    {
+        var (unit, milliseconds) = Math.Abs(peer.ClockOffset ?? 0) switch
+        {
+            < 120_000 => ("s", 1000.0),
+            < 7_200_000 => ("min", 60_000.0),
+            < 172_800_000 => ("h", 3_600_000.0),
+            _ => ("d", 86_400_000.0),
+        };
+        return peer.ClockOffset is { } offset
+            ? $"{(long)Math.Round(offset / milliseconds):+0;-0;0}{unit}"
+            : "-";
+    }
 
     private static string ClusterOf(PeerShape peer) => peer.Member switch
     {

@@ -11,18 +11,20 @@ internal static class NodeCheck
 {
     private const string Name = "node";
 
+    /// <summary>Returns a client for the node's API; null when no node has left its address.
+    /// </summary>
+    public static async Task<NodeClient?> ConnectAsync(string? directory, CancellationToken stop) =>
+        await AddressAsync(directory, stop) is { } address ? ClientOf(address) : null;
+
     /// <summary>Null when no node runs there.</summary>
     public static async Task<Finding?> RunAsync(string? directory, CancellationToken stop)
     {
-        var file = Path.Combine(directory ?? "", Settings.ApiAddressFile);
-        if (directory is null || !File.Exists(file))
+        if (await AddressAsync(directory, stop) is not { } address)
         {
             return null;
         }
 
-        var address = (await File.ReadAllTextAsync(file, stop)).Trim();
-        using var node = new NodeClient(new ApiEndpoint(
-            address, null, Environment.GetEnvironmentVariable(ClientOptions.AuthorityVariable)));
+        using var node = ClientOf(address);
         try
         {
             using var response = await node.OpenAsync(new(HttpMethod.Get, "/readyz"), stop);
@@ -42,4 +44,15 @@ internal static class NodeCheck
             return new(Name, FindingLevel.Warning, $"It runs, but does not tell more: {e.Message}");
         }
     }
+
+    private static async Task<string?> AddressAsync(string? directory, CancellationToken stop)
+    {
+        var file = Path.Combine(directory ?? "", Settings.ApiAddressFile);
+        return directory is not null && File.Exists(file)
+            ? (await File.ReadAllTextAsync(file, stop)).Trim()
+            : null;
+    }
+
+    private static NodeClient ClientOf(string address) => new(new ApiEndpoint(
+        address, null, Environment.GetEnvironmentVariable(ClientOptions.AuthorityVariable)));
 }

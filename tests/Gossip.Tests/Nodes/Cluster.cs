@@ -34,6 +34,9 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
     /// <summary>Changes the options of every node, by its name.</summary>
     public Func<string, GossipOptions, GossipOptions> Tune { get; init; } = (_, same) => same;
 
+    /// <summary>Chooses the clock of a node, by its name.</summary>
+    public Func<string, TimeProvider> Time { get; init; } = _ => TimeProvider.System;
+
     public MessageTypes Messages { get; } = new();
 
     public string DirectoryOf(string name) => Path.Combine(_directory.FullName, name);
@@ -72,7 +75,7 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
         }
 
         var node = await GossipNode.StartAsync(
-            options, parts, Logs, TimeProvider.System, CancellationToken.None);
+            options, parts, Logs, Time(name), CancellationToken.None);
         _nodes.Add(node);
         return node;
     }

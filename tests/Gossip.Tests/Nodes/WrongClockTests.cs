@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Tests.Nodes;
@@ -30,6 +31,45 @@ public sealed class WrongClockTests
         Assert.Equal(Entries, (await Cluster.StatusAsync(wrong)).Statistics.Entries);
     }
 
+    [Fact]
+    public async Task Peers_see_its_offset_and_its_timestamps_follow_the_corrected_clock()
+    {
+        var clock = new AheadTime();
+        await using var cluster = new Cluster(new MemoryNetwork(), onDisk: false)
+        {
+            Time = name => name == "wrong" ? clock : TimeProvider.System,
+            Tune = (_, options) => options with
+            {
+                Times = options.Times with { PingInterval = TimeSpan.FromMilliseconds(200) },
+            },
+        };
+        var peer = await cluster.StartAsync("peer", null);
+        var wrong = await cluster.StartAsync("wrong", null, peer);
+        await Cluster.PublishAsync(wrong, "ahead");
+        await OffsetAsync(peer, days: 400);
+        await OffsetAsync(wrong, days: -400);
+
+        clock.Days = 0;
+        await Cluster.PublishAsync(wrong, "corrected");
+
+        await OffsetAsync(peer, days: 0);
+        await OffsetAsync(wrong, days: 0);
+        await Cluster.ConvergeAsync(2, peer, wrong);
+        var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        Assert.Equal(
+            [400, 0],
+            (await peer.ReadAsync(Cluster.Topic, 0, 9, default))
+                .Select(delivered => DaysIn(delivered.Entry.Header.Time - now)));
+    }
+
+    private static int DaysIn(long milliseconds) =>
+        (int)Math.Round(TimeSpan.FromMilliseconds(milliseconds).TotalDays);
+
+    private static Task OffsetAsync(GossipNode node, int days) => Cluster.UntilAsync(
+        () => Task.FromResult(
+            node.Peers().Any(peer => peer.ClockOffset is { } offset && DaysIn(offset) == days)),
+        () => string.Join("; ", node.Peers()));
+
     private static Task<GossipNode> StartAsync(MemoryStore store, TimeProvider time) =>
         GossipNode.StartAsync(
             new()
@@ -49,6 +89,8 @@ public sealed class WrongClockTests
 
     private sealed class AheadTime : TimeProvider
     {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(400);
+        public int Days { get; set; } = 400;
+
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(Days);
     }
 }

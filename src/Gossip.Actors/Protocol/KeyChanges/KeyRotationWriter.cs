@@ -74,7 +74,7 @@ internal sealed class KeyRotationWriter(TopicState topic, LocalAuthor author, Lo
             Seq = state.Holdings.Last + 1,
             Prev = state.HeadId,
             Clock = topic.ClockOf(delivered.Since(VectorClock.Zero), log),
-            Time = Math.Max(now.UnixMilliseconds, Math.Max(own.Content.Time, own.Policy.Time)),
+            Time = Math.Max(own.Content.TimeAt(now), own.Policy.Time),
             PayloadCount = 0,
             PayloadBytes = 0,
             PayloadHash = Hash.OfBytes([]),

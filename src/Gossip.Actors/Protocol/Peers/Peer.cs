@@ -8,4 +8,7 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
 
     /// <summary>Name of its region, as it says; empty for none.</summary>
     public string Region { get; init; } = "";
+
+    /// <inheritdoc cref="PeerClock.Offset"/>
+    internal long? ClockOffset { get; init; }
 }

@@ -190,8 +190,9 @@ public sealed class PeerBook(
 
     private void Meet(Link link, Peer peer, ClockReading now, Outbox outbox)
     {
-        if (_links.ContainsKey(link))
+        if (_links.TryGetValue(link, out var met))
         {
+            _links[link] = (peer, met.Since); // Its clock offset may have changed.
             return;
         }
 
@@ -385,6 +386,7 @@ public sealed class PeerBook(
             t.LastSeen, t.Attempts, t.Successes, t.LastError)
         {
             Region = t.Peer?.Region ?? "",
+            ClockOffset = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer?.ClockOffset,
         });
         var accepted = _links.Values
             .Where(l => !TargetsAt(l.Peer).Any())
@@ -392,6 +394,7 @@ public sealed class PeerBook(
                 l.Peer.Did.ToString(), l.Peer.ListenAddress, "connected", l.Since, 0, 1, null)
             {
                 Region = l.Peer.Region,
+                ClockOffset = l.Peer.ClockOffset,
             });
         return [.. dialled, .. accepted];
     }

@@ -9,6 +9,12 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPolicy)
 {
+    /// <summary>
+    /// Largest step back of the clock that timestamps hide. After a larger one they follow the
+    /// clock, or a clock that was far ahead once would freeze them until that date.
+    /// </summary>
+    private const long HiddenStepMillisecondsMax = 60_000;
+
     private readonly Queue<Signal.Publish> _waiting = [];
     private VectorClock _written = VectorClock.Zero;
 
@@ -23,8 +29,17 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     /// <summary>True when no publish waits.</summary>
     public bool IsIdle => _waiting.Count == 0;
 
-    /// <summary>Time of the last entry in Unix milliseconds; it never runs backwards.</summary>
+    /// <summary>Time of the last entry in Unix milliseconds.</summary>
     public long Time { get; private set; }
+
+    /// <summary>
+    /// Returns the time for the next entry. That of a policy never runs backwards, because nodes
+    /// offer a policy's entries in the order of their times.
+    /// </summary>
+    public long TimeAt(ClockReading now) =>
+        isPolicy || Time - now.UnixMilliseconds <= HiddenStepMillisecondsMax
+            ? Math.Max(Time, now.UnixMilliseconds)
+            : now.UnixMilliseconds;
 
     /// <summary>Switches to a log; its head, if any, is read back first.</summary>
     public void Open(LogId? log, Outbox outbox)
@@ -39,7 +54,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         IsReady = held is null or { Last: 0 };
         if (!IsReady)
         {
-            // Its time must not run backwards, and its id must be the one we go on from.
+            // The next entry needs its time, and its id must be the one we go on from.
             outbox.Add(new Effect.LoadHeaders(topic.Id, log!, new SeqRange(held!.Head, held.Head)));
         }
     }
@@ -76,7 +91,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         var state = topic.Logs.GetValueOrDefault(Log!) ?? new(Log!);
         var seq = state.Holdings.Last + 1;
         Invariant.Holds(state.Holdings.Islands.IsEmpty, $"our own log {Log} has a gap");
-        Time = Math.Max(Time, now.UnixMilliseconds);
+        Time = TimeAt(now);
         var header = new Header
         {
             Network = author.Self.Network,

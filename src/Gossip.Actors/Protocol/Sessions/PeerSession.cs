@@ -23,6 +23,7 @@ public sealed class PeerSession(
     private readonly InboundRateLimit _rateLimit = new(
         proven, peerRateLimiter ?? new PeerRateLimiter(options.Rates));
     private readonly OutboundEncoder _encoder = new(link, options);
+    private readonly PeerClock _clock = new();
     private State _state = new State.Greeting();
     private ulong _pings;
 
@@ -74,7 +75,8 @@ public sealed class PeerSession(
     private void Greet(ClockReading now, Outbox outbox)
     {
         _liveness.Open(now.Elapsed);
-        _encoder.Say(Handshake.Own(self, nonce, options), null, outbox);
+        var hello = Handshake.Own(self, nonce, options) with { Time = _clock.Send(now) };
+        _encoder.Say(hello, null, outbox);
         CheckLater(now, outbox);
     }
 
@@ -122,6 +124,7 @@ public sealed class PeerSession(
                 outbox.Tell(new Signal.Received(link, proven, offer, bytes));
                 return;
             case (State.Greeting, GossipMessage.Hello hello):
+                _clock.Receive(hello.Time, now);
                 Meet(hello, outbox);
                 break;
             case (_, GossipMessage.Goodbye(var code, var reason)):
@@ -148,10 +151,15 @@ public sealed class PeerSession(
             case (State.Established, GossipMessage.EntryReport(_, var request, var trace)):
                 outbox.Add(new Effect.TakeTrace(link, request, trace));
                 break;
-            case (State.Established, GossipMessage.Ping(var token)):
-                Say(new GossipMessage.Pong(token), outbox);
+            case (State.Established, GossipMessage.Ping ping):
+                _clock.Receive(ping.Time, now);
+                var time = ping.Time > 0 ? now.UnixMilliseconds : 0;
+                Say(new GossipMessage.Pong(ping.Token) { Time = time }, outbox);
                 break;
-            case (State.Established, GossipMessage.Pong or GossipMessage.PolicyOffer) or (_, null):
+            case (State.Established, GossipMessage.Pong pong):
+                _clock.Receive(pong.Time, now);
+                break;
+            case (State.Established, GossipMessage.PolicyOffer) or (_, null):
                 break;
             case (State.Greeting, _):
                 // Nobody's fault: a hello can be lost while connections are replaced.
@@ -184,6 +192,7 @@ public sealed class PeerSession(
         {
             ExchangesPeers = hello.ExchangesPeers,
             Region = hello.Region,
+            ClockOffset = _clock.Offset,
         };
         var established = new State.Established(peer, new(nonce, hello.Nonce));
         _state = established;
@@ -269,11 +278,28 @@ public sealed class PeerSession(
         {
             ShareWaiting(established, now, outbox);
             _topics.OfferPolicies(established.Names, outbox);
+            FollowClocks(established, now, outbox);
         }
 
         if (_state is not State.Closed)
         {
             CheckLater(now, outbox);
+        }
+    }
+
+    /// <summary>Runs on a timer, so that a peer cannot cause a signal with each ping.</summary>
+    private void FollowClocks(State.Established established, ClockReading now, Outbox outbox)
+    {
+        if (_clock.IsOutdated(now))
+        {
+            Say(new GossipMessage.Ping(++_pings) { Time = _clock.Send(now) }, outbox);
+        }
+
+        if (established.Peer.ClockOffset != _clock.Offset)
+        {
+            var peer = established.Peer with { ClockOffset = _clock.Offset };
+            _state = established with { Peer = peer };
+            outbox.Tell(new Signal.PeerUp(link, peer));
         }
     }
 

@@ -1,0 +1,36 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Estimates how far a peer's wall clock is from this node's, for people. Both sides send their
+/// time in the hello, and again in a ping and its pong when either clock is set. The estimate is
+/// too low by the time that the message took.
+/// </summary>
+internal sealed class PeerClock
+{
+    /// <summary>A smaller step is within the error of the estimate.</summary>
+    private const long StepMillisecondsMin = 1000;
+
+    /// <summary>The wall clock minus the monotonic clock, when the time was last sent.</summary>
+    private long _sentBase;
+
+    /// <summary>Milliseconds by which the peer is ahead; null if it has sent no time.</summary>
+    public long? Offset { get; private set; }
+
+    /// <summary>Returns the time for a message to the peer.</summary>
+    public long Send(ClockReading now)
+    {
+        _sentBase = BaseOf(now);
+        return now.UnixMilliseconds;
+    }
+
+    /// <summary>Takes the time in a message of the peer; 0 if it has none.</summary>
+    public void Receive(long time, ClockReading now) =>
+        Offset = time > 0 ? time - now.UnixMilliseconds : Offset;
+
+    /// <summary>Whether this node's clock was set, so that both estimates are wrong.</summary>
+    public bool IsOutdated(ClockReading now) =>
+        Offset is not null && Math.Abs(BaseOf(now) - _sentBase) >= StepMillisecondsMin;
+
+    private static long BaseOf(ClockReading now) =>
+        now.UnixMilliseconds - (long)now.Elapsed.TotalMilliseconds;
+}
