@@ -64,12 +64,21 @@ public sealed partial class GossipNode
     }
 
     /// <summary>
-    /// Refuses a position that this store has not reached. It comes from another store, or from
-    /// before this one was lost: reading on from there would skip entries.
+    /// Refuses a position that this store has not reached, or has lost in a restore. Reading on
+    /// from there would skip entries.
     /// </summary>
     internal async Task CheckAsync(TopicName topic, long position, CancellationToken stop)
     {
         var id = IdOf(topic);
+        if (_node.Outputs.Watermarks.LastBeforeLoss(id, position) is { } valid)
+        {
+            throw new GossipException(
+                "position-ahead",
+                $"Position {position} in '{topic}' is not valid: this node's store was restored or "
+                + $"lost recent writes. Resume after position {valid}, or after 0 if the store was "
+                + "restored more than once since you last read. Entries may be delivered again.");
+        }
+
         var newest = _node.Outputs.Watermarks.Of(id);
         if (position < 0 || (position > newest && await _node
             .AskAsync(store => store.CountAfterAsync(id, position, stop))

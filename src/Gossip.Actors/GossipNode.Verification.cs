@@ -27,6 +27,12 @@ public sealed partial class GossipNode
         await _verifying.WaitAsync(stop).ConfigureAwait(false);
         try
         {
+            if (_node.Files.CheckAll() is { } fault)
+            {
+                // Reads through an open handle would find a removed file intact.
+                throw new GossipException("store-io", fault);
+            }
+
             var rounds = await SyncAsync(peer, stop).ConfigureAwait(false);
             foreach (var one in topics)
             {

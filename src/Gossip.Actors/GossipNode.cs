@@ -59,6 +59,12 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// <summary>Description of the store that holds the entries.</summary>
     public string StoreDescription => _node.Store.Description;
 
+    /// <summary>
+    /// Says which file of the data directory was removed or replaced while the node ran, so that
+    /// writes are refused; null when all are in place. It can also be read after the node stops.
+    /// </summary>
+    public string? FileFault => _node.Files.Fault;
+
     /// <exception cref="GossipException">
     /// options-invalid, directory-…, key-…, store-…, address-…: with what to do.
     /// </exception>

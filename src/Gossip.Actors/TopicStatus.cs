@@ -25,4 +25,10 @@ public sealed record TopicStatus(
 
     /// <summary>Between which nodes it is shared.</summary>
     public TopicScope Scope { get; init; }
+
+    /// <summary>
+    /// Number of entries that this store has delivered. It is lower than <see cref="Position"/> if
+    /// positions were skipped after a restore.
+    /// </summary>
+    public long Delivered { get; init; }
 }

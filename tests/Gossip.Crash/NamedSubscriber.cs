@@ -14,7 +14,7 @@ internal sealed class NamedSubscriber(int node, TimeProvider time)
     // Some entries are always read and not acknowledged when a kill comes.
     private const int EntriesPerAcknowledgement = 8;
 
-    private readonly List<string> _entries = [];
+    private readonly Dictionary<long, string> _entries = [];
     private Task _following = Task.CompletedTask;
     private long _acknowledged;
     private long _asked;
@@ -82,21 +82,17 @@ internal sealed class NamedSubscriber(int node, TimeProvider time)
 
     internal void Take(long position, string entry)
     {
-        if (position != _next || position <= _acknowledged)
+        if (!Subscriber.Follows(position, _next - 1) || position <= _acknowledged)
         {
             Find($"got {position} and not {_next}; {_acknowledged} was acknowledged");
         }
 
-        if (position > _entries.Count)
-        {
-            _entries.Add(entry);
-        }
-        else
+        if (!_entries.TryAdd(position, entry))
         {
             CameAgain++;
-            if (_entries[(int)position - 1] != entry)
+            if (_entries[position] != entry)
             {
-                Find($"got {entry} at {position}, where {_entries[(int)position - 1]} was");
+                Find($"got {entry} at {position}, where {_entries[position]} was");
             }
         }
 

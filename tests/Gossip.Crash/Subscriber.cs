@@ -37,6 +37,13 @@ internal sealed class Subscriber(int node, TimeProvider time)
         }
     }
 
+    /// <summary>
+    /// Whether a position comes directly after another. A store that may have lost commits skips
+    /// more positions than a run publishes; the comparison of the nodes checks what lies around.
+    /// </summary>
+    public static bool Follows(long position, long last) =>
+        position == last + 1 || position - last > 100_000;
+
     /// <summary>Goes on where it stopped, with a new life of its node.</summary>
     public void Follow(Life life) => _following = Streaming.FollowAsync(
         _following, life, () => Streaming.ReadAsync(life, Last, TakeAsync), time);
@@ -74,7 +81,7 @@ internal sealed class Subscriber(int node, TimeProvider time)
         {
             var next = new Cursor(payload.Position, payload.Index);
             var isNext = payload.Index == 0
-                ? payload.Position == _last.Position + 1
+                ? Follows(payload.Position, _last.Position)
                 : payload.Position == _last.Position && payload.Index == _last.Index + 1;
             if (!isNext)
             {

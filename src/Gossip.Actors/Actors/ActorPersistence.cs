@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using Gossip.Actors.Storage;
 using Microsoft.Data.Sqlite;
 
 namespace Gossip.Actors.Runtime;
@@ -9,15 +10,22 @@ namespace Gossip.Actors.Runtime;
 /// under names of their own, so that the application's stay unchanged. They start with the first
 /// topic actor.
 /// </summary>
-internal sealed class ActorPersistence(GossipOptions options, ActorSystem system) : IDisposable
+internal sealed class ActorPersistence(GossipOptions options, ActorSystem system, FileWatch files)
+    : IDisposable
 {
     public const string Journal = "akka.persistence.journal.gossip";
     public const string Snapshots = "akka.persistence.snapshot-store.gossip";
     public const string FileName = "actors.db";
 
     private readonly Lock _gate = new();
-    private string? _sqlite;
+
+    /// <summary>Stays open: SQLite deletes its log when the last connection closes.</summary>
+    private SqliteConnection? _sqlite;
+
+    private string[] _watched = [];
     private bool _isReady;
+
+    private string? Postgres => options.ActorDatabase ?? options.Database;
 
     /// <exception cref="GossipException">store-…: the file cannot be opened.</exception>
     public void Prepare()
@@ -32,19 +40,28 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         }
     }
 
+    /// <summary>Completes when an event that the journal has written is durable.</summary>
+    public Task ConfirmAsync(string persistenceId, long sequenceNr) =>
+        files.CheckFolders() is { } fault ? Task.FromException(new IOException(fault))
+        : Postgres is { } database
+            ? PostgresEventFlush.RunAsync(database, persistenceId, sequenceNr, default)
+        : Task.CompletedTask;
+
     /// <summary>Closes the pooled connections to the file.</summary>
     public void Dispose()
     {
         if (_sqlite is not null)
         {
-            using var connection = new SqliteConnection(_sqlite);
-            SqliteConnection.ClearPool(connection);
+            // A fault stays, so that it can be reported after the node has stopped.
+            Array.ForEach(files.Fault is null ? _watched : [], files.Remove);
+            _sqlite.Dispose();
+            SqliteConnection.ClearPool(_sqlite);
         }
     }
 
     private Config Configure()
     {
-        if ((options.ActorDatabase ?? options.Database) is { } postgres)
+        if (Postgres is { } postgres)
         {
             return Sql("PostgreSQL.15", postgres, writers: 3);
         }
@@ -59,16 +76,18 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
                 """);
         }
 
-        _sqlite = new SqliteConnectionStringBuilder
-        {
-            DataSource = Path.Combine(Path.GetFullPath(directory), FileName),
-        }.ToString();
-        using var connection = new SqliteConnection(_sqlite);
-        connection.Open();
-        using var command = connection.CreateCommand();
-        command.CommandText = "PRAGMA journal_mode = WAL";
+        var file = Path.Combine(Path.GetFullPath(directory), FileName);
+        var settings = new SqliteConnectionStringBuilder { DataSource = file }.ToString();
+        _sqlite ??= new(settings);
+        _sqlite.Open();
+
+        // The read creates the write-ahead log.
+        using var command = _sqlite.CreateCommand();
+        command.CommandText = "PRAGMA journal_mode = WAL; SELECT count(*) FROM sqlite_schema";
         command.ExecuteNonQuery();
-        return Sql("SQLite.MS", _sqlite, writers: 1);
+        _watched = [file, file + "-wal", file + "-shm"];
+        Array.ForEach(_watched, path => files.Add(path));
+        return Sql("SQLite.MS", settings, writers: 1);
     }
 
     /// <summary>

@@ -161,11 +161,27 @@ internal sealed partial class TopicActorFeed
             Type = persist.Payload.Headers[0].Value,
             Data = UnsafeByteOperations.UnsafeWrap(persist.Payload.Data),
         };
-        Persist(kept.ToByteArray(), _ =>
+        Persist(kept.ToByteArray(), written =>
         {
-            persist.Done.TrySetResult();
+            _ = AnswerAsync(
+                _node.Actors.ConfirmEventAsync(PersistenceId, LastSequenceNr), persist.Done, Self);
             SaveIfDue();
         });
+    }
+
+    /// <summary>Answers when the event is durable. A failure restarts the feed.</summary>
+    private static async Task AnswerAsync(Task durable, TaskCompletionSource done, IActorRef feed)
+    {
+        await durable.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (durable.IsCompletedSuccessfully)
+        {
+            done.TrySetResult();
+            return;
+        }
+
+        var refusal = EventRefused(durable.Exception?.InnerException ?? new TimeoutException());
+        feed.Tell(new Status.Failure(refusal), ActorRefs.NoSender);
+        done.TrySetException(refusal);
     }
 
     /// <summary>Stops the actor if asked to, after its current entry and a last snapshot.</summary>

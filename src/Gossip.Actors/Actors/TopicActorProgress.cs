@@ -55,7 +55,7 @@ internal sealed class TopicActorProgress(
         var isPast = position >= failedAt;
         return new(
             registration.Topic, registration.Name, state, position,
-            Math.Max(0, watermarks.Of(topic) - position), isPast ? 0 : failures,
+            watermarks.CountBetween(topic, position, watermarks.Of(topic)), isPast ? 0 : failures,
             isParked ? failedAt : null, isPast ? null : error, [.. Skipped])
         {
             ParkedAtIndex = isParked ? now.FailedIndex : null,

@@ -62,19 +62,22 @@ internal sealed class TopicActorSource(NodeCore node, TopicId topic, string name
         return new(entries, moved, disturbances, takenBack);
     }
 
-    private static string? Refuse(ActorSnapshot snapshot, DeliveryHistory history, EntryId? last)
+    private string? Refuse(ActorSnapshot snapshot, DeliveryHistory history, EntryId? last)
     {
         var position = (long)snapshot.Position;
         var isForgetting = history.Forgotten > (long)snapshot.Forgotten;
         var isThere = last is { } id
             ? id.Hash.ToArray().AsSpan().SequenceEqual(snapshot.Entry.Span)
-            : position == 0 || isForgetting;
+            : position == 0 || (isForgetting && !IsLost(position));
         return (long)snapshot.TakenBack != history.TakenBack || !isThere
                 ? "entries that it saw do not count any more"
             : isForgetting && history.ForgottenTo > position
                 ? "entries that came after it are forgotten"
             : null;
     }
+
+    private bool IsLost(long position) =>
+        node.Outputs.Watermarks.LastBeforeLoss(topic, position) is not null;
 
     private Task<DeliveryHistory> HistoryAsync() =>
         node.AskAsync(store => store.HistoryAsync(topic, default));

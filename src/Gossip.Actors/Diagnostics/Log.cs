@@ -59,8 +59,30 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Warning, "{warning}")]
     public static partial void TopicNameAmbiguous(this ILogger logger, string warning);
 
-    [LoggerMessage(LogLevel.Warning, "the store was moved: {reason}; new incarnations begin")]
+    [LoggerMessage(
+        LogLevel.Warning,
+        "{reason} The node fetches missing entries from its peers, writes to new logs, and gives "
+        + "new entries much higher positions, so that no number is used twice.")]
     public static partial void StoreMoved(this ILogger logger, string reason);
+
+    /// <summary>Logs that a file was removed or replaced; null: all files are back.</summary>
+    public static void FilesChanged(this ILogger logger, string? fault)
+    {
+        if (fault is null)
+        {
+            logger.FilesBack();
+        }
+        else
+        {
+            logger.FileLost(fault);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Error, "{fault}")]
+    private static partial void FileLost(this ILogger logger, string fault);
+
+    [LoggerMessage(LogLevel.Information, "All files of the data directory are in place again.")]
+    private static partial void FilesBack(this ILogger logger);
 
     /// <summary>Logs the events about logs and peers that a person may have to check.</summary>
     public static void Happened(this ILogger logger, NodeEvent happened)

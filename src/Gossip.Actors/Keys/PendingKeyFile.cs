@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Keys;
@@ -15,7 +16,13 @@ internal sealed class PendingKeyFile(string directory, Passphrase? passphrase, T
 
     private string FilePath => Path.Combine(directory, Name);
 
+    public string KeyPath => Path.Combine(directory, KeyFile.Name);
+
     public bool Waits => File.Exists(FilePath);
+
+    /// <summary>Returns the current key's file, which must keep the key of this identity.</summary>
+    public WatchedFile WatchKey(Did self) =>
+        new(KeyPath, new KeyFileCheck(KeyPath, self, passphrase).IsSame);
 
     /// <exception cref="GossipException">key-…: nothing has changed.</exception>
     public P256Signer LoadOrCreate() => KeyFile.LoadOrCreate(directory, Name, passphrase);
@@ -28,7 +35,7 @@ internal sealed class PendingKeyFile(string directory, Passphrase? passphrase, T
     /// </exception>
     public void TakeOver()
     {
-        var key = Path.Combine(directory, KeyFile.Name);
+        var key = KeyPath;
         var utc = time.GetUtcNow().UtcDateTime.ToString(
             "yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         var kept = Path.Combine(directory, RotatedPrefix + utc);

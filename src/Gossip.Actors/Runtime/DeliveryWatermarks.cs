@@ -31,6 +31,32 @@ internal sealed class DeliveryWatermarks
     /// <summary>The last position of a topic that can be read.</summary>
     public long Of(TopicId topic) => _marks.GetValueOrDefault(topic)?.Position ?? 0;
 
+    /// <summary>Records the positions that a topic skips, before the topic is read.</summary>
+    public void SetGaps(TopicId topic, IntervalSet gaps) =>
+        _marks.GetOrAdd(topic, _ => new()).Gaps = gaps;
+
+    /// <summary>
+    /// If a position comes from a history that the store has lost, returns the last position before
+    /// the loss; otherwise null. The last position of a gap was never given out, and a reader may
+    /// name it to read the first entry after the gap.
+    /// </summary>
+    public long? LastBeforeLoss(TopicId topic, long position)
+    {
+        foreach (var gap in GapsOf(topic))
+        {
+            if (position >= gap.First && position < gap.Last)
+            {
+                return gap.First - 1;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Counts the positions above one and up to another that are in no gap.</summary>
+    public long CountBetween(TopicId topic, long after, long last) =>
+        last > after ? last - after - GapsOf(topic).Within(after + 1, last).Slots : 0;
+
     /// <summary>Ends all waits with an error, because the node stops.</summary>
     public void Stop()
     {
@@ -63,11 +89,16 @@ internal sealed class DeliveryWatermarks
         }
     }
 
+    private IntervalSet GapsOf(TopicId topic) =>
+        _marks.GetValueOrDefault(topic)?.Gaps ?? IntervalSet.Empty;
+
     private sealed class Mark
     {
         private readonly Pulse _moved = new();
         private long _position;
         private long _disturbances;
+
+        public IntervalSet Gaps { get; set; } = IntervalSet.Empty;
 
         public long Disturbances => Interlocked.Read(ref _disturbances);
 

@@ -55,7 +55,9 @@ internal sealed class KeyRotationProcess(NodeCore node, PendingKeyFile? next)
             topics.Add(new(name, [.. ends.Select(e => e.Dot)]));
         }
 
+        node.Files.Remove(files.KeyPath);
         files.TakeOver();
+        node.Files.Add(files.WatchKey(follows));
         NotReady = $"this node's key was rotated: restart it, and it is {follows}";
         node.Reports.Raise(new NodeEvent.KeyReplaced(old, follows));
         return new(old, follows, topics.DrainToImmutable(), node.Outputs.Status.PeersConnected);

@@ -36,6 +36,7 @@ internal sealed partial class NodeCore
         {
             Lost = delivery?.Lost ?? [],
             Scope = Topics.ScopeOf(id),
+            Delivered = Outputs.Watermarks.CountBetween(id, 0, delivery?.Position ?? 0),
         };
     }
 
@@ -106,6 +107,7 @@ internal sealed partial class NodeCore
         .Concat(new[]
         {
             storeFault,
+            Files.Fault,
             Repair.Fault,
             Replacement.NotReady,
             IsStopping || Publisher.IsStopping ? "the node is stopping" : null,

@@ -83,6 +83,8 @@ internal sealed partial class NodeCore : IAsyncDisposable
 
     public IEntryStore Store => _ground.Store;
 
+    public FileWatch Files => _ground.Files;
+
     public ISigner Signer => _ground.Signer;
 
     public NodeOutputs Outputs { get; }
@@ -272,9 +274,12 @@ internal sealed partial class NodeCore : IAsyncDisposable
         await EndAsync(_actors.StopAsync()).ConfigureAwait(false);
         Outputs.Dismiss();
         await EndAsync(_system.DisposeAsync().AsTask()).ConfigureAwait(false);
+        Files.CheckAll();
         Actors.Dispose();
         await _setup.DisposeAsync().ConfigureAwait(false);
-        _logger.NodeStopped(deadline.IsCancellationRequested ? "at the deadline" : "in order");
+        _logger.NodeStopped(Files.Fault is not null ? "with files missing or replaced"
+            : deadline.IsCancellationRequested ? "at the deadline"
+            : "in order");
 
         Task EndAsync(Task end) => hasEnded
             ? end
@@ -283,7 +288,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
 
     private async Task BeginAsync(CancellationToken stop)
     {
-        _ground.Warn(_logger);
+        _ground.Report(_logger, Time);
         (Store as SqlStore)?.Damaged = Repair.Note;
         if (_ground.Listener is LateListener late)
         {
@@ -400,6 +405,8 @@ internal sealed partial class NodeCore : IAsyncDisposable
 
         var record = await Store.LoadAsync(topic, generation, _effectRunner.Stopping)
             .ConfigureAwait(false);
+        Outputs.Watermarks.SetGaps(topic.Id, record.PositionGaps);
+
         // Once a commit may or may not have happened, no number after it is safe.
         if (_uncertain.ContainsKey(record.Topic))
         {

@@ -22,8 +22,12 @@ internal sealed class NodeResources : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan ConnectionIdleMin = TimeSpan.FromSeconds(30);
 
+    /// <summary>Time between two checks of the files, so that an idle node notices too.</summary>
+    private static readonly TimeSpan FileCheckInterval = TimeSpan.FromSeconds(5);
+
     private readonly DataDirectory? _directory;
     private readonly bool _ownsStore;
+    private ITimer? _fileChecks;
 
     private NodeResources(
         DataDirectory? directory, ISigner signer, PendingKeyFile? pendingKey, IEntryStore store,
@@ -31,6 +35,16 @@ internal sealed class NodeResources : IAsyncDisposable
     {
         (_directory, Signer, PendingKey) = (directory, signer, pendingKey);
         (Store, _ownsStore, Transport, Listener) = (store, ownsStore, transport, listener);
+        Files = (store as SqlStore)?.Watch ?? new();
+        if (directory is not null)
+        {
+            Files.Add(Path.Combine(directory.Path, DataDirectory.LockFile));
+        }
+
+        if (pendingKey is not null)
+        {
+            Files.Add(pendingKey.WatchKey(signer.Self));
+        }
     }
 
     public ISigner Signer { get; }
@@ -42,6 +56,9 @@ internal sealed class NodeResources : IAsyncDisposable
     public PendingKeyFile? PendingKey { get; }
 
     public IEntryStore Store { get; }
+
+    /// <summary>The files that must stay in place while the node runs.</summary>
+    public FileWatch Files { get; }
 
     public ITransport Transport { get; }
 
@@ -72,16 +89,23 @@ internal sealed class NodeResources : IAsyncDisposable
             && (directory is null || !File.Exists(Path.Combine(directory.Path, KeyFile.Name)));
         var hasLostKey = hasNewKey && directory is not null
             && File.Exists(Path.Combine(directory.Path, SqliteStore.FileName));
+        var hasRunBefore = directory is not null && parts.Signer is null
+            && KeyFile.IsUsed(directory.Path);
         IEntryStore? store = null;
         try
         {
             var own = parts.Signer as P256Signer
                 ?? (directory is null
                     ? P256Signer.Generate()
-                    : KeyFile.LoadOrCreate(directory.Path, PassphraseOf(options, parts)));
+                    : KeyFile.Prepare(directory.Path, PassphraseOf(options, parts)));
             store = parts.Store
-                ?? await OpenStoreAsync(directory?.Path, options.Database, stop)
+                ?? await OpenStoreAsync(directory?.Path, options.Database, hasRunBefore, stop)
                     .ConfigureAwait(false);
+            if (directory is not null)
+            {
+                KeyFile.MarkUsed(directory.Path);
+            }
+
             var transport = parts.Transport
                 ?? new TcpTransport(own, TimesOf(options), options.Sizes, time)
                 {
@@ -125,9 +149,16 @@ internal sealed class NodeResources : IAsyncDisposable
     /// <summary>Whether the key was generated at this start, and so has written nothing.</summary>
     public bool HasNewKey { get; private init; }
 
-    /// <summary>Logs what is odd about the data directory.</summary>
-    public void Warn(ILogger logger)
+    /// <summary>Logs problems of the data directory, now and while the node runs.</summary>
+    public void Report(ILogger logger, TimeProvider time)
     {
+        Files.Changed = logger.FilesChanged;
+        if (_directory is not null)
+        {
+            _fileChecks = time.CreateTimer(
+                _ => Files.CheckAll(), null, FileCheckInterval, FileCheckInterval);
+        }
+
         if (Store is SqlStore { MovedReason: { } moved })
         {
             logger.StoreMoved(moved);
@@ -146,6 +177,11 @@ internal sealed class NodeResources : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_fileChecks is not null)
+        {
+            await _fileChecks.DisposeAsync().ConfigureAwait(false);
+        }
+
         if (Listener is not null)
         {
             await Listener.DisposeAsync().ConfigureAwait(false);
@@ -160,12 +196,13 @@ internal sealed class NodeResources : IAsyncDisposable
     }
 
     private static async Task<IEntryStore> OpenStoreAsync(
-        string? directory, string? database, CancellationToken stop)
+        string? directory, string? database, bool hasRunBefore, CancellationToken stop)
     {
         if (database is not null)
         {
             return directory is null || !File.Exists(Path.Combine(directory, SqliteStore.FileName))
-                ? await PostgresStore.OpenAsync(database, directory, stop).ConfigureAwait(false)
+                ? await PostgresStore.OpenAsync(database, directory, hasRunBefore, stop)
+                    .ConfigureAwait(false)
                 : throw new GossipException(
                     "directory-unusable",
                     $"{directory} holds entries in {SqliteStore.FileName}, which would not be read "
@@ -196,7 +233,7 @@ internal sealed class NodeResources : IAsyncDisposable
                 + "peers send it the entries.");
         }
 
-        return await SqliteStore.OpenAsync(directory, stop).ConfigureAwait(false);
+        return await SqliteStore.OpenAsync(directory, hasRunBefore, stop).ConfigureAwait(false);
     }
 
     /// <summary>

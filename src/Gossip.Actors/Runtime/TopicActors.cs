@@ -14,7 +14,7 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
     private readonly ConcurrentDictionary<(TopicName, string), TopicActorProgress> _attached =
         new();
 
-    private readonly ActorPersistence _persistence = new(node.Options, node.System);
+    private readonly ActorPersistence _persistence = new(node.Options, node.System, node.Files);
     private readonly CancellationTokenSource _stop = new();
 
     public StoredActorNames Stored { get; } = new(node);
@@ -66,6 +66,10 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
                 stopping)
             .ConfigureAwait(false);
     }
+
+    /// <inheritdoc cref="ActorPersistence.ConfirmAsync"/>
+    public Task ConfirmEventAsync(string persistenceId, long sequenceNr) =>
+        _persistence.ConfirmAsync(persistenceId, sequenceNr);
 
     /// <summary>Removes a topic actor that has ended.</summary>
     public void Detach(TopicActorProgress progress) => _attached.TryRemove(

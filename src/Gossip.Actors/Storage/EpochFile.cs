@@ -8,10 +8,14 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class EpochFile(string dataDirectory, string name = "gossip.epoch")
 {
-    private readonly string _path = Path.Combine(dataDirectory, name);
+    public string FilePath { get; } = Path.GetFullPath(Path.Combine(dataDirectory, name));
 
-    /// <summary>Differs for a copy of the file, also for one put back in its place.</summary>
-    public string Fingerprint => $"{Read()} {FileIdentity.ChangeOf(_path)}";
+    /// <summary>
+    /// Differs for a copy of the file, also for one put back in its place. It is null where the
+    /// system does not report when a file changed.
+    /// </summary>
+    public string? Fingerprint =>
+        FileIdentity.ChangeOf(FilePath) is { Length: > 0 } change ? $"{Read()} {change}" : null;
 
     public static string Draw() => RandomNumberGenerator.GetHexString(32, lowercase: true);
 
@@ -24,7 +28,7 @@ internal sealed class EpochFile(string dataDirectory, string name = "gossip.epoc
     public string? ReadSeal() => Lines().ElementAtOrDefault(1);
 
     public void Write(string epoch, string seal = "") =>
-        PrivateFile.Write(_path, $"{epoch}\n{seal}".Trim(), replaces: true);
+        PrivateFile.Write(FilePath, $"{epoch}\n{seal}".Trim(), replaces: true);
 
-    private string[] Lines() => File.Exists(_path) ? File.ReadAllLines(_path) : [];
+    private string[] Lines() => File.Exists(FilePath) ? File.ReadAllLines(FilePath) : [];
 }

@@ -11,10 +11,10 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
 {
     private const string MachineFile = "/etc/machine-id";
 
-    /// <summary>Reads a file's identity. Unknown parts are empty and never differ.</summary>
+    /// <summary>Reads a file's identity. Unknown parts are empty.</summary>
     public static FileIdentity Of(string path)
     {
-        var (device, inode, _) = Stat(path);
+        var (device, inode, _, _) = Stat(path);
         return new(device, inode, ReadMachine());
     }
 
@@ -23,6 +23,15 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     /// sets this time, so restoring an old content does not restore it.
     /// </summary>
     public static string ChangeOf(string path) => Stat(path).Change;
+
+    /// <summary>
+    /// Reads which file a path names now, and its length. Returns null when there is none. The
+    /// identity is empty where the system does not report one.
+    /// </summary>
+    public static (string Identity, long Length)? Find(string path) =>
+        Stat(path) is { Inode.Length: > 0 } found ? ($"{found.Device} {found.Inode}", found.Length)
+        : new FileInfo(path) is { Exists: true } file ? ("", file.Length)
+        : null;
 
     /// <summary>Describes a difference from the recorded identity; null without one.</summary>
     public string? DiffersFrom(FileIdentity recorded) =>
@@ -48,28 +57,29 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
 
     /// <summary>
     /// Calls statx, whose structure is the same on every architecture: what is known at byte 0, the
-    /// inode at 32, birth at 80, change at 96, the device at 136 and 140.
+    /// inode at 32, the length at 40, birth at 80, change at 96, the device at 136 and 140.
     /// </summary>
-    private static (string Device, string Inode, string Change) Stat(string path)
+    private static (string Device, string Inode, string Change, long Length) Stat(string path)
     {
         const int CurrentDirectory = -100;
         const uint ChangeWanted = 0x80;
         const uint InodeWanted = 0x100;
+        const uint LengthWanted = 0x200;
         const uint BirthWanted = 0x800;
         var buffer = new byte[256];
         if (!OperatingSystem.IsLinux())
         {
-            return ("", "", "");
+            return ("", "", "", 0);
         }
 
         try
         {
             byte[] name = [.. Encoding.UTF8.GetBytes(path), 0];
-            const uint Wanted = ChangeWanted | InodeWanted | BirthWanted;
+            const uint Wanted = ChangeWanted | InodeWanted | LengthWanted | BirthWanted;
             var born = "";
             if (Native.Statx(CurrentDirectory, name, 0, Wanted, buffer) != 0)
             {
-                return ("", "", "");
+                return ("", "", "", 0);
             }
 
             if ((At32(0) & BirthWanted) != 0)
@@ -77,11 +87,11 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
                 born = $"@{Time(80)}";
             }
 
-            return ($"{At32(136)}:{At32(140)}", $"{At64(32)}{born}", Time(96));
+            return ($"{At32(136)}:{At32(140)}", $"{At64(32)}{born}", Time(96), (long)At64(40));
         }
         catch (Exception e) when (e is EntryPointNotFoundException or DllNotFoundException)
         {
-            return ("", "", "");
+            return ("", "", "", 0);
         }
 
         string Time(int offset) => $"{At64(offset)}.{At32(offset + 8):d9}";

@@ -26,6 +26,7 @@ internal static class ExitCode
     public const string OfNode =
         "SIGTERM, SIGINT and SIGHUP stop the node in order: it finishes what it writes, tells its "
         + "peers and leaves the cluster. Exit codes: 0 stopped in order, 1 it could not start, "
+        + "or a file of its data directory was removed or replaced while it ran, "
         + "2 usage or configuration, 5 times.stop-timeout passed before everything was finished, "
         + "130 stopped at once by a second SIGINT or SIGTERM.";
 

@@ -32,7 +32,7 @@ internal sealed record SelfShape(
 internal sealed record CarriedTopicShape(
     string Name, string Root, long Entries, long Bytes, int Logs, long Newest, long Position,
     int Peers, int Compared, TopicLagShape[] Lags, int Blocked, int Lost, ClosureShape[] Closures,
-    string Scope, string JoinCommand)
+    string Scope, string JoinCommand, long? Delivered = null)
 {
     public static CarriedTopicShape Of(TopicStatus topic) => new(
         topic.Name.Value, $"{topic.Root}", topic.Statistics.Entries, topic.Statistics.Bytes,
@@ -44,7 +44,8 @@ internal sealed record CarriedTopicShape(
             .Select(lag => new TopicLagShape(lag.Did, lag.Behind))],
         topic.Blocked.Length, topic.Lost.Length,
         [.. topic.Closures.Select(ResponseMapper.Shape)], ApiJson.NameOf(topic.Scope),
-        ShellCommand.Format("gossip topics join", [$"{new TopicRef(topic.Id, topic.Name)}"]));
+        ShellCommand.Format("gossip topics join", [$"{new TopicRef(topic.Id, topic.Name)}"]),
+        topic.Delivered);
 }
 
 /// <summary>Entries that a connected peer lacks.</summary>

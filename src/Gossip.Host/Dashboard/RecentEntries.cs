@@ -35,7 +35,7 @@ internal sealed class RecentEntries(GossipNode node)
         {
             var after = Math.Max(
                 _positions.GetValueOrDefault(topic.Name), topic.Position - EntriesEachTopic);
-            var page = await node.ReadAsync(topic.Name, after, EntriesEachTopic, stop);
+            var page = await ReadAsync(topic, after, stop);
             found.AddRange(page.Select(entry => Shape(topic.Name, entry)));
         }
 
@@ -60,6 +60,20 @@ internal sealed class RecentEntries(GossipNode node)
         foreach (var (number, entry) in _entries)
         {
             view.Set($"entries/{number}", entry);
+        }
+    }
+
+    /// <summary>Moves on to the next position if this one lies in a gap after a restore.</summary>
+    private async Task<ImmutableArray<DeliveredEntry>> ReadAsync(
+        TopicStatus topic, long after, CancellationToken stop)
+    {
+        try
+        {
+            return await node.ReadAsync(topic.Name, after, EntriesEachTopic, stop);
+        }
+        catch (GossipException e) when (e.Code == "position-ahead" && after < topic.Position)
+        {
+            return await ReadAsync(topic, after + 1, stop);
         }
     }
 

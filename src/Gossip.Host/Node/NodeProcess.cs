@@ -71,7 +71,7 @@ internal static class NodeProcess
         await Task.WhenAny(stop.AsTask(), RemovedAsync(node, settings.Options));
         telemetry?.SendMetrics();
         var ended = await StopAsync(node, api, settings.Options.Times.StopTimeout, time);
-        if (addressFile is not null)
+        if (File.Exists(addressFile))
         {
             File.Delete(addressFile);
         }
@@ -81,6 +81,11 @@ internal static class NodeProcess
             // Exit at once: returning would wait for whatever still runs.
             Environment.Exit(terminal.Fail(new(ExitCode.Unfinished, "stop-timeout",
                 "Stopped before everything was finished; raise times.stop-timeout.")));
+        }
+
+        if (node.FileFault is { } fault)
+        {
+            throw CommandException.Failed("store-io", fault);
         }
 
         var port = new Uri(api.Address).Port;

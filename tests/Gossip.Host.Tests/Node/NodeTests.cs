@@ -30,6 +30,30 @@ public sealed class NodeTests : IDisposable
         Assert.False(File.Exists(Path.Combine(_data, "api.address")));
     }
 
+    [Fact]
+    public async Task A_node_whose_data_directory_was_removed_says_so_everywhere()
+    {
+        var (data, log) = (Path.Combine(_data, "data"), new Upgrade.CapturedLog());
+        using var node = await GossipProcess.StartReadyAsync(
+            log, "seed", "--data", data, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0",
+            "--topic", "news", "--json");
+        using var http = new HttpClient { BaseAddress = new(node.Api) };
+        using var body = new StringContent("lost");
+        Directory.Delete(data, recursive: true);
+
+        using var published = await http.PostAsync("/topics/news/entries", body);
+        using var ready = await http.GetAsync("/readyz");
+        var (verified, _, error) = await InProcess.RunAsync("verify", "--api", node.Api);
+
+        Assert.Equal((500, "store-io"), await Api.ApiRig.ReadAsync(published));
+        Assert.Equal(503, (int)ready.StatusCode);
+        Assert.Matches("was removed", await ready.Content.ReadAsStringAsync());
+        Assert.Equal(ExitCode.Refused, verified);
+        Assert.Matches("was removed", error);
+        Assert.Equal(ExitCode.Failed, await node.TerminateAsync());
+        Assert.NotEmpty(log.LinesWith("was removed"));
+    }
+
     /// <summary>What a closing terminal sends, and systemd after SIGTERM.</summary>
     [Theory]
     [InlineData("HUP", "HUP")]

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Gossip.Actors.Storage;
 using Gossip.Host.Commands;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
@@ -94,7 +95,13 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
         await UntilAsync(async () => await EntriesAsync(other) == 2);
 
         // Nothing that the store knows tells, and nobody is there: it writes slot 2 again.
-        CopyTo(Copy, First);
+        using (var store = SqliteSession.OpenWriter(Path.Combine(Copy, SqliteStore.FileName)))
+        {
+            // A snapshot also restores the time of the epoch file, which a copy cannot do.
+            store.SetMeta("epoch_file", null);
+            CopyTo(Copy, First);
+        }
+
         await other.SignalAsync("STOP"); // Each remembers where the other is.
         using (var alone = await GossipProcess.StartNodeAsync(First))
         {

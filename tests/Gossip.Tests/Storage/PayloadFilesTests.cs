@@ -219,8 +219,13 @@ public sealed class PayloadFilesTests : SqliteTestBase
     {
         await FillAsync(3);
         await using var store = await OpenAsync();
-        File.Move(First.Path, InDirectory("away"));
-        File.CreateSymbolicLink(First.Path, Directory);
+        store.Writer.Committing = commit =>
+        {
+            // Before the commit, a replaced file would make the store refuse the erasure.
+            commit();
+            File.Move(First.Path, InDirectory("away"));
+            File.CreateSymbolicLink(First.Path, Directory);
+        };
 
         await EraseAsync(store, 2);
         Assert.Contains(First.Path, store.Fault, StringComparison.Ordinal);

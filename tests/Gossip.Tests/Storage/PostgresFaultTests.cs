@@ -91,6 +91,45 @@ public sealed class PostgresFaultTests(PostgresServer server)
 
     [StoreFact]
     [Row("G6")]
+    public async Task A_database_that_may_have_lost_commits_skips_positions()
+    {
+        await using (var store = await OpenAsync())
+        {
+            await store.CommitAsync(_log.Append(1, 2, 1), 1, default);
+        }
+
+        await QueryAsync("DELETE FROM gossip.meta WHERE key = 'epoch'");
+        await using var next = await OpenAsync();
+        var gap = Assert.Single((await next.LoadAsync(Cluster.Topic, 1, default)).PositionGaps);
+        await next.CommitAsync(_log.Append(3, 3, gap.Last + 1), 1, default);
+
+        Assert.Equal(3, gap.First);
+        Assert.Equal(2, await next.CountAfterAsync(_log.Topic, 1, default));
+        var page = await next.ReadDeliveredAsync(_log.Topic, 1, 9, int.MaxValue, default);
+        Assert.Equal([2, gap.Last + 1], page.Select(entry => entry.Position));
+        Assert.All(page, entry => Assert.Null(entry.Missed));
+    }
+
+    [StoreFact]
+    public async Task An_event_of_a_topic_actor_survives_a_crash_without_synchronous_commit()
+    {
+        // Otherwise the server would write its log by itself within 200 ms.
+        await QueryAsync("ALTER SYSTEM SET wal_writer_delay = '10s'");
+        await QueryAsync("SELECT pg_reload_conf()");
+        var database = _database + ";Options=-c synchronous_commit=off";
+        await using var cluster = new Cluster(new MemoryNetwork(), onDisk: false);
+        var node = await cluster.StartAsync("a", o => o with { ActorDatabase = database });
+        var actor = await EventWriter.AttachAsync(cluster, node);
+        Assert.Equal("stored", await EventWriter.WriteAsync(actor));
+
+        await server.KillAsync();
+        await server.StartAsync();
+
+        Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM journal"));
+    }
+
+    [StoreFact]
+    [Row("G6")]
     public async Task A_data_directory_that_was_put_back_begins_a_new_incarnation()
     {
         await (await OpenAsync()).DisposeAsync();

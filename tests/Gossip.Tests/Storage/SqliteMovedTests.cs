@@ -96,12 +96,57 @@ public sealed class SqliteMovedTests : SqliteTestBase
     [Theory]
     [InlineData("UPDATE meta SET value = 'other' WHERE key = 'machine'", "another machine")]
     [InlineData("UPDATE meta SET value = '1' WHERE key = 'inode'", "another place")]
+    [InlineData("UPDATE meta SET value = '' WHERE key = 'inode'", "does not show")]
     [InlineData("UPDATE meta SET value = 'no' WHERE key = 'closed'", "write-ahead log")]
     public async Task Whatever_differs_begins_a_new_incarnation(string change, string reason)
     {
         await FillAsync(2);
         Edit(change);
         await ExpectMovedAsync(reason);
+    }
+
+    [Fact]
+    public async Task A_system_that_reports_no_file_times_begins_a_new_incarnation()
+    {
+        await FillAsync(2);
+        var found = CloneDetector.Look(DbFile) with { Change = "" };
+        using var session = SqliteSession.OpenWriter(DbFile);
+
+        Assert.Contains(
+            "does not show", new CloneDetector(session, DbFile).Enter(found),
+            StringComparison.Ordinal);
+        Assert.Null(session.Scalar("SELECT own_incarnation FROM topics"));
+    }
+
+    [Fact]
+    public async Task An_epoch_file_without_its_seal_begins_a_new_incarnation()
+    {
+        await FillAsync(2);
+        await File.WriteAllTextAsync(EpochFile, (await File.ReadAllLinesAsync(EpochFile))[0]);
+        await ExpectMovedAsync("incomplete");
+    }
+
+    [Fact]
+    public async Task A_directory_copied_while_it_ran_and_put_back_begins_a_new_incarnation()
+    {
+        await FillAsync(2);
+        Dictionary<string, byte[]> copy;
+        string written;
+        await using (var store = await OpenAsync())
+        {
+            written = FileIdentity.ChangeOf(EpochFile);
+            copy = new[] { DbFile, DbFile + "-wal", EpochFile }
+                .ToDictionary(file => file, File.ReadAllBytes);
+            await store.CommitAsync(Log.Append(3, 3, 3), 1, Go);
+        }
+
+        do
+        {
+            copy.ToList().ForEach(file => File.WriteAllBytes(file.Key, file.Value));
+        }
+        while (FileIdentity.ChangeOf(EpochFile) == written); // File times are coarse.
+
+        await ExpectMovedAsync("while the node ran");
     }
 
     [Fact]

@@ -23,6 +23,9 @@ internal sealed class Delivery(TopicState topic, long position)
     /// <summary>The last position given out.</summary>
     public long Position { get; private set; } = position;
 
+    /// <summary>New entries get positions above this one.</summary>
+    public long SkippedTo { get; init; }
+
     /// <summary>Delivered slots per log: the causal past of the next own entry.</summary>
     public VectorClock Clock { get; private set; } = VectorClock.Of(
         topic.Logs.Select(l => KeyValuePair.Create(l.Key, l.Value.Delivered)));
@@ -45,7 +48,7 @@ internal sealed class Delivery(TopicState topic, long position)
         var queue = new Queue<LogId>(touched.Where(log => !topic.IsPolicyLog(log)));
         foreach (var dot in _late.Where(dot => topic.Logs[dot.Log].Holds(dot.Seq)))
         {
-            Place(new(dot, ++Position) { IsLate = true });
+            Place(new(dot, NextPosition()) { IsLate = true });
         }
 
         _late.Clear();
@@ -90,7 +93,7 @@ internal sealed class Delivery(TopicState topic, long position)
             }
 
             state.Deliver(dot.Seq, header.Id);
-            Place(new(dot, ++Position) { WrittenAt = header.Header.Time });
+            Place(new(dot, NextPosition()) { WrittenAt = header.Header.Time });
         }
 
         if (Clock.Get(log) != state.Delivered)
@@ -100,6 +103,8 @@ internal sealed class Delivery(TopicState topic, long position)
 
         return state.Delivered > before;
     }
+
+    private long NextPosition() => Position = Math.Max(Position, SkippedTo) + 1;
 
     private void Place(DeliveryPosition place)
     {

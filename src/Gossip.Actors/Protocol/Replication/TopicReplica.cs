@@ -35,7 +35,7 @@ public sealed class TopicReplica : IStateMachine
         _topic = new(record) { PublicScope = options.ScopeOf(record.Name) };
         _own = new(_topic, author, _deduplication);
         _rotation = new(_topic, author, _own);
-        _delivery = new(_topic, record.Position);
+        _delivery = new(_topic, record.Position) { SkippedTo = record.PositionGaps.Last };
         _status = new(_topic, _delivery, record.Logs);
         _forks = new(_topic, rules, _own);
         _ingest = new(_topic, rules, _forks, _delivery, _own);

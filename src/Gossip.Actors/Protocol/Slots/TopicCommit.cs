@@ -55,7 +55,7 @@ public sealed record LogRecord
 }
 
 /// <summary>
-/// An entry's place in this node's recorded order of delivery; 1, 2, 3 … per topic.
+/// An entry's place in this node's recorded order of delivery; it rises within a topic.
 /// </summary>
 public readonly record struct DeliveryPosition(Dot Dot, long Position)
 {
@@ -136,6 +136,9 @@ public sealed record TopicRecord
 
     /// <summary>The last position given out.</summary>
     public long Position { get; init; }
+
+    /// <summary>Positions that no entry gets, because lost commits may have used them.</summary>
+    internal IntervalSet PositionGaps { get; init; } = IntervalSet.Empty;
 
     public ImmutableArray<LogRecord> Logs { get; init; } = [];
 

@@ -90,7 +90,15 @@ internal static class PostgresSchema
     private const string AcknowledgedPayloads =
         "ALTER TABLE subscriptions ADD COLUMN payloads integer NOT NULL DEFAULT 0";
 
-    private static readonly string[] Migrations = [First, KeyContents, AcknowledgedPayloads];
+    /// <summary>See <see cref="SqlPositionGaps"/>.</summary>
+    private const string PositionGaps = """
+        CREATE TABLE position_gaps(
+            topic bigint NOT NULL, low bigint NOT NULL, high bigint NOT NULL,
+            PRIMARY KEY(topic, low));
+        """;
+
+    private static readonly string[] Migrations =
+        [First, KeyContents, AcknowledgedPayloads, PositionGaps];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>
     public static void Migrate(PostgresWriterSession session, string database) =>

@@ -16,9 +16,16 @@ public sealed class PostgresStore : SqlStore
     private readonly EpochFile? _epochs;
 
     private PostgresStore(
-        PostgresDatabase database, SqlSession writing, EpochFile? epochs, object? version)
-        : base(database, writing, Enter(writing, epochs, database.Name)) =>
+        PostgresDatabase database, SqlSession writing, EpochFile? epochs, object? version,
+        string? movedReason)
+        : base(database, writing, new(), movedReason)
+    {
         (_epochs, Description) = (epochs, $"{database.Name}, PostgreSQL {version}");
+        if (epochs is not null)
+        {
+            Watch.Add(epochs.FilePath);
+        }
+    }
 
     public override string Description { get; }
 
@@ -29,10 +36,17 @@ public sealed class PostgresStore : SqlStore
     /// <param name="stop">Ends the wait before the opening begins.</param>
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<PostgresStore> OpenAsync(
-        string connectionString, string? dataDirectory, CancellationToken stop) => Task.Run(
+        string connectionString, string? dataDirectory, CancellationToken stop) =>
+        OpenAsync(connectionString, dataDirectory, hasRunBefore: false, stop);
+
+    /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
+    internal static Task<PostgresStore> OpenAsync(
+        string connectionString, string? dataDirectory, bool hasRunBefore,
+        CancellationToken stop) => Task.Run(
             () => Open(
                 new(connectionString),
-                dataDirectory is null ? null : new(dataDirectory, EpochFileName)),
+                dataDirectory is null ? null : new(dataDirectory, EpochFileName),
+                hasRunBefore),
             stop);
 
     private protected override Task CloseAsync() => Writer.CloseAsync(session =>
@@ -41,7 +55,8 @@ public sealed class PostgresStore : SqlStore
         session.Transact(() => session.SetMeta("epoch", _epochs?.Fingerprint));
     });
 
-    private static PostgresStore Open(PostgresDatabase database, EpochFile? epochs)
+    private static PostgresStore Open(
+        PostgresDatabase database, EpochFile? epochs, bool hasRunBefore)
     {
         var session = new PostgresWriterSession(database);
         try
@@ -53,7 +68,8 @@ public sealed class PostgresStore : SqlStore
             }
 
             PostgresSchema.Migrate(session, database.Name);
-            return new(database, session, epochs, session.Scalar("SHOW server_version"));
+            var moved = Enter(session, epochs, database.Name, hasRunBefore);
+            return new(database, session, epochs, session.Scalar("SHOW server_version"), moved);
         }
         catch (Exception e)
         {
@@ -62,22 +78,31 @@ public sealed class PostgresStore : SqlStore
         }
     }
 
-    /// <summary>Returns why own logs begin anew; null when they go on.</summary>
-    private static string? Enter(SqlSession session, EpochFile? epochs, string name)
+    /// <summary>Records this opening. Returns why the database may lack commits, or null.</summary>
+    private static string? Enter(
+        SqlSession session, EpochFile? epochs, string name, bool hasRunBefore)
     {
-        var isAsLeft = session.GetMeta("epoch") is { } epoch && epoch == epochs?.Fingerprint;
-        var ended = 0;
+        var reason = WhyMoved(session, epochs, hasRunBefore);
         var owner = Claim(session, epochs, name);
         session.Transact(() =>
         {
             session.SetMeta("epoch", null);
             session.SetMeta("owner", owner);
-            ended = isAsLeft ? 0 : session.Change(SqlTopicCache.EndIncarnations);
+            if (reason is not null)
+            {
+                StoreLoss.Assume(session);
+            }
         });
-        return ended == 0
-            ? null
-            : $"'{name}' was not closed by this node, or was restored. Own logs begin anew.";
+        return reason is null ? null : StoreLoss.Describe(name, reason);
     }
+
+    private static string? WhyMoved(SqlSession session, EpochFile? epochs, bool hasRunBefore) =>
+        session.GetMeta("epoch") is { } epoch && epoch == epochs?.Fingerprint ? null
+        : session.Scalar("SELECT 1 FROM topics LIMIT 1") is not null
+            ? "nothing shows that the database is as this node left it, which is normal after a "
+                + "crash or a restore"
+        : hasRunBefore || epochs?.Read() is not null ? StoreLoss.IsEmpty
+        : null;
 
     /// <summary>
     /// Ends the epoch in the file, and returns the random name of the data directory, which stands

@@ -37,6 +37,7 @@ internal static class SqlConsumers
     public static long CountAfter(SqlSession session, TopicId topic, long position) =>
         (long)(session.Scalar(
             "SELECT position - greatest(?2, forgotten_to) "
+            + $"- {SqlPositionGaps.Count("greatest(?2, forgotten_to)", "position")} "
             + "+ (SELECT count(*) FROM entries WHERE topic = topics.number "
             + "AND entries.position > ?2 AND entries.position <= forgotten_to) "
             + "- (SELECT count(*) FROM entries WHERE topic = topics.number "
@@ -44,14 +45,14 @@ internal static class SqlConsumers
             topic.Hash.ToArray(), position) ?? throw CommitValidator.TopicUnknown(topic));
 
     /// <summary>
-    /// Counts the positions whose entries a closure withdrew; where retention removed nothing,
-    /// returns the length of the range.
+    /// Counts the positions that were skipped, or whose entries a closure withdrew. Where retention
+    /// removed nothing, returns the length of the range.
     /// </summary>
     public static long CountTakenBack(
         SqlSession session, TopicId topic, long after, long last) => (long)session.Scalar(
             "SELECT CASE WHEN forgotten_to <= ?2 THEN ?3 - ?2 ELSE (SELECT count(*) FROM entries "
-            + "WHERE topic = topics.number AND entries.position BETWEEN -?3 AND -?2 - 1) END "
-            + "FROM topics WHERE id = ?1",
+            + "WHERE topic = topics.number AND entries.position BETWEEN -?3 AND -?2 - 1) "
+            + $"+ {SqlPositionGaps.Count("?2", "?3")} END FROM topics WHERE id = ?1",
             topic.Hash.ToArray(), after, last)!;
 
     public static DeliveryHistory History(SqlSession session, TopicId topic) => session

@@ -13,9 +13,10 @@ public abstract class SqlStore : IEntryStore
     private readonly DeliveredCache _tail = new();
     private int _isClosed;
 
-    private protected SqlStore(ISqlDatabase database, SqlSession writing, string? movedReason)
+    private protected SqlStore(
+        ISqlDatabase database, SqlSession writing, FileWatch watch, string? movedReason)
     {
-        (Writer, MovedReason) = (new(database, writing), movedReason);
+        (Writer, Watch, MovedReason) = (new(database, writing, watch), watch, movedReason);
         _reads = new(database, damage => Damaged?.Invoke(damage));
     }
 
@@ -30,6 +31,9 @@ public abstract class SqlStore : IEntryStore
     public string? MovedReason { get; }
 
     internal SqlWriter Writer { get; }
+
+    /// <summary>The files without which the store refuses writes; a node adds its own.</summary>
+    internal FileWatch Watch { get; }
 
     /// <summary>Called whenever a read meets a damaged entry, whoever reads.</summary>
     internal Action<StoreException>? Damaged { get; set; }
@@ -120,12 +124,12 @@ public abstract class SqlStore : IEntryStore
         _reads.ReadAsync(session => SqlConsumers.History(session, topic), stop);
 
     public Task WriteReaderAsync(TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
-        Writer.DoAsync(
+        Writer.WriteAsync(
             (session, topics) => SqlConsumers.Write(session, topics.Get(topic, topic), reader),
             stop);
 
     public Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
-        Writer.DoAsync((session, _) => SqlConsumers.Remove(session, topic, name), stop);
+        Writer.WriteAsync((session, _) => SqlConsumers.Remove(session, topic, name), stop);
 
     private protected Task<T> QueryAsync<T>(Func<SqlSession, T> query) =>
         _reads.ReadAsync(query, CancellationToken.None);
@@ -134,10 +138,10 @@ public abstract class SqlStore : IEntryStore
         _reads.ReadAsync(SqlDenylist.Read, stop);
 
     public Task WriteExclusionAsync(DenylistEntry entry, CancellationToken stop) =>
-        Writer.DoAsync((session, _) => SqlDenylist.Write(session, entry), stop);
+        Writer.WriteAsync((session, _) => SqlDenylist.Write(session, entry), stop);
 
     public Task RemoveExclusionAsync(Did did, DenylistKind kind, CancellationToken stop) =>
-        Writer.DoAsync((session, _) => SqlDenylist.Remove(session, did, kind), stop);
+        Writer.WriteAsync((session, _) => SqlDenylist.Remove(session, did, kind), stop);
 
     public Task<long> CountAsync(
         TopicId topic, LogId log, SeqRange slots, CancellationToken stop) =>

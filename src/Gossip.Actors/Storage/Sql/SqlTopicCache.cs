@@ -11,9 +11,6 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class SqlTopicCache(SqlSession session)
 {
-    /// <summary>Makes this node write in new logs.</summary>
-    public const string EndIncarnations = "UPDATE topics SET own_incarnation = NULL";
-
     public const string IslandsQuery =
         "SELECT seq, id, prev FROM entries WHERE log = ?1 AND seq > ?2 AND seq < ?3 ORDER BY seq";
 
@@ -40,12 +37,17 @@ internal sealed class SqlTopicCache(SqlSession session)
     public void Join(TopicRef topic)
     {
         var id = topic.Id.Hash.ToArray();
-        session.Run(
+        var added = session.Change(
             "INSERT INTO topics(id, name, history) VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING",
             id, topic.Name.Value, RandomNumberGenerator.GetBytes(8));
         if (session.Scalar("SELECT name FROM topics WHERE id = ?1", id) is null)
         {
             throw CommitValidator.Named(topic);
+        }
+
+        if (added > 0)
+        {
+            SqlPositionGaps.AddToNewTopic(session, topic.Id);
         }
     }
 
@@ -96,6 +98,7 @@ internal sealed class SqlTopicCache(SqlSession session)
             Name = name,
             OwnIncarnation = own is long value ? unchecked((ulong)value) : null,
             Position = topic.Position,
+            PositionGaps = SqlPositionGaps.Read(session, topic.Number),
             Logs = records,
             Islands = [.. records.SelectMany(r => Islands(topic.Logs[r.Log].Number, r))],
             Policies =

@@ -32,15 +32,16 @@ internal sealed class SqlWriter
 
     private readonly ISqlDatabase _database;
     private readonly SqlSession _session;
+    private readonly FileWatch _watch;
     private readonly SqlTopicCache _topics;
     private readonly SqlCommit _commit;
     private readonly Task _loop;
     private StoreException? _lost;
     private volatile string? _fault;
 
-    public SqlWriter(ISqlDatabase database, SqlSession session)
+    public SqlWriter(ISqlDatabase database, SqlSession session, FileWatch watch)
     {
-        (_database, _session) = (database, session);
+        (_database, _session, _watch) = (database, session, watch);
         _topics = new(session);
         _commit = new(session, _topics);
         _loop = Task.Factory.StartNew(
@@ -48,7 +49,7 @@ internal sealed class SqlWriter
     }
 
     /// <summary>The problem; null while writes can succeed.</summary>
-    public string? Fault => _fault ?? _session.Files?.Fault;
+    public string? Fault => _watch.Fault ?? _fault ?? _session.Files?.Fault;
 
     /// <summary>
     /// Runs each COMMIT of entries, which waits for the disk: to measure it, and for tests of
@@ -63,7 +64,25 @@ internal sealed class SqlWriter
     public Task DoAsync(Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
         DoAsync(new Job { Work = work }, stop);
 
-    /// <summary>As above, with a result.</summary>
+    /// <summary>As above, for a write that a caller relies on: it needs all files.</summary>
+    public Task WriteAsync(Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
+        DoAsync(
+            (session, topics) =>
+            {
+                if (CheckFilesBefore() is { } refusal)
+                {
+                    throw refusal;
+                }
+
+                work(session, topics);
+                if (CheckFilesAfter() is { } failure)
+                {
+                    throw failure;
+                }
+            },
+            stop);
+
+    /// <summary>Does work like <c>DoAsync</c>, and returns its result.</summary>
     public async Task<T> WithAsync<T>(
         Func<SqlSession, SqlTopicCache, T> work, CancellationToken stop)
     {
@@ -77,6 +96,11 @@ internal sealed class SqlWriter
     public Task TryWriteAsync(CancellationToken stop) => DoAsync(
         (session, _) =>
         {
+            if (_watch.CheckAll() is { } fault)
+            {
+                throw new StoreException(StoreFault.Io, fault);
+            }
+
             if (Recover() is { } refusal)
             {
                 throw refusal;
@@ -96,7 +120,7 @@ internal sealed class SqlWriter
         stop);
 
     /// <summary>Writes a topic and its first batch together, or neither.</summary>
-    public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) => DoAsync(
+    public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) => WriteAsync(
         (session, topics) =>
         {
             try
@@ -120,8 +144,8 @@ internal sealed class SqlWriter
 
     /// <summary>
     /// Finishes waiting jobs, then does the last work and closes the connection. The last work may
-    /// fail, and is left out after a commit whose outcome is unknown: the next opening then finds a
-    /// store that was not closed.
+    /// fail, and is left out after a commit whose outcome is unknown and while a file is missing:
+    /// the next opening then finds a store that was not closed.
     /// </summary>
     public async Task CloseAsync(Action<SqlSession> last)
     {
@@ -130,7 +154,7 @@ internal sealed class SqlWriter
         await _loop.ConfigureAwait(false);
         try
         {
-            if (_lost is null)
+            if (_watch.CheckAll() is null && _lost is null)
             {
                 _session.Files?.Reclaim();
                 last(_session);
@@ -172,8 +196,10 @@ internal sealed class SqlWriter
         var group = new List<Job>();
         while (!_jobs.Reader.Completion.IsCompleted)
         {
-            // After a commit of unknown outcome, nobody knows which payloads count.
-            var isReclaimed = _lost is not null || _session.Files?.Reclaim() != false;
+            // After a commit of unknown outcome, nobody knows which payloads count. After a file
+            // was replaced, the payload files may belong to another store.
+            var isReclaimed = _lost is not null
+                || (_watch.Fault is null && _session.Files?.Reclaim() != false);
             long bytes = 0;
             while (group.Count < WaitingMax && bytes < GroupBytesMax
                 && _jobs.Reader.TryPeek(out var next) && next.Commit is { } commit)
@@ -217,7 +243,7 @@ internal sealed class SqlWriter
     private void Commit(List<Job> group)
     {
         using var _ = CpuProfile.Measure(Stage.Store);
-        var failure = Recover() ?? Transact(group);
+        var failure = CheckFilesBefore() ?? Recover() ?? Transact(group) ?? CheckFilesAfter();
         _fault = failure?.Message;
         if (failure is not null)
         {
@@ -275,6 +301,14 @@ internal sealed class SqlWriter
 
         _session.Run("RELEASE batch");
     }
+
+    private StoreException? CheckFilesBefore() =>
+        _watch.CheckFolders() is { } fault ? new(StoreFault.Io, fault) : null;
+
+    /// <summary>The write is in the open file, and counts if that file is put back.</summary>
+    private StoreException? CheckFilesAfter() => _watch.CheckOpenFiles() is { } fault
+        ? new(StoreFault.Io, fault, outcomeUnknown: true)
+        : null;
 
     private StoreException OutcomeUnknown(Exception e) => _lost = new(
         StoreFault.Io,

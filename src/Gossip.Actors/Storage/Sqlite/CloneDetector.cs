@@ -13,19 +13,26 @@ namespace Gossip.Actors.Storage;
 /// other orders would let a copy taken meanwhile pass. Nothing is written to the store in an epoch
 /// before both know it. Once the store is closed the epoch file is sealed with the time at which
 /// the system last changed the store's file: restoring an old directory, however exactly, changes
-/// it after that. Not detected are a virtual machine's snapshot, which restores the system's times
-/// too, and the copy of a store that was not closed, put back in place.
+/// it after that. While the store is open it holds the same time of the epoch file. Where the
+/// system reports no such times, every opening counts as a restore. A snapshot of a disk or a
+/// virtual machine is not detected, because it restores these times too.
 /// </remarks>
 internal sealed class CloneDetector(SqlSession session, string file)
 {
     private readonly EpochFile _epochs = new(Path.GetDirectoryName(file)!);
 
     /// <summary>State of the store's files before the first connection opens them.</summary>
-    public sealed record Traces(bool HasWriteAheadLog, bool HasLostCommits, string Change);
+    public sealed record Traces(bool HasWriteAheadLog, bool HasLostCommits, string Change)
+    {
+        /// <summary>Whether the node's key shows that it had a store before.</summary>
+        public bool HasRunBefore { get; init; }
+    }
+
+    public string EpochPath => _epochs.FilePath;
 
     /// <summary>Reads the traces. Call it before the first connection makes the file.</summary>
     public static Traces Look(string file) => new(
-        new FileInfo(file + "-wal") is { Exists: true, Length: > 0 },
+        WriteAheadLog.HasFrames(file),
         WriteAheadLog.HasLostCommits(file),
         FileIdentity.ChangeOf(file));
 
@@ -39,18 +46,20 @@ internal sealed class CloneDetector(SqlSession session, string file)
         {
             if (reason is not null)
             {
-                session.Run(SqlTopicCache.EndIncarnations);
+                StoreLoss.Assume(session);
             }
 
             session.SetMeta("epoch_before", Get("epoch"));
             session.SetMeta("epoch", epoch);
+            session.SetMeta("epoch_file", null);
             session.SetMeta("closed", "no");
             session.SetMeta("device", identity.Device);
             session.SetMeta("inode", identity.Inode);
             session.SetMeta("machine", identity.Machine);
         });
         _epochs.Write(epoch);
-        return reason;
+        session.SetMeta("epoch_file", _epochs.Fingerprint);
+        return reason is null ? null : StoreLoss.Describe(file, reason);
     }
 
     public void Leave()
@@ -78,30 +87,43 @@ internal sealed class CloneDetector(SqlSession session, string file)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Without a seal the next opening cannot tell whether the file changed since.
+            // Without a seal the next opening assumes that the file was changed.
         }
     }
 
     private string? WhyMoved(FileIdentity identity, Traces found)
     {
+        var seen = _epochs.Read();
+        if (found.HasLostCommits)
+        {
+            return "its write-ahead log is damaged, and commits are lost";
+        }
+
         if (Get("epoch") is not { } epoch)
         {
-            return null;
+            return seen is not null || found.HasRunBefore ? StoreLoss.IsEmpty : null;
         }
 
         var recorded = new FileIdentity(Get("device")!, Get("inode")!, Get("machine")!);
-        var seen = _epochs.Read();
-        var why = identity.DiffersFrom(recorded)
-            ?? (found.HasLostCommits ? "its write-ahead log is damaged, and commits are lost"
-            : seen is null ? "the file gossip.epoch beside it is gone"
+        return identity.DiffersFrom(recorded)
+            ?? (seen is null ? "the file gossip.epoch beside it is missing"
             : seen != epoch && seen != Get("epoch_before") ? "it was restored from an older copy"
-            : Get("closed") == "no" && !found.HasWriteAheadLog
-                ? "its write-ahead log is gone: it was restored or repaired"
-            : Get("closed") == "yes" && _epochs.ReadSeal() is { } seal && seal != found.Change
-                ? "it was put back, or changed, since it was closed"
-            : null);
-        return why is null ? null : $"'{file}' moved: {why}. Own logs begin anew.";
+            : found.Change.Length == 0 || recorded.Inode.Length == 0
+                ? "this system does not show whether it was copied or restored"
+            : Get("closed") == "yes" ? WhyChangedSinceClose(found)
+            : WhyChangedSinceCrash(found, isEpochWritten: seen == epoch));
     }
+
+    private string? WhyChangedSinceClose(Traces found) =>
+        _epochs.ReadSeal() is not { } seal ? "the record of its last shutdown is incomplete"
+        : seal != found.Change ? "it was put back or changed after the node shut down"
+        : null;
+
+    private string? WhyChangedSinceCrash(Traces found, bool isEpochWritten) =>
+        !found.HasWriteAheadLog ? "its write-ahead log is missing, as after a restore or a repair"
+        : isEpochWritten && Get("epoch_file") is { } written && written != _epochs.Fingerprint
+            ? "a copy that was taken while the node ran was put back"
+        : null;
 
     private string? Get(string key) => session.GetMeta(key);
 }

@@ -43,17 +43,23 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     /// <summary>Length of the write-ahead log when that was first asked.</summary>
     private long? _releasedAt;
 
+    private FileWatch? _watch;
+
     public string? Fault { get; private set; }
 
     /// <summary>Size from which a list is worth the flush of a second file.</summary>
     public int BytesMin { get; set; } = 128 * 1024;
 
-    /// <summary>Finds what the last process left to reclaim.</summary>
+    /// <summary>Finds what the last process left to reclaim, and watches the files.</summary>
     /// <exception cref="StoreException">The files are not those of this database.</exception>
-    public void Recover()
+    public void Recover(FileWatch watch)
     {
         _folder.Enter();
-        Release(SegmentFile.AllIn(_folder.Path));
+        _watch = watch;
+        var files = SegmentFile.AllIn(_folder.Path).ToList();
+        files.ForEach(file => watch.Add(file.Path));
+        watch.Add(_folder.EpochPath);
+        Release(files);
     }
 
     public bool TryAdd(long log, long seq, ReadOnlySpan<byte> payloadList)
@@ -155,6 +161,8 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         {
             _folder.Create();
             file.Create();
+            _watch?.Add(file.Path);
+            _watch?.Add(_folder.EpochPath);
         }
 
         if (!_written.TryGetValue(file, out var handle))
@@ -210,7 +218,13 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         session.Run(
             "DELETE FROM extents WHERE log = ?1 AND segment = ?2 AND seq IS NULL",
             file.Log, file.Segment);
-        file.Truncate(EndOf(file));
+        var end = EndOf(file);
+        if (end == 0)
+        {
+            _watch?.Remove(file.Path);
+        }
+
+        file.Truncate(end);
     }
 
     /// <summary>Whether each list has its extent, and none overlap: else none is trusted.</summary>

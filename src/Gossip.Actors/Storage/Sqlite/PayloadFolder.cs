@@ -22,6 +22,8 @@ internal sealed class PayloadFolder(SqliteSession session, string database)
 
     public string Path => SegmentFile.FolderOf(database);
 
+    public string EpochPath => _file.FilePath;
+
     /// <summary>Records an opening for writing.</summary>
     /// <exception cref="StoreException">The two do not belong together.</exception>
     public void Enter()

@@ -9,6 +9,9 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
 {
     public string Name => file;
 
+    /// <summary>The files of the open store; null where no store is open.</summary>
+    public FileWatch? Watch { get; init; }
+
     /// <summary>The same words, whichever of the store's files meets the full disk first.</summary>
     private string NoRoom => $"No room is left for '{file}'. Free space on its disk";
 
@@ -29,7 +32,10 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
         }
     }
 
-    public SqlSession OpenReader() => SqliteSession.OpenReader(file);
+    /// <summary>A connection to a replaced file would damage the writer's log.</summary>
+    public SqlSession OpenReader() => Watch?.CheckOpenFiles() is { } fault
+        ? throw new StoreException(StoreFault.Io, fault)
+        : SqliteSession.OpenReader(file);
 
     /// <summary>
     /// Whether an error concerns one batch alone: it undid one statement and left the transaction

@@ -20,6 +20,8 @@ internal static class SqliteFormerActors
         SELECT a.position, snapshot, a.taken_back <> t.taken_back,
             t.forgotten > 0 AND t.position - a.position > (
                 SELECT count(*) FROM entries e WHERE e.topic = a.topic AND e.position > a.position)
+                + (SELECT coalesce(sum(high - low), 0) FROM position_gaps
+                    WHERE topic = a.topic AND high < t.position)
         FROM (SELECT * FROM former_actors WHERE {OfActor} AND snapshot IS NOT NULL) a
         JOIN topics t ON t.number = a.topic
         """;

@@ -67,6 +67,7 @@ internal sealed class SqliteRecount(SqliteSession session)
         DamagedTopics(session)
             .ForEach(number => session.Run("DELETE FROM topics WHERE number = ?1", number));
         session.Execute("DELETE FROM logs WHERE topic NOT IN (SELECT number FROM topics)");
+        session.Execute("DELETE FROM position_gaps WHERE topic NOT IN (SELECT number FROM topics)");
         DamagedPolicies(session)
             .ForEach(number => session.Run("DELETE FROM policies WHERE number = ?1", number));
 

@@ -158,10 +158,17 @@ internal static class SqliteSchema
     private const string AcknowledgedPayloads =
         "ALTER TABLE subscriptions ADD COLUMN payloads INTEGER NOT NULL DEFAULT 0";
 
+    /// <summary>See <see cref="SqlPositionGaps"/>.</summary>
+    private const string PositionGaps = """
+        CREATE TABLE position_gaps(
+            topic INTEGER NOT NULL, low INTEGER NOT NULL, high INTEGER NOT NULL,
+            PRIMARY KEY(topic, low)) WITHOUT ROWID;
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
-        KeyContents, AcknowledgedPayloads,
+        KeyContents, AcknowledgedPayloads, PositionGaps,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

@@ -12,18 +12,24 @@ public sealed class SqliteStore : SqlStore
 
     private readonly string _file;
 
-    private SqliteStore(string file, SqliteSession writing, string? movedReason)
-        : base(new SqliteDatabase(file), writing, movedReason) => _file = file;
+    private SqliteStore(string file, SqliteSession writing, FileWatch watch, string? movedReason)
+        : base(new SqliteDatabase(file) { Watch = watch }, writing, watch, movedReason) =>
+        _file = file;
 
     public override string Description => $"{_file}, {SqliteSession.Library}";
 
     /// <summary>Opens or creates the store; <see cref="DataDirectory"/> must be held.</summary>
     /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
     public static Task<SqliteStore> OpenAsync(
-        string dataDirectory, CancellationToken stop)
+        string dataDirectory, CancellationToken stop) =>
+        OpenAsync(dataDirectory, hasRunBefore: false, stop);
+
+    /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
+    internal static Task<SqliteStore> OpenAsync(
+        string dataDirectory, bool hasRunBefore, CancellationToken stop)
     {
         var file = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
-        return Task.Run(() => Open(file, SqliteSchema.Migrations), stop);
+        return Task.Run(() => Open(file, SqliteSchema.Migrations, hasRunBefore), stop);
     }
 
     /// <inheritdoc cref="SqliteFormerActors.Find"/>
@@ -37,17 +43,23 @@ public sealed class SqliteStore : SqlStore
         CancellationToken.None);
 
     internal static SqliteStore Open(
-        string file, IReadOnlyList<string> migrations)
+        string file, IReadOnlyList<string> migrations, bool hasRunBefore = false)
     {
         SqliteSession? session = null;
         try
         {
-            var found = CloneDetector.Look(file);
+            var found = CloneDetector.Look(file) with { HasRunBefore = hasRunBefore };
             session = SqliteSession.OpenWriter(file);
             SqliteSchema.Migrate(session, file, migrations);
-            session.Files.Recover();
-            var moved = new CloneDetector(session, file).Enter(found);
-            return new(file, session, moved);
+            var watch = new FileWatch();
+            session.Files.Recover(watch);
+            var detector = new CloneDetector(session, file);
+            var moved = detector.Enter(found);
+            watch.Add(file, FileRole.Database);
+            watch.Add(file + "-wal", FileRole.Open);
+            watch.Add(file + "-shm");
+            watch.Add(detector.EpochPath);
+            return new(file, session, watch, moved);
         }
         catch (Exception e)
         {
@@ -69,13 +81,23 @@ public sealed class SqliteStore : SqlStore
     /// Gives the space of deleted entries back to the disk. Writes the whole file anew, and needs
     /// as much room again meanwhile; all else waits.
     /// </summary>
-    public Task CompactAsync(CancellationToken stop) =>
-        Writer.DoAsync((session, _) => session.Execute("VACUUM"), stop);
+    public Task CompactAsync(CancellationToken stop) => Writer.WriteAsync(
+        (session, _) =>
+        {
+            // The file shrinks at some later checkpoint.
+            Watch.Remove(_file);
+            Watch.Add(_file, FileRole.Open);
+            session.Execute("VACUUM");
+        },
+        stop);
 
     private protected override async Task CloseAsync()
     {
         await Writer.CloseAsync(session => new CloneDetector(session, _file).Leave())
             .ConfigureAwait(false);
-        CloneDetector.Seal(_file);
+        if (Watch.Fault is null)
+        {
+            CloneDetector.Seal(_file);
+        }
     }
 }

@@ -4,14 +4,21 @@ using System.Runtime.InteropServices;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// Finds damage in the middle of SQLite's write-ahead log. SQLite takes it for the torn end of a
-/// crash, and drops all commits behind it without a word. Source: sqlite.org/fileformat.html, 4.
+/// Finds damage in the header or in the middle of SQLite's write-ahead log. SQLite takes it for the
+/// torn end of a crash, and silently drops all commits behind it.
+/// Source: sqlite.org/fileformat.html, section 4.
 /// </summary>
 internal static class WriteAheadLog
 {
     private const int HeaderBytes = 32;
     private const int FrameHeaderBytes = 24;
     private const int PageBytes = 4096;
+
+    /// <summary>The lowest bit is set in a log whose checksums use big-endian words.</summary>
+    private const uint Magic = 0x377f0682;
+
+    public static bool HasFrames(string database) =>
+        new FileInfo(database + "-wal") is { Exists: true, Length: > HeaderBytes };
 
     /// <summary>
     /// Whether commits were durable that the log of this database no longer has. It is read twice,
@@ -21,7 +28,8 @@ internal static class WriteAheadLog
         FindDamage(database + "-wal") is { } at && FindDamage(database + "-wal") == at;
 
     /// <summary>
-    /// The offset of the first bad frame, if two commits follow: a crash tears one at most.
+    /// The offset of the first bad frame, if two commits follow: a crash tears one at most. Zero
+    /// for a bad header, which SQLite flushes before it writes the first frame.
     /// </summary>
     private static long? FindDamage(string file)
     {
@@ -33,6 +41,11 @@ internal static class WriteAheadLog
         using var log = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         var (header, frame) = (new byte[HeaderBytes], new byte[FrameHeaderBytes + PageBytes]);
         log.ReadAtLeast(header, header.Length, throwOnEndOfStream: false);
+        if (!IsAccepted(header))
+        {
+            return 0;
+        }
+
         var (sum, damage, commits) = (Checksum(header.AsSpan(0, 24), 0), (long?)null, 0);
         while (log.ReadAtLeast(frame, frame.Length, throwOnEndOfStream: false) == frame.Length)
         {
@@ -51,6 +64,11 @@ internal static class WriteAheadLog
 
         return commits > 1 ? damage : null;
     }
+
+    /// <summary>The checksum covers the rest: version, page size, sequence and salts.</summary>
+    private static bool IsAccepted(ReadOnlySpan<byte> header) =>
+        (BinaryPrimitives.ReadUInt32BigEndian(header) & ~1u) == Magic
+        && BinaryPrimitives.ReadUInt64BigEndian(header[24..]) == Checksum(header[..24], 0);
 
     /// <summary>Over words in the byte order of the machine that wrote them: this one.</summary>
     private static ulong Checksum(ReadOnlySpan<byte> bytes, ulong before)

@@ -99,9 +99,9 @@ export class Model {
     const to = this.values.get('now').time;
     this.opened ??= to;
     if (before) {
-      const old = new Map(before.map((topic) => [topic.name, topic.position]));
-      const entries = this.topics.reduce((sum, { name, position }) =>
-        sum + position - (old.get(name) ?? 0), 0);
+      const old = new Map(before.map((topic) => [topic.name, topic.delivered]));
+      const entries = this.topics.reduce((sum, { name, delivered }) =>
+        sum + delivered - (old.get(name) ?? 0), 0);
       this.written.push({ from: this.lookedAt, to, entries });
       this.written = this.written.filter((look) => look.to > to - REACH);
     }

@@ -1,0 +1,89 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// Ranges of positions that a store skips because it may have lost commits. Readers may hold
+/// positions that the lost commits gave out. If new entries got the same numbers, those readers
+/// would silently miss them.
+/// </summary>
+/// <remarks>
+/// The store cannot know how many positions it lost, and the same backup may be restored twice. So
+/// it continues at a number that it derives from the wall clock, which grows faster than any
+/// topic. A gap covers the positions above <c>low</c> up to and including <c>high</c>.
+/// </remarks>
+internal static class SqlPositionGaps
+{
+    /// <summary>100,000 entries a second is more than a store commits to one topic.</summary>
+    private const long PositionsPerMillisecond = 100;
+
+    /// <summary>The number for a date in 2001. A clock that shows less was never set.</summary>
+    private const long ClockMin = 100_000_000_000_000;
+
+    /// <summary>
+    /// The number for a date in 2286. Positions must stay below 2^51 for the index of entities,
+    /// and below 2^53 for JavaScript.
+    /// </summary>
+    private const long ClockMax = 1_000_000_000_000_000;
+
+    /// <summary>Without a usable clock the gap has a random length of at least this much.</summary>
+    private const int RandomLengthMin = 1 << 30;
+
+    private const string HighKey = "position_gap";
+
+    /// <summary>
+    /// Makes all topics, including those that are joined later, skip the positions that may have
+    /// been given out before. Call it in a transaction.
+    /// </summary>
+    public static void Add(SqlSession session, TimeProvider time)
+    {
+        var used = (long)session.Scalar("SELECT coalesce(max(position), 0) FROM topics")!;
+        var high = HighAfter(Math.Max(used, LastHigh(session) ?? 0), time.GetUtcNow());
+        session.SetMeta(HighKey, high.ToString(CultureInfo.InvariantCulture));
+
+        // SQLite cannot parse ON CONFLICT after a SELECT that has no WHERE.
+        session.Run(
+            "INSERT INTO position_gaps(topic, low, high) SELECT number, position, ?1 FROM topics "
+            + "WHERE true ON CONFLICT(topic, low) DO UPDATE SET high = excluded.high",
+            high);
+    }
+
+    /// <summary>Adds the gap of a new topic: the lost commits may have joined it too.</summary>
+    public static void AddToNewTopic(SqlSession session, TopicId topic)
+    {
+        if (LastHigh(session) is { } high)
+        {
+            session.Run(
+                "INSERT INTO position_gaps(topic, low, high) "
+                + $"VALUES({SqlQueries.TopicNumber}, 0, ?2) ON CONFLICT DO NOTHING",
+                topic.Hash.ToArray(), high);
+        }
+    }
+
+    public static IntervalSet Read(SqlSession session, long topic) => IntervalSet.Of(session
+        .Rows("SELECT low, high FROM position_gaps WHERE topic = ?1 AND low < high", topic)
+        .Select(row => new SeqRange(row.GetInt64(0) + 1, row.GetInt64(1))));
+
+    /// <summary>
+    /// Returns SQL that counts the skipped positions above one expression and up to another, for
+    /// use in a query on <c>topics</c>.
+    /// </summary>
+    public static string Count(string after, string last) =>
+        $"(SELECT CAST(coalesce(sum(greatest(0, least(high, {last}) - greatest(low, {after}))), 0) "
+        + "AS BIGINT) FROM position_gaps WHERE topic = topics.number)";
+
+    /// <summary>Chooses the end of a gap that begins above the highest position in use.</summary>
+    public static long HighAfter(long used, DateTimeOffset now) =>
+        now.ToUnixTimeMilliseconds() * PositionsPerMillisecond is > ClockMin and < ClockMax
+            and var clock && clock > used
+            ? clock
+            : Math.Max(used, ClockMin)
+                + RandomNumberGenerator.GetInt32(RandomLengthMin, int.MaxValue);
+
+    private static long? LastHigh(SqlSession session) =>
+        long.TryParse(session.GetMeta(HighKey), CultureInfo.InvariantCulture, out var high)
+            ? high
+            : null;
+}

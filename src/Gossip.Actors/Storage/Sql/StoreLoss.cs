@@ -1,0 +1,21 @@
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// What a store does when it may lack commits that it once acknowledged: it gives up every number
+/// that those commits may have used.
+/// </summary>
+internal static class StoreLoss
+{
+    /// <summary>The reason for an empty store in a data directory that was used before.</summary>
+    public const string IsEmpty = "it is empty, although this node has run before";
+
+    /// <summary>Ends the own logs and skips positions. Call it in a transaction.</summary>
+    public static void Assume(SqlSession session)
+    {
+        session.Run("UPDATE topics SET own_incarnation = NULL");
+        SqlPositionGaps.Add(session, TimeProvider.System);
+    }
+
+    public static string Describe(string store, string why) =>
+        $"The store '{store}' may lack recent writes: {why}.";
+}
