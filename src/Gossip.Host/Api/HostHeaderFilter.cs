@@ -43,6 +43,20 @@ internal sealed class HostHeaderFilter(
         await next(context);
     }
 
+    /// <summary>
+    /// Refuses a GET that changes something if another site's page caused it. Browsers send no
+    /// Origin for an image, a frame or a link, but they say where the request came from.
+    /// </summary>
+    public static void RefuseEmbedded(HttpRequest request)
+    {
+        if (request.Headers.Origin.Count == 0
+            && (string?)request.Headers["Sec-Fetch-Site"] is "same-site" or "cross-site")
+        {
+            throw new ApiException(StatusCodes.Status403Forbidden, "origin-refused",
+                "Pages of other origins may not open a named subscription.");
+        }
+    }
+
     /// <summary>The names and addresses that a certificate is for.</summary>
     private static IEnumerable<string> Of(X509Certificate2? certificate) =>
         certificate?.Extensions.OfType<X509SubjectAlternativeNameExtension>()

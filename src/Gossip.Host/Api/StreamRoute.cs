@@ -48,6 +48,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         HttpContext context, TopicName topic, string name, Cursor? after)
     {
         ApiAuthorization.CheckConsumer(context);
+        HostHeaderFilter.RefuseEmbedded(context.Request);
         var reader = (string?)context.Request.Query["reader"]
             ?? $"{context.Connection.RemoteIpAddress}:{context.Connection.RemotePort}";
         var subscription = await node.SubscribeAsync(topic, name, reader, context.RequestAborted);

@@ -62,6 +62,25 @@ public sealed class RefusedRequestTests
         Assert.Equal(expected, response.StatusCode);
     }
 
+    [Theory]
+    [InlineData("same-site", HttpStatusCode.Forbidden, 0)]
+    [InlineData("cross-site", HttpStatusCode.Forbidden, 0)]
+    [InlineData("same-origin", HttpStatusCode.OK, 1)]
+    public async Task An_image_in_another_page_cannot_occupy_a_subscription(
+        string site, HttpStatusCode expected, int subscriptions)
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        using var request = new HttpRequestMessage(HttpMethod.Get, "/topics/news/stream?name=s");
+        request.Headers.Add("Sec-Fetch-Site", site);
+
+        using var response =
+            await rig.Client().SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+
+        Assert.Equal(expected, response.StatusCode);
+        Assert.Equal(
+            subscriptions, (await rig.Node.SubscriptionsAsync(new("news"), default)).Length);
+    }
+
     /// <summary>The body is what <c>curl -d</c> sends, and needs no preflight in a page.</summary>
     [Theory]
     [InlineData("localhost:7780", null, true)]
