@@ -15,6 +15,14 @@ public sealed partial class GossipNode
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
         JoinAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
 
+    /// <inheritdoc cref="ErasureWatchers.Watch"/>
+    internal ErasureWatchers.Watcher WatchErasures(TopicName topic, Action wake) =>
+        _node.Outputs.Erasures.Watch(topic, wake);
+
+    /// <summary>Reads the topic's store, and reports its faults as those of the node.</summary>
+    internal Task ReadStoreAsync(TopicName topic, Func<IEntryStore, TopicId, Task> read) =>
+        _node.DoAsync(store => read(store, IdOf(topic)));
+
     internal Task<DeliveryHistory> HistoryAsync(TopicName topic, CancellationToken stop) =>
         _node.AskAsync(store => store.HistoryAsync(IdOf(topic), stop));
 

@@ -76,6 +76,28 @@ public abstract record Effect
     public sealed record LoadHeaders(TopicId Topic, LogId Log, SeqRange Slots) : Effect;
 
     /// <summary>
+    /// Looks up what is erased in these slots, and counts the erasures of these logs up to their
+    /// new ends. Answered by <see cref="Signal.ErasuresLookedUp"/>.
+    /// </summary>
+    internal sealed record LookUpErasures(
+        TopicId Topic, ImmutableArray<Dot> Slots, ImmutableArray<(LogId Log, long End)> Recounts)
+        : Effect;
+
+    /// <summary>
+    /// Reads a page of a log's erasures, to compare it with a peer. Answered by
+    /// <see cref="Signal.ErasuresLoaded"/>.
+    /// </summary>
+    internal sealed record LoadErasures(TopicId Topic, Link Link, long Request, Dot First) : Effect;
+
+    /// <summary>
+    /// Reads the answer to a peer's request: tombstones before the end of the log that these keys
+    /// signed. Answered by <see cref="Signal.ErasurePageRead"/>.
+    /// </summary>
+    internal sealed record ReadErasurePage(
+        Link Link, GossipMessage.ErasureRequest Request, long End, ImmutableHashSet<Did> Signers)
+        : Effect;
+
+    /// <summary>
     /// Read how much of the topic is stored. Answered by <see cref="Signal.StorageMeasured"/>.
     /// </summary>
     public sealed record MeasureStorage(TopicId Topic) : Effect;

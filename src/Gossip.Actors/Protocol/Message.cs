@@ -74,6 +74,12 @@ public abstract record GossipMessage
         /// <summary>Whether the sender reads rounds with a key; false if unset.</summary>
         public bool TakesKeyedRounds { get; init; }
 
+        /// <summary>
+        /// Whether the sender's rounds compare erasures, and it answers an
+        /// <see cref="ErasureRequest"/>.
+        /// </summary>
+        public bool ComparesErasures { get; init; }
+
         /// <summary>Whether the sender answers a <see cref="PeersRequest"/>.</summary>
         public bool ExchangesPeers { get; init; }
 
@@ -135,6 +141,26 @@ public abstract record GossipMessage
         ImmutableArray<Entry> Entries,
         ImmutableArray<SignedHeader> Headers,
         ImmutableArray<ClosureProof> Proofs) : GossipMessage;
+
+    /// <summary>
+    /// Asks for the receiver's tombstones of a log, in those ranges from <paramref name="First"/>
+    /// on in which its erasures differ. Without ranges, it asks which logs after
+    /// <paramref name="Log"/> have erasures.
+    /// </summary>
+    public sealed record ErasureRequest(
+        TopicId Topic, long Request, LogId? Log, long First, ImmutableArray<ErasedRange> Ranges)
+        : GossipMessage;
+
+    /// <summary>
+    /// Answer to an <see cref="ErasureRequest"/>. <paramref name="Next"/> is the slot at which the
+    /// comparison continues, or 1 if more logs follow; 0 means that nothing is left.
+    /// </summary>
+    public sealed record ErasureResponse(
+        TopicId Topic,
+        long Request,
+        ImmutableArray<ErasedLog> Logs,
+        ImmutableArray<Entry> Tombstones,
+        long Next) : GossipMessage;
 
     /// <summary>Digests of the sender's logs that grew: one digest covers many entries.</summary>
     public sealed record Heads(TopicId Topic, ImmutableArray<LogDigest> Rows) : GossipMessage;

@@ -108,6 +108,18 @@ public abstract record Signal
         TopicId Topic, LogId Log, ImmutableArray<SignedHeader> Headers)
         : Signal;
 
+    /// <summary>Answer to <see cref="Effect.LookUpErasures"/>.</summary>
+    internal sealed record ErasuresLookedUp(
+        TopicId Topic, ImmutableArray<ErasureSlot> Slots, ImmutableArray<ErasureTally> Recounted)
+        : Signal;
+
+    /// <summary>Answer to <see cref="Effect.LoadErasures"/>.</summary>
+    internal sealed record ErasuresLoaded(
+        TopicId Topic, Link Link, long Request, ImmutableArray<Erasure> Erasures) : Signal;
+
+    /// <summary>Answer to <see cref="Effect.ReadErasurePage"/>.</summary>
+    internal sealed record ErasurePageRead(Link Link, GossipMessage.ErasureResponse Page) : Signal;
+
     /// <summary>Stored segments of the topic, by which retention decides.</summary>
     public sealed record StorageMeasured(TopicId Topic, ImmutableArray<Segment> Segments) : Signal
     {
@@ -281,6 +293,9 @@ public abstract record Signal
         /// <summary>Whether the peer reads rounds with a key.</summary>
         public bool TakesKeyedRounds { get; init; }
 
+        /// <summary>Whether the peer compares erasures in rounds.</summary>
+        public bool ComparesErasures { get; init; }
+
         /// <summary>Whether this node dialled the peer.</summary>
         public bool IsOutbound { get; init; }
 
@@ -294,6 +309,9 @@ public abstract record Signal
     /// <summary>Digest of a log as it is stored. Sent only after the commit.</summary>
     public sealed record Advanced(TopicId Topic, LogDigest Digest) : Signal;
 
+    /// <summary>The root of a topic's erasures. Sent only after the commit.</summary>
+    internal sealed record ErasuresChanged(TopicId Topic, UInt128 Root) : Signal;
+
     /// <summary>The topic's policy revokes all of this log: it has no digest any more.</summary>
     public sealed record Withdrawn(TopicId Topic, LogId Log) : Signal;
 
@@ -302,7 +320,11 @@ public abstract record Signal
     /// </summary>
     public sealed record DigestsReceived(
         Link Link, TopicId Topic, RoundId? Round, ImmutableArray<LogDigest> Rows)
-        : Signal;
+        : Signal
+    {
+        /// <summary>In a round: the root of the peer's erasures; 0 for none.</summary>
+        internal UInt128 Erasures { get; init; }
+    }
 
     /// <summary>
     /// Everything the peer showed in this round is held here, under the same ids.

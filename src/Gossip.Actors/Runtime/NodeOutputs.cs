@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -32,6 +33,8 @@ internal sealed class NodeOutputs
 
     /// <summary>Readers of named subscriptions.</summary>
     public SubscriptionReaders Readers { get; }
+
+    public ErasureWatchers Erasures { get; } = new();
 
     public RetentionHolds Holds { get; } = new();
 

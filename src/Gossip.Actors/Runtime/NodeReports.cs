@@ -108,6 +108,11 @@ internal sealed class NodeReports(
             outputs.Synchronized?.Invoke(result);
         }
 
+        if (happened is NodeEvent.Erased erased)
+        {
+            outputs.Erasures.Tell(erased);
+        }
+
         var topic = (happened as NodeEvent.Closed)?.Topic ?? (happened as NodeEvent.Revoked)?.Topic;
         if (topic is { } name)
         {

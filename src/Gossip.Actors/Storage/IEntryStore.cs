@@ -33,7 +33,7 @@ public interface IEntryStore : IConsumerStore, IDenylistStore, IAsyncDisposable
     /// <summary>
     /// Reads the state from which a topic's state machine starts, after every earlier commit has
     /// ended; commits of lower generations are refused from then on. The time needed grows with the
-    /// number of logs and out-of-order entries, not of all entries.
+    /// number of logs, out-of-order entries and tombstones, not of all entries.
     /// </summary>
     Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop);
 
@@ -68,6 +68,38 @@ public interface IEntryStore : IConsumerStore, IDenylistStore, IAsyncDisposable
     /// </summary>
     Task<ImmutableArray<DeliveredEntry>> ReadDeliveredAsync(
         TopicId topic, long after, int entriesMax, int bytesMax, CancellationToken stop);
+
+    /// <summary>
+    /// Looks up the entries and tombstones in these slots. The default, for a store that keeps no
+    /// tombstones, finds the entries only: such a store erases, but repairs no peer.
+    /// </summary>
+    async Task<ImmutableArray<ErasureSlot>> LookUpErasuresAsync(
+        TopicId topic, ImmutableArray<Dot> slots, CancellationToken stop)
+    {
+        var found = ImmutableArray.CreateBuilder<ErasureSlot>();
+        foreach (var dot in slots)
+        {
+            var held = await ReadAsync(topic, dot.Log, new(dot.Seq, dot.Seq), 1, 1, stop)
+                .ConfigureAwait(false);
+            found.Add(ErasureSlot.Of(dot, held.FirstOrDefault()));
+        }
+
+        return found.DrainToImmutable();
+    }
+
+    /// <summary>The logs that have tombstones, in no order.</summary>
+    Task<ImmutableArray<LogId>> ErasedLogsAsync(TopicId topic, CancellationToken stop) =>
+        Task.FromResult(ImmutableArray<LogId>.Empty);
+
+    /// <summary>The erasures in the tombstones of these slots, in seq order.</summary>
+    Task<ImmutableArray<Erasure>> ReadErasuresAsync(
+        TopicId topic, LogId log, SeqRange slots, int max, CancellationToken stop) =>
+        Task.FromResult(ImmutableArray<Erasure>.Empty);
+
+    /// <summary>Reads tombstones, otherwise like <see cref="ReadAsync"/>.</summary>
+    Task<ImmutableArray<Entry>> ReadTombstonesAsync(
+        TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
+        CancellationToken stop) => Task.FromResult(ImmutableArray<Entry>.Empty);
 
     /// <summary>Finds an entry by its id, delivered or not; null when it is not held.</summary>
     Task<Entry?> FindAsync(EntryId id, CancellationToken stop);

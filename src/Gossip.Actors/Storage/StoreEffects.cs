@@ -18,6 +18,16 @@ internal static class StoreEffects
             case Effect.LoadHeaders(var topic, var log, var slots):
                 return new Signal.HeadersLoaded(
                     topic, log, await ReadAsync(topic, log, slots).ConfigureAwait(false));
+            case Effect.LookUpErasures lookup:
+                return await ErasureReader.LookUpAsync(store, lookup, stop).ConfigureAwait(false);
+            case Effect.LoadErasures(var topic, var link, var request, var first):
+                return new Signal.ErasuresLoaded(
+                    topic, link, request,
+                    await ErasureReader.ReadAsync(store, topic, first, stop).ConfigureAwait(false));
+            case Effect.ReadErasurePage read:
+                return new Signal.ErasurePageRead(
+                    read.Link,
+                    await ErasureReader.ReadPageAsync(store, read, stop).ConfigureAwait(false));
             case Effect.MeasureStorage(var topic):
                 return new Signal.StorageMeasured(
                     topic, await store.SurveyAsync(topic, stop).ConfigureAwait(false));

@@ -16,6 +16,7 @@ internal static class LinkMessageDecoder
         var (tracesEntries, takesMaskedHashes) = (false, false);
         ReadOnlyMemory<byte> network = default, key = default, nonce = default, address = default;
         ReadOnlyMemory<byte> region = default;
+        var comparesErasures = false;
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -47,6 +48,9 @@ internal static class LinkMessageDecoder
                     break;
                 case Proto.Hello.TakesKeyedRoundsFieldNumber:
                     takesKeyedRounds = reader.Varint != 0;
+                    break;
+                case Proto.Hello.ComparesErasuresFieldNumber:
+                    comparesErasures = reader.Varint != 0;
                     break;
                 case Proto.Hello.ExchangesPeersFieldNumber:
                     exchangesPeers = reader.Varint != 0;
@@ -82,6 +86,7 @@ internal static class LinkMessageDecoder
             TakesCompressed = takesCompressed,
             TakesMaskedHashes = takesMaskedHashes,
             TakesKeyedRounds = takesKeyedRounds,
+            ComparesErasures = comparesErasures,
             ExchangesPeers = exchangesPeers,
             Region = Text(region, ProtocolLimits.RegionBytesMax),
             TracesEntries = tracesEntries,

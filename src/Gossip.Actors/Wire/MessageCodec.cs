@@ -65,6 +65,8 @@ public static class MessageCodec
         GossipMessage.PullRequest => "PullRequest",
         GossipMessage.PullResponse => "PullResponse",
         GossipMessage.AntiEntropy => "AntiEntropy",
+        GossipMessage.ErasureRequest => "ErasureRequest",
+        GossipMessage.ErasureResponse => "ErasureResponse",
         GossipMessage.Hello => "Hello",
         GossipMessage.Goodbye => "Goodbye",
         GossipMessage.Ping => "Ping",
@@ -92,6 +94,7 @@ public static class MessageCodec
         GossipMessage.Announcement or GossipMessage.PolicyOffer => SendPriority.Relayed,
         GossipMessage.PullResponse or GossipMessage.Heads or GossipMessage.PeersResponse
             or GossipMessage.EntryQuery or GossipMessage.EntryReport => SendPriority.Relayed,
+        GossipMessage.ErasureResponse => SendPriority.Relayed,
         _ => SendPriority.Control,
     };
 }

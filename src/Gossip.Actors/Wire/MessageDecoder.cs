@@ -62,6 +62,7 @@ internal sealed class MessageDecoder(
         while (reader.Next())
         {
             if (reader.Field is not ((>= (int)Field.Hello and <= (int)Field.AntiEntropy)
+                or (int)Field.ErasureRequest or (int)Field.ErasureResponse
                 or (int)Field.PeersRequest or (int)Field.PeersResponse
                 or (>= (int)Field.Graft and <= (int)Field.PolicyOffer)))
             {
@@ -92,6 +93,8 @@ internal sealed class MessageDecoder(
             Field.Announcement => Announcement(body),
             Field.PullRequest => PullRequest(body),
             Field.PullResponse => PullResponse(body),
+            Field.ErasureRequest => ErasureFormat.Request(Resolve(body), body),
+            Field.ErasureResponse => ErasureFormat.Response(Resolve(body), body, _items),
             Field.Heads => Heads(body),
             Field.Graft => new GossipMessage.Graft(Resolve(body)),
             Field.Prune => new GossipMessage.Prune(

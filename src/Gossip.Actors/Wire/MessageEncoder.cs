@@ -73,6 +73,14 @@ internal static class MessageEncoder
         GossipMessage.Announcement announcement => Of(announcement, names),
         GossipMessage.PullRequest request => Of(request, names),
         GossipMessage.PullResponse response => Of(response, names),
+        GossipMessage.ErasureRequest request => new Proto.Frame
+        {
+            ErasureRequest = ErasureFormat.Encode(request, Token(request.Topic, names)),
+        },
+        GossipMessage.ErasureResponse response => new Proto.Frame
+        {
+            ErasureResponse = ErasureFormat.Encode(response, Token(response.Topic, names)),
+        },
         GossipMessage.Heads heads => Of(heads, names),
         GossipMessage.AntiEntropy step => Of(step, names),
         GossipMessage.MeshControl control => Of(control, Token(control.Topic, names)),
@@ -108,6 +116,7 @@ internal static class MessageEncoder
         FrameBytesMax = (uint)hello.FrameBytesMax,
         TakesCompressed = hello.TakesCompressed,
         TakesKeyedRounds = hello.TakesKeyedRounds,
+        ComparesErasures = hello.ComparesErasures,
         ExchangesPeers = hello.ExchangesPeers,
         Region = ByteString.CopyFromUtf8(hello.Region),
         TakesMaskedHashes = hello.TakesMaskedHashes,
@@ -208,6 +217,9 @@ internal static class MessageEncoder
                 After = digest.Range.After is { } after ? EntryFormat.Encode(after) : null,
                 Through = digest.Range.Through is { } through ? EntryFormat.Encode(through) : null,
                 KeyedRows = UnsafeByteOperations.UnsafeWrap(digest.KeyedRows),
+                Erasures = digest.Erasures == 0
+                    ? ByteString.Empty
+                    : EntryFormat.ToBytes(digest.Erasures),
             };
             topic.Rows.AddRange(digest.KeyedRows.IsEmpty ? digest.Rows.Select(Of) : []);
             message.Topics.Add(topic);
@@ -239,7 +251,7 @@ internal static class MessageEncoder
         };
     }
 
-    private static Proto.Entry Of(Entry entry) => new()
+    internal static Proto.Entry Of(Entry entry) => new()
     {
         Header = UnsafeByteOperations.UnsafeWrap(entry.SignedHeader.HeaderBytes),
         Signature = UnsafeByteOperations.UnsafeWrap(entry.SignedHeader.Signature),

@@ -43,7 +43,7 @@ internal static class RowDecoder
     {
         var (root, hasRows, isLast, isDifferingOnly) = (default(Hash?), false, false, false);
         var (reconciliation, range) = (default(ReconciliationPart), LogRange.All);
-        var keyedRows = default(ReadOnlyMemory<byte>);
+        var (keyedRows, erasures) = (default(ReadOnlyMemory<byte>), UInt128.Zero);
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -73,6 +73,9 @@ internal static class RowDecoder
                 case Proto.TopicDigest.KeyedRowsFieldNumber:
                     keyedRows = reader.Bytes;
                     break;
+                case Proto.TopicDigest.ErasuresFieldNumber:
+                    erasures = Prefix(reader.Bytes);
+                    break;
             }
         }
 
@@ -87,6 +90,7 @@ internal static class RowDecoder
             Reconciliation = reconciliation,
             Range = range,
             KeyedRows = keyedRows,
+            Erasures = erasures,
         };
     }
 

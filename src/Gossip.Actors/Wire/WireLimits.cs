@@ -35,6 +35,22 @@ public static class WireLimits
     /// </summary>
     public const int HeadersMax = 2048;
 
+    /// <summary>Erasures under one fingerprint: one that differs is sent with its neighbors.
+    /// </summary>
+    internal const int ErasuresPerRange = 64;
+
+    /// <summary>Ranges in a request for erasures, which then takes about 2 KB.</summary>
+    internal const int ErasedRangesMax = 64;
+
+    /// <summary>Erasures that each side reads to compare them in one request.</summary>
+    internal const int ErasuresPerRequest = ErasuresPerRange * ErasedRangesMax;
+
+    /// <summary>Logs in a list of those with erasures, which then takes 60 KB at most.</summary>
+    internal const int ErasedLogsMax = 512;
+
+    /// <summary>Tombstones in an answer; each has two signatures to verify.</summary>
+    internal const int TombstonesMax = 256;
+
     /// <summary>Peers in an answer to who is known: some 20 KB, and a few ms to verify.</summary>
     public const int PeersMax = 100;
 

@@ -39,10 +39,12 @@ internal static class Bombs
         yield return Entry(peer, Fill([0x0a, 0]));
         yield return Entry(peer, Fill([0x0a, 2, 0x12, 0]));
         yield return Message(peer, Header(Fill([0x32, 0], 60_000)));
-        // Announcement, PullRequest, PullResponse, Heads, AntiEntropy: their repeated fields.
+        // Announcement, PullRequest, PullResponse, Heads, AntiEntropy, ErasureRequest and
+        // ErasureResponse: their repeated fields.
         foreach (var (frame, field) in new[]
         {
             (7, 3), (7, 2), (8, 3), (9, 3), (9, 4), (9, 5), (10, 2), (11, 5),
+            (32, 5), (33, 3), (33, 4),
         }.OrderBy(_ => RandomNumberGenerator.GetInt32(100)))
         {
             yield return Protobuf.Field(

@@ -68,6 +68,34 @@ internal static class ClaimCases
             f.PullRequest.Request = 1;
             f.PullRequest.Wants.Add(want);
         }),
+        Malformed("65 ranges of erasures", "one too many", f => f.ErasureRequest = new()
+        {
+            Topic = f.PullRequest.Topic,
+            Log = EntryFormat.Encode(Nobody()),
+            First = 1,
+            Ranges = { Enumerable.Range(1, 65).Select(ErasedUpTo) },
+        }),
+        Malformed("ranges of erasures", "in descending order", f => f.ErasureRequest = new()
+        {
+            Topic = f.PullRequest.Topic,
+            Log = EntryFormat.Encode(Nobody()),
+            First = 1,
+            Ranges = { ErasedUpTo(9), ErasedUpTo(3) },
+        }),
+        new("a tombstone that nobody asked for", "of an honest entry", "nothing is erased", [],
+            async s =>
+            {
+                var honest = await s.HonestEntryAsync();
+                var erasure = new Erasure(
+                    honest.Dot, honest.Id, s.Peer.Keys.Self,
+                    s.Peer.Keys.Sign(Erasure.StatementOf(honest.Id)));
+                await s.Peer.SayAsync(new GossipMessage.ErasureResponse(
+                    HostilePeer.Topic, 1, [], [honest with { PayloadList = erasure.ToForm() }], 0));
+                await s.Peer.SayAsync(
+                    new GossipMessage.ErasureRequest(HostilePeer.Topic, 2, null, 0, []));
+                var answer = await s.Peer.HearAsync<GossipMessage.ErasureResponse>();
+                s.Expect(answer.Logs.IsEmpty, "an erasure was recorded");
+            }),
         Malformed("65 bad items", "one more than is dropped one by one", f =>
         {
             f.Announcement = new() { Topic = f.PullRequest.Topic };
@@ -158,6 +186,9 @@ internal static class ClaimCases
         HostilePeer.Topic,
         ImmutableArray.Create(new LogDigest(
             log, new(1, head, IntervalSet.Empty), 1, null, (UInt128)head)));
+
+    private static Proto.ErasedEntries ErasedUpTo(int last) =>
+        new() { Last = (ulong)last, Sum = Zeros(16) };
 
     private static LogId Nobody() => new Forge(P256Signer.Generate()).Log;
 

@@ -48,6 +48,9 @@ internal static class SenderCases
             Nowhere, 1, [WantedEntries.EntriesOf(s.Forge.Log, IntervalSet.UpTo(100))])),
         Unshared("answer", s => new GossipMessage.PullResponse(
             Nowhere, 1, [InTopic(s, Nowhere)], [], [])),
+        Unshared("request for erasures", _ =>
+            new GossipMessage.ErasureRequest(Nowhere, 1, null, 0, [])),
+        Unshared("page of erasures", _ => new GossipMessage.ErasureResponse(Nowhere, 1, [], [], 0)),
         Unshared("heads", _ => new GossipMessage.Heads(Nowhere, [])),
         WireCase.Refused("a topic by another link's name", "the name that a second link gave it",
             "topic-unknown", async s =>

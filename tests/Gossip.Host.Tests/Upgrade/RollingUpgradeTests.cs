@@ -31,6 +31,8 @@ public sealed class RollingUpgradeTests : IDisposable
         var (old, current) = dialing == Builds.Current ? (listener, dialer) : (dialer, listener);
         await ShareTopicAsync("of-old", owner: old, writer: current);
         await ShareTopicAsync("of-current", owner: current, writer: old);
+        await EraseAsync(author: old, reader: current);
+        await EraseAsync(author: current, reader: old);
         await ExchangeAsync(old, current);
 
         await old.StopAsync();
@@ -41,13 +43,29 @@ public sealed class RollingUpgradeTests : IDisposable
         await ExchangeAsync(upgraded, current);
     }
 
+    /// <summary>Publishes a payload and erases it, so that the rounds cover erasures.</summary>
+    private static async Task EraseAsync(RunningBuild author, RunningBuild reader)
+    {
+        var id = await author.PublishAsync(RunningBuild.PublicTopic, "personal data");
+        await ExpectAsync(isErased: false);
+        await author.PostAsync($"/entries/{id}/erase");
+        await ExpectAsync(isErased: true);
+
+        Task ExpectAsync(bool isErased) => reader.UntilAsync($"erased = {isErased}", async () =>
+            (await reader.GetAsync($"{RunningBuild.PathOf(RunningBuild.PublicTopic)}/entries"))
+                ["entries"]!.AsArray().Any(entry => (string?)entry!["id"] == id
+                    && ((bool?)entry["erased"] ?? false) == isErased));
+    }
+
     private static async Task ExpectEqualRoundAsync(RunningBuild node, RunningBuild peer)
     {
-        // A round may be interrupted while the nodes settle on one of two connections.
+        // A round may be interrupted while the nodes settle on one of two connections. One that
+        // ends as "mended" is not enough: it would do so for ever if the summaries differed.
         await node.UntilAsync("a round that ends equal", async () =>
             (await node.PostAsync("/sync"))["results"]!.AsArray() is [{ } round]
             && (string?)round["did"] == peer.Did
-            && (bool)round["equal"]!);
+            && (bool)round["equal"]!
+            && (string?)round["outcome"] == "equal");
     }
 
     private static async Task ExpectNoComplaintsAsync(RunningBuild node, RunningBuild peer)

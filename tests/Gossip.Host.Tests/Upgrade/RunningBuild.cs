@@ -62,11 +62,13 @@ internal sealed class RunningBuild : IDisposable
     public async Task<JsonNode> PostAsync(string path, JsonObject? body = null) => await ReadAsync(
         body is null ? _http.PostAsync(path, null) : _http.PostAsJsonAsync(path, body));
 
-    public async Task PublishAsync(string topic, string payload, string? key = null)
+    /// <summary>Publishes a payload, and returns the id of its entry.</summary>
+    public async Task<string> PublishAsync(string topic, string payload, string? key = null)
     {
         using var content = new StringContent(payload);
         var query = key is null ? "" : $"?key={key}";
-        await ReadAsync(_http.PostAsync($"{PathOf(topic)}/entries{query}", content));
+        var answer = await ReadAsync(_http.PostAsync($"{PathOf(topic)}/entries{query}", content));
+        return (string)answer["receipts"]![0]!["entry"]!;
     }
 
     /// <summary>Waits until the node has delivered the given payloads, and no others.</summary>

@@ -113,6 +113,7 @@ public sealed partial class SimulatedNode
                     await PullPageReader.ReadAsync(store, serve, Options.Sizes, default)));
                 break;
             case Effect.LookUpHeaders or Effect.LoadHeaders or Effect.MeasureStorage
+                or Effect.LookUpErasures or Effect.LoadErasures or Effect.ReadErasurePage
                 or Effect.LookUpPublishKey:
                 Read(inbox, store => StoreEffects.PerformAsync(store, effect, default));
                 break;

@@ -38,6 +38,11 @@ internal sealed class ReplicaRig
         Restart();
     }
 
+    public IEntryStore Store => _store;
+
+    /// <summary>What a new machine would start from.</summary>
+    public TopicRecord Stored => Done(_store.LoadAsync(_topic, _generation, default));
+
     /// <summary>What the next machine gets.</summary>
     public GossipOptions Options { get; set; } = new() { Network = "test" };
 
@@ -238,6 +243,9 @@ internal sealed class ReplicaRig
                 break;
             case Effect.LoadHeaders(var topic, var log, var slots):
                 _signals.Enqueue(new Signal.HeadersLoaded(topic, log, Read(log, slots)));
+                break;
+            case Effect.LookUpErasures or Effect.LoadErasures or Effect.ReadErasurePage:
+                _signals.Enqueue(Done(StoreEffects.PerformAsync(_store, effect, default))!);
                 break;
             case Effect.Tell(Signal.Advanced(_, var digest)):
                 _rows[digest.Log] = digest;

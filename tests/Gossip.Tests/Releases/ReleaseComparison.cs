@@ -26,6 +26,7 @@ internal static class ReleaseComparison
             await EqualAsync(
                 [.. report.Where(line => !Has(line, Actor) && !Has(line, Entity))],
                 () => ReleaseReport.OfStoreAsync(release));
+            await ExpectTombstonesAsync(release, report);
             await release.AttachActorsAsync();
             await (operate?.Invoke(release) ?? Task.CompletedTask);
             await ActorsEqualAsync(LinesOf(report, Actor), release);
@@ -66,6 +67,23 @@ internal static class ReleaseComparison
 
     public static string[] LinesOf(string[] report, string prefix) =>
         [.. report.Where(line => Has(line, prefix))];
+
+    /// <summary>Checks that the migration made a tombstone of each erased entry.</summary>
+    private static Task ExpectTombstonesAsync(ReleaseNode release, string[] report) =>
+        release.Node.ReadStoreAsync(ReleaseNode.News, async (store, topic) =>
+        {
+            var tombstones = new List<Entry>();
+            foreach (var log in await store.ErasedLogsAsync(topic, default))
+            {
+                tombstones.AddRange(await store.ReadTombstonesAsync(
+                    topic, log, new(1, Dot.SeqMax), 100, int.MaxValue, default));
+            }
+
+            Assert.Equal(
+                report.Where(line => line.Contains("erased=True", StringComparison.Ordinal))
+                    .Select(line => line.Trim().Split(' ')[2]),
+                tombstones.Where(entry => entry.IsErased).Select(entry => $"{entry.Id}"));
+        });
 
     private static bool Has(string line, string prefix) =>
         line.StartsWith(prefix, StringComparison.Ordinal);

@@ -56,6 +56,47 @@ public abstract partial class StoreContract
         Assert.Equal(1, (await Store.StatisticsAsync(Id, Go)).Payloads);
     }
 
+    [StoreFact]
+    [Row("G14")]
+    public async Task Tombstones_are_kept_for_each_slot_and_counted_at_a_load()
+    {
+        await CommitAsync(_log.Append(1, 2, position: 1));
+        var (high, low) = (ErasureOf(_log[1], by: 9), ErasureOf(_log[1], by: 3));
+        var unheld = ErasureOf(_log[5], by: 3);
+        await CommitAsync(_log.Batch() with
+        {
+            Erasures = [high, unheld],
+            Erased = [high],
+            Tombstones = [TombstoneOf(high), TombstoneOf(unheld)],
+        });
+        await CommitAsync(
+            _log.Batch() with { Tombstones = [TombstoneOf(low)], ErasuresDropped = [high] });
+        Store = await ReopenAsync(Store);
+
+        var record = await LoadAsync();
+        Assert.Equal([unheld], record.Erasures.AsEnumerable());
+        Assert.Equal(
+            new(_log.Id, low.By, ErasureFingerprint.Of([low, unheld]), 5),
+            Assert.Single(record.ErasureTallies));
+        Assert.Equal(_log.Id, Assert.Single(await Store.ErasedLogsAsync(Id, Go)));
+        Assert.Equal(
+            low, Assert.Single(await Store.ReadErasuresAsync(Id, _log.Id, new(1, 9), 1, Go)));
+        var read = await Store.ReadTombstonesAsync(Id, _log.Id, new(2, 9), 9, 9999, Go);
+        Assert.Equal(unheld, Erasure.Of(Assert.Single(read)));
+        Assert.Single(await Store.ReadTombstonesAsync(Id, _log.Id, new(1, 9), 9, 1, Go));
+        ErasureSlot[] expected =
+        [
+            ErasureSlot.Of(low.Dot, TombstoneOf(low)) with { Recorded = low },
+            ErasureSlot.Of(_log[2].Dot, _log[2]),
+            new(unheld.Dot) { Recorded = unheld },
+        ];
+        var found = await Store.LookUpErasuresAsync(Id, [.. expected.Select(s => s.Dot)], Go);
+        Assert.Equal(expected, found.AsEnumerable());
+
+        Entry TombstoneOf(Erasure erasure) =>
+            _log[erasure.Dot.Seq] with { PayloadList = erasure.ToForm() };
+    }
+
     private static Erasure ErasureOf(Entry entry, byte by)
     {
         var key = new byte[Did.KeyBytes];

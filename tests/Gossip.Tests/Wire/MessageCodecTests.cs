@@ -164,9 +164,12 @@ public sealed class MessageCodecTests
 
         Assert.Equal(["Announcement"], classes[SendPriority.Own]);
         Assert.Equal(
-            ["PullResponse", "Heads", "PeersResponse", "EntryQuery", "EntryReport", "PolicyOffer"],
+            [
+                "PullResponse", "Heads", "PeersResponse", "EntryQuery", "EntryReport",
+                "PolicyOffer", "ErasureResponse",
+            ],
             classes[SendPriority.Relayed]);
-        Assert.Equal(13, classes[SendPriority.Control].Count());
+        Assert.Equal(14, classes[SendPriority.Control].Count());
     }
 
     private static DecodeResult.Read Read(byte[] frame) => Assert.IsType<DecodeResult.Read>(

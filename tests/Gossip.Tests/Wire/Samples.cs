@@ -48,6 +48,10 @@ internal sealed class Samples(int seed)
             Topic, _random.Next(), new(AnyHash()), new(Log(), _random.Next(1, 9)), Did()),
         new GossipMessage.EntryReport(Topic, _random.Next(), Trace()),
         new GossipMessage.PolicyOffer([Entry()]),
+        new GossipMessage.ErasureRequest(
+            Topic, _random.Next(), Log(), 3, [new(70, Erased()), new(Dot.SeqMax, Erased())]),
+        new GossipMessage.ErasureResponse(
+            Topic, _random.Next(), [new(Log(), Erased())], [Entry()], _random.Next()),
     ];
 
     public Entry Entry() => Entry(_random.Next(1, 50), _random.Next(0, 200));
@@ -114,6 +118,8 @@ internal sealed class Samples(int seed)
         var record = PeerRecordFormat.Encode(new(did, 1, "test", address), time);
         return new(did, "test", address, time, record, Bytes(64));
     }
+
+    private ErasureFingerprint Erased() => new(_random.Next(0, 65), Prefix());
 
     private ClosureProof Proof() => new(Entry().SignedHeader, Entry().SignedHeader);
 

@@ -21,6 +21,9 @@ internal abstract record EntityMessage
     /// </summary>
     public sealed record Stored(string Id, Receipt? Receipt, Exception? Fault) : EntityMessage;
 
+    /// <summary>Entries were erased; after a start, the index may lack any erasure.</summary>
+    public sealed record ErasuresDue(bool IsStart) : EntityMessage;
+
     /// <summary>Time to give watchers the states that must be read anew.</summary>
     public sealed record ShowDue : EntityMessage;
 

@@ -32,6 +32,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         new(StringComparer.Ordinal);
 
     private readonly PriorityQueue<EntityMessage.Stored, long> _storedAt = new();
+    private readonly ErasureWatchers.Watcher _erasures;
     private bool _isIndexed;
 
     public EntityRegion(ReplicatedEntity<TCommand, TEvent, TState> entity, EntityHost host)
@@ -45,7 +46,11 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             Rules = { OnImpure = host.Node.Options.Entities.Verify ? Alarm : null },
         };
         _effects = entity.HasSideEffects ? new(entity, host, StableSelf) : null;
+        var self = Self;
+        _erasures = host.Node.WatchErasures(
+            host.Topic, () => self.Tell(new EntityMessage.ErasuresDue(IsStart: false)));
         State(Save, Restore);
+        ReceiveAsync<EntityMessage.ErasuresDue>(EraseAsync);
         Receive<EntityCommand>(command => Guard(Sender, () => Take(new(command, Sender))));
         Receive<EntityMessage.WaitOver>(GiveUp);
         Receive<EntityMessage.CatchUpDue>(_ => CheckCatchUp());
@@ -74,12 +79,14 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             nameof(EntityMessage.SweepDue), new EntityMessage.SweepDue(),
             idle < settle ? idle : settle);
         _ = _effects is null ? null : Task.Run(() => _effects.RunAsync(log, _stopped.Token));
+        Self.Tell(new EntityMessage.ErasuresDue(IsStart: true));
         FollowCatchUp(new(_host.IsCaughtUp));
     }
 
     protected override void PostStop()
     {
         _stopped.Cancel();
+        _erasures.Dispose();
         Release(Frontier.Empty);
         _host.States.Clear();
         var open = _behind.ToList();
@@ -148,6 +155,24 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         if (_heldAt is null && (changed.Count > 0 || _index.Checkpoints.Current.Parts > 0))
         {
             Hold();
+        }
+    }
+
+    private async Task EraseAsync(EntityMessage.ErasuresDue due)
+    {
+        var (context, changed) = (Context, _erasures.Take());
+        try
+        {
+            BeginIndex();
+            await _host.Node
+                .ReadStoreAsync(_host.Topic, (store, topic) => EntityErasures.ApplyAsync(
+                    store, topic, due.IsStart ? null : changed,
+                    erasure => Update(_replica.Erase(erasure.Dot, erasure.Entry)), _stopped.Token))
+                .ConfigureAwait(true);
+        }
+        catch (SqliteException e)
+        {
+            Fail(context, e);
         }
     }
 

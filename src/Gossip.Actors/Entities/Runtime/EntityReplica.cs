@@ -30,8 +30,11 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
     {
         var (entry, log) = (delivered.Entry, EventId.LogOf(delivered.Entry.Header.Log));
         index.Checkpoints.NoteRead(log, entry);
-        var changed = entry.IsErased ? Erase(entry) : [];
-        foreach (var (i, payload) in entry.Payloads.Index())
+
+        // The erasure may have overtaken a copy of the entry that was read before it.
+        var isErased = entry.IsErased || index.FindErased(entry.Id.Hash.Prefix) is not null;
+        var changed = isErased ? Erase(entry) : [];
+        foreach (var (i, payload) in (isErased ? [] : entry.Payloads).Index())
         {
             if (EntityPayload.Read(_type, entry, log, payload, i) is not var (id, change))
             {
@@ -55,11 +58,13 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
     }
 
     /// <summary>Removes the events of an erased entry; returns as <see cref="Add"/> does.</summary>
-    public List<(string Id, EntityChange? Next)> Erase(Entry entry)
+    public List<(string Id, EntityChange? Next)> Erase(Entry entry) => Erase(entry.Dot, entry.Id);
+
+    /// <inheritdoc cref="Erase(Entry)"/>
+    public List<(string Id, EntityChange? Next)> Erase(Dot dot, EntryId entry)
     {
-        index.Checkpoints.NoteErased(entry.Id);
-        var (log, seq) = entry.Dot;
-        var changed = index.Erase(entry.Id.Hash.Prefix, EventId.LogOf(log), seq);
+        index.Checkpoints.NoteErased(entry);
+        var changed = index.Erase(entry.Hash.Prefix, EventId.LogOf(dot.Log), dot.Seq);
         _erasures += changed.Length;
         return [.. changed.Select(id => (id, (EntityChange?)null))];
     }

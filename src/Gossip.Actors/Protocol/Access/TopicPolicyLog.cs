@@ -75,9 +75,11 @@ internal sealed class TopicPolicyLog
     /// Whether the erasure is permitted: to the entry's author, to a key that replaced the
     /// author's, and to the topic's owner. Former keys count too, because erasures have no order.
     /// </summary>
-    public bool Allows(Erasure erasure)
+    public bool Allows(Erasure erasure) => MayErase(erasure.Dot.Log, erasure.By);
+
+    /// <inheritdoc cref="Allows"/>
+    public bool MayErase(LogId log, Did by)
     {
-        var (log, by) = (erasure.Dot.Log, erasure.By);
         return !Permissions.RulingOn(log).IsPolicyLog
             && (by.Equals(log.Author)
                 || _keySuccession.Authors(log.Invitation, log.Author).Contains(by)

@@ -285,7 +285,10 @@ internal sealed class AntiEntropyRound(
             : (int)(id.Number * CatchingUpMax % differing.Count);
         foreach (var topic in differing.Skip(first).Concat(differing.Take(first)))
         {
-            _waiting.Enqueue(new(link, topic.Held.Topic, id, topic.Differing()));
+            _waiting.Enqueue(new(link, topic.Held.Topic, id, topic.Differing())
+            {
+                Erasures = topic.TheirErasures,
+            });
         }
     }
 

@@ -160,13 +160,16 @@ public sealed record TopicDigest(
     /// </summary>
     internal ReadOnlyMemory<byte> KeyedRows { get; init; }
 
+    /// <summary>The root of the sender's erasures, sent with log digests; 0 for none.</summary>
+    internal UInt128 Erasures { get; init; }
+
     /// <summary>A message of the method that finds them; null for none.</summary>
     public ReconciliationPart? Reconciliation { get; init; }
 
     /// <summary>Largest size in a message, in bytes.</summary>
     public int SizeMax =>
         80 + Rows.Sum(digest => digest.SizeMax) + (Reconciliation?.SizeMax ?? 0)
-        + (Range == LogRange.All ? 0 : 256);
+        + (Range == LogRange.All ? 0 : 256) + (Erasures == 0 ? 0 : 18);
 
     public static TopicDigest OfRoot(TopicId topic, Hash root) => new(topic, root, false, true, []);
 }

@@ -35,6 +35,9 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <summary>Whether this node dialled the peer.</summary>
     public required bool IsDialled { get; init; }
 
+    /// <summary>Whether rounds with the peer compare erasures.</summary>
+    public bool ComparesErasures { get; init; }
+
     /// <summary>Whether the link is outside the topic's mesh.</summary>
     public bool IsOutside { get; set; }
 

@@ -46,6 +46,9 @@ internal sealed class TopicRound(TopicSnapshot held, RoundKey? key)
     /// <summary>Whether the peer has shown its digests.</summary>
     public bool HasTheirs { get; private set; }
 
+    /// <summary>The root of the erasures that the peer has shown; 0 for none.</summary>
+    public UInt128 TheirErasures { get; private set; }
+
     /// <summary>Whether all that the peer has shown is held here.</summary>
     public bool IsCaughtUp { get; private set; }
 
@@ -103,6 +106,7 @@ internal sealed class TopicRound(TopicSnapshot held, RoundKey? key)
         {
             IsDifferingOnly = HasFound,
             Range = _range,
+            Erasures = held.Erasures,
             KeyedRows = Write(digests, isNamed),
         });
     }
@@ -188,7 +192,7 @@ internal sealed class TopicRound(TopicSnapshot held, RoundKey? key)
             _theirs[digest.Log] = digest;
         }
 
-        _range = _range.Intersect(part.Range);
+        (_range, TheirErasures) = (_range.Intersect(part.Range), part.Erasures);
         if (part.IsLast)
         {
             HasTheirs = true;

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
 
 namespace Gossip.Actors.Protocol;
@@ -17,6 +18,24 @@ public sealed record TopicSnapshot(
 {
     /// <summary>The sum of the digests' elements, for a round with a key.</summary>
     public UInt128 ElementSum { get; init; }
+
+    /// <summary>The root of the erasures; 0 for none, or if the peer compares none.</summary>
+    internal UInt128 Erasures { get; private init; }
+
+    /// <summary>Adds the erasures to the root, so that nodes that differ in one are not equal.
+    /// </summary>
+    internal TopicSnapshot WithErasures(UInt128 erasures)
+    {
+        if (erasures == 0)
+        {
+            return this;
+        }
+
+        Span<byte> bytes = stackalloc byte[Hash.Bytes + 16];
+        Root.Write(bytes);
+        BinaryPrimitives.WriteUInt128BigEndian(bytes[Hash.Bytes..], erasures);
+        return this with { Root = Hash.Of("gossip/erased-root/1", bytes), Erasures = erasures };
+    }
 
     /// <summary>Whether all digests fit into so many bytes of messages.</summary>
     public bool Fits(long bytes) => Digests.Count <= bytes / LogDigest.SizeMin

@@ -7,7 +7,8 @@ namespace Gossip.Actors.Protocol;
 /// requests, and reports when all that a round showed is held.
 /// </summary>
 internal sealed class TopicSync(
-    TopicState topic, GossipOptions options, EntryIngest ingest, Lanes lanes, EntryRefetch refetch)
+    TopicState topic, GossipOptions options, EntryIngest ingest, Lanes lanes, EntryRefetch refetch,
+    ErasureSync erasures)
 {
     private readonly SortedDictionary<Link, Did> _subscribers = [];
     private readonly SortedDictionary<(Link Link, bool IsOurs), RoundCatchUp> _catchUps = [];
@@ -286,7 +287,7 @@ internal sealed class TopicSync(
         if (catchUp.IsDone)
         {
             _catchUps.Remove((catchUp.Link, catchUp.Round.IsOurs));
-            outbox.Tell(new Signal.CaughtUp(catchUp.Link, topic.Id, catchUp.Round));
+            erasures.Finish(catchUp.Link, catchUp.Round, outbox);
         }
     }
 

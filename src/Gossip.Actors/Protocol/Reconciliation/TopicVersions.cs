@@ -34,6 +34,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     public ImmutableSortedDictionary<LogId, LogDigest> Rows { get; private set; } =
         ImmutableSortedDictionary<LogId, LogDigest>.Empty;
 
+    /// <inheritdoc cref="ErasureTallies.Root"/>
+    public UInt128 Erasures { get; set; }
+
     public SortedDictionary<Link, PeerVersions> Peers { get; } = [];
 
     /// <summary>Links outside the mesh: only rounds, and its own logs, are shown there.</summary>
@@ -87,16 +90,17 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <param name="link">The peer of the round.</param>
     /// <param name="isKeyed">Whether the round has a key.</param>
     public TopicSnapshot SnapshotFor(Link link, bool isKeyed) =>
-        new(id, name, isKeyed ? Root : ListRoot, Rows, Peers.ContainsKey(link))
+        new TopicSnapshot(id, name, isKeyed ? Root : ListRoot, Rows, Peers.ContainsKey(link))
         {
             ElementSum = _elementSum,
-        };
+        }.WithErasures(Peers.GetValueOrDefault(link) is { ComparesErasures: true } ? Erasures : 0);
 
-    public void Note(Link link, Did did, bool isDialled = true)
+    public void Note(Link link, Did did, bool isDialled = true, bool comparesErasures = false)
     {
         var peer = new PeerVersions(did, this, _own)
         {
             IsDialled = isDialled,
+            ComparesErasures = comparesErasures,
             IsOutside = Outside.Contains(link),
         };
         if (Peers.TryAdd(link, peer))

@@ -32,6 +32,9 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             case Signal.Advanced(var topic, var digest):
                 Advance(topic, digest, outbox);
                 break;
+            case Signal.ErasuresChanged(var topic, var root):
+                _topics.GetValueOrDefault(topic)?.Erasures = root;
+                break;
             case Signal.MeshChanged(var topic, var outside):
                 _topics.GetValueOrDefault(topic)?.Outside = outside;
                 break;
@@ -44,7 +47,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 TellHeads(now, outbox);
                 break;
             case Signal.Subscribed(var link, var did, var topic, true) subscribed:
-                Change(topic)?.Note(link, did, subscribed.IsOutbound);
+                Change(topic)?.Note(link, did, subscribed.IsOutbound, subscribed.ComparesErasures);
                 ScheduleHeads(outbox);
                 break;
             case Signal.Subscribed(var link, _, var topic, false):

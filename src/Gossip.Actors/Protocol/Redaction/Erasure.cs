@@ -39,13 +39,13 @@ public sealed record Erasure(Dot Dot, EntryId Entry, Did By, ReadOnlyMemory<byte
         payloadList.Length == FormBytes && payloadList[0] == Mark;
 
     /// <summary>Reads the erasure in an entry; null for an entry that has its payloads.</summary>
-    internal static Erasure? Of(Entry entry)
-    {
-        var list = entry.PayloadList;
-        return IsForm(list.Span) && Did.TryFromKey(list.Span[1..(1 + Did.KeyBytes)], out var by)
-            ? new(entry.Dot, entry.Id, by, list[(1 + Did.KeyBytes)..])
+    internal static Erasure? Of(Entry entry) => Of(entry.Dot, entry.Id, entry.PayloadList);
+
+    /// <summary>Reads a short form; null for any other bytes.</summary>
+    internal static Erasure? Of(Dot dot, EntryId entry, ReadOnlyMemory<byte> form) =>
+        IsForm(form.Span) && Did.TryFromKey(form.Span[1..(1 + Did.KeyBytes)], out var by)
+            ? new(dot, entry, by, form[(1 + Did.KeyBytes)..])
             : null;
-    }
 
     /// <summary>The short form, which replaces the payloads.</summary>
     internal byte[] ToForm() => [Mark, .. By.Key, .. Signature.Span];

@@ -1,50 +1,45 @@
+using System.Collections.Immutable;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Erased entries of a topic, whether they are held already or come later. An erasure that is not
-/// permitted waits, in case the policy entry or key rotation that permits it is still to come.
+/// The erasures of a topic. The store keeps one tombstone for each erased slot, also after
+/// retention has deleted the entry. A tombstone is the entry in its erased form, so its signed
+/// header proves that the entry exists. This class collects the slots that the next commit has to
+/// examine; <see cref="ErasureCommit"/> decides what changes in them.
 /// </summary>
 internal sealed class ErasureIndex
 {
-    /// <summary>Most erased entries of a topic; about 300 bytes of memory each.</summary>
-    public const int Max = 65_536;
-
-    /// <summary>Most erasures that wait for permission: anyone can sign any number.</summary>
-    public const int WaitingMax = 1024;
-
     private readonly TopicState _topic;
-    private readonly Dictionary<(Dot Dot, EntryId Entry), Erasure> _rightful = [];
-    private readonly List<Erasure> _waiting = [];
+    private readonly RecentErasures _recent;
+    private UInt128? _toldRoot;
 
-    /// <summary>The last entry that carried each erasure since this node started.</summary>
-    private readonly Dictionary<Erasure, Dot> _carriers = [];
-
-    public ErasureIndex(TopicState topic, IEnumerable<Erasure> held)
+    public ErasureIndex(TopicState topic, TopicRecord record)
     {
         _topic = topic;
-        foreach (var erasure in held)
-        {
-            Take(erasure);
-        }
+        _recent = new(record.Erasures, IsForDeletedEntry);
+        Tallies = new(topic, record.ErasureTallies);
+        topic.Next.ErasureSlots.UnionWith(record.Erasures.Select(erasure => erasure.Dot));
     }
 
-    /// <summary>Applies the erasures that this entry carries.</summary>
+    public ErasureTallies Tallies { get; }
+
+    /// <summary>
+    /// Slots with a permitted statement but no tombstone, because the entry was deleted here.
+    /// </summary>
+    public IEnumerable<Dot> SlotsWithoutHeader => _recent.All
+        .Where(statement => !statement.IsApplied && IsForDeletedEntry(statement.Erasure))
+        .Select(statement => statement.Erasure.Dot)
+        .Distinct();
+
+    /// <summary>Takes the statements that this entry carries.</summary>
     public void Learn(Entry carrier, EntryValidator rules, Outbox outbox)
     {
         foreach (var erasure in Erasure.In(carrier))
         {
-            if (_waiting.Contains(erasure) || IsInForce(erasure))
+            if (_recent.At(erasure.Dot).FirstOrDefault(s => s.Erasure == erasure) is { } known)
             {
-                _carriers[erasure] = carrier.Dot;
-                continue;
-            }
-
-            var isFull = _topic.Policy.Allows(erasure)
-                ? _rightful.Count >= Max
-                : _waiting.Count >= WaitingMax;
-            if (isFull)
-            {
-                outbox.Refuse(RefusalCode.QueueFull, $"{erasure.Dot}: too many erasures here");
+                known.Carrier = carrier.Dot;
             }
             else if (!rules.IsSigned(erasure))
             {
@@ -52,19 +47,40 @@ internal sealed class ErasureIndex
             }
             else
             {
-                Store(erasure);
-                if (IsInForce(erasure))
-                {
-                    _carriers[erasure] = carrier.Dot;
-                }
+                _recent.Add(erasure).Carrier = carrier.Dot;
+                _topic.Next.Erasures.Add(erasure);
+                _topic.Next.ErasureSlots.Add(erasure.Dot);
             }
         }
     }
 
     /// <summary>
-    /// Erasures whose carrier the next commit may cut off, by a fork or a revocation. Some peers
-    /// will never take that entry, and the payloads are gone here, so this node says it again. Not
-    /// in a public topic, where any stranger could make all nodes write.
+    /// Whether a tombstone would count here: its signer may erase, and the log has reached the slot
+    /// and does not end before it.
+    /// </summary>
+    public bool Counts(Erasure erasure) =>
+        _topic.Logs.TryGetValue(erasure.Dot.Log, out var log)
+        && erasure.Dot.Seq <= log.Holdings.Last
+        && erasure.Dot.Seq < log.End
+        && _topic.Policy.Allows(erasure);
+
+    /// <summary>Takes a verified tombstone from a peer.</summary>
+    public void Take(Link from, Entry tombstone)
+    {
+        _topic.Next.Tombstones.Add((from, tombstone));
+        _topic.Next.ErasureSlots.Add(tombstone.Dot);
+    }
+
+    /// <summary>The permitted statement that waits for this header; null if none does.</summary>
+    public Erasure? WaitingFor(SignedHeader header) => _recent.At(header.Header.Dot)
+        .Where(statement => !statement.IsApplied)
+        .Select(statement => statement.Erasure)
+        .FirstOrDefault(erasure => erasure.Entry == header.Id && Counts(erasure));
+
+    /// <summary>
+    /// Recent erasures whose carrier the next commit may cut off, by a fork or a revocation. This
+    /// node carries them again, for peers of release 50a6274, which do not compare erasures. It
+    /// does not in a public topic, where any stranger could make all nodes write.
     /// </summary>
     public Erasure[] FindOrphans()
     {
@@ -78,69 +94,71 @@ internal sealed class ErasureIndex
             .Concat(next.Revoked.Select(revoked => revoked.Log.Author)).ToHashSet();
         return
         [
-            .. _rightful.Values.Where(erasure => _carriers.TryGetValue(erasure, out var carrier)
-                ? carrier.Seq >= _topic.EndOf(carrier.Log)
-                : cut.Contains(erasure.By)),
+            .. _recent.All
+                .Where(statement => statement.Carrier is { } carrier
+                    ? carrier.Seq >= _topic.EndOf(carrier.Log)
+                    : cut.Contains(statement.Erasure.By))
+                .Select(statement => statement.Erasure)
+                .Where(_topic.Policy.Allows),
         ];
     }
 
-    /// <summary>Applies waiting erasures that the policy or a key rotation now permits.</summary>
-    public void Review()
-    {
-        foreach (var erasure in _waiting.Where(_topic.Policy.Allows).ToArray())
-        {
-            _waiting.Remove(erasure);
-            Store(erasure);
-        }
-    }
+    /// <summary>Examines waiting statements that the policy or a key rotation now permits.
+    /// </summary>
+    public void Review() => _topic.Next.ErasureSlots.UnionWith(_recent.All
+        .Where(statement => !statement.IsApplied && _topic.Policy.Allows(statement.Erasure))
+        .Select(statement => statement.Erasure.Dot));
 
-    /// <summary>Returns the entry as it is to be stored: without erased payloads.</summary>
-    public Entry Apply(Entry entry) =>
-        _rightful.TryGetValue((entry.Dot, entry.Id), out var erasure)
-            && EntryValidator.IsErasable(entry.Header)
-            && (Erasure.Of(entry) is not { } own || Erasure.IsLower(erasure, own))
+    /// <summary>
+    /// Returns the entry without the payloads that a recent statement erases, so that they are not
+    /// passed on. Older erasures are applied by the commit.
+    /// </summary>
+    public Entry Apply(Entry entry)
+    {
+        var statements = _recent.At(entry.Dot);
+        return statements.Count > 0 && !entry.IsErased && EntryValidator.IsErasable(entry.Header)
+            && statements.Select(statement => statement.Erasure)
+                .FirstOrDefault(e => e.Entry == entry.Id && _topic.Policy.Allows(e)) is { } erasure
                 ? entry with { PayloadList = erasure.ToForm() }
                 : entry;
+    }
 
-    private bool IsInForce(Erasure erasure) =>
-        erasure.Equals(_rightful.GetValueOrDefault((erasure.Dot, erasure.Entry)));
-
-    private void Store(Erasure erasure)
+    /// <summary>The part of a commit that concerns erasures; null if it has none.</summary>
+    public ErasureCommit? Prepare(PendingCommit next)
     {
-        var next = _topic.Next;
-        next.Erasures.Add(erasure);
-        if (Take(erasure))
+        next.ErasureSlots.UnionWith(next.Entries
+            .Where(e => e.IsErased || Tallies.MayCover(e.Dot) || _recent.At(e.Dot).Count > 0)
+            .Select(entry => entry.Dot));
+        ImmutableArray<LogId> recounts = [.. next.Touched.Where(Tallies.NeedsRecount)];
+        return next.ErasureSlots.Count + recounts.Length == 0
+            ? null
+            : new(_topic, _recent, next, recounts);
+    }
+
+    /// <summary>Counts what a commit has stored, and tells <see cref="VersionVectors"/>.</summary>
+    public void Conclude(PendingCommit stored, Outbox outbox)
+    {
+        stored.ErasureCommit?.Count(Tallies);
+        if (stored.ChangesRights || stored.Policies.Count > 0)
         {
-            next.Erased.Add(erasure);
-            for (var i = 0; i < next.Entries.Count; i++)
-            {
-                next.Entries[i] = Apply(next.Entries[i]);
-            }
+            Tallies.Review();
+        }
+
+        if (Tallies.Root != _toldRoot)
+        {
+            TellDurable(outbox);
         }
     }
 
-    /// <summary>True when it changes what replaces the entry's payloads.</summary>
-    private bool Take(Erasure erasure)
+    public void TellDurable(Outbox outbox)
     {
-        if (!_topic.Policy.Allows(erasure))
+        if (!Tallies.IsEmpty)
         {
-            if (_waiting.Count < WaitingMax)
-            {
-                _waiting.Add(erasure);
-            }
-
-            return false;
+            _toldRoot = Tallies.Root;
+            outbox.Tell(new Signal.ErasuresChanged(_topic.Id, Tallies.Root));
         }
-
-        var slot = (erasure.Dot, erasure.Entry);
-        var isNew = !_rightful.TryGetValue(slot, out var known)
-            || Erasure.IsLower(erasure, known);
-        if (isNew)
-        {
-            _carriers.Remove(known ?? erasure);
-            _rightful[slot] = erasure;
-        }
-
-        return isNew;
     }
+
+    private bool IsForDeletedEntry(Erasure erasure) =>
+        Counts(erasure) && !_topic.Logs[erasure.Dot.Log].Holds(erasure.Dot.Seq);
 }

@@ -40,11 +40,20 @@ internal sealed class PendingCommit
     /// <summary>True when this changes who may write or read.</summary>
     public bool ChangesRights { get; set; }
 
-    /// <summary>Statements that erase payloads, rightful or not yet: kept for ever.</summary>
+    /// <summary>New statements that erase payloads, permitted or not yet.</summary>
     public List<Erasure> Erasures { get; } = [];
 
     /// <summary>Erasures that take effect now, whether their entries are held or not.</summary>
     public List<Erasure> Erased { get; } = [];
+
+    /// <summary>Tombstones that peers sent.</summary>
+    public List<(Link From, Entry Tombstone)> Tombstones { get; } = [];
+
+    /// <summary>Slots whose erasure may change; they are looked up before the commit.</summary>
+    public HashSet<Dot> ErasureSlots { get; } = [];
+
+    /// <summary>What the lookup of those slots leads to; null if none is needed.</summary>
+    public ErasureCommit? ErasureCommit { get; set; }
 
     /// <summary>For each log whose floor or lost slots change: how many entries are forgotten, and
     /// how many slots given up.</summary>
@@ -95,7 +104,6 @@ internal sealed class PendingCommit
             Placements = [.. Placements],
             Policies = [.. Policies],
             Erasures = [.. Erasures],
-            Erased = [.. Erased],
             Keys =
             [
                 .. Published()

@@ -23,7 +23,12 @@ public sealed class TopicReplica : IStateMachine
     private readonly Lanes _lanes;
     private readonly TopicSync _sync;
     private readonly SlotTracer _tracer;
+    private readonly ErasureSync _erasures;
+    private readonly EntryValidator _rules;
     private PendingCommit? _committing;
+
+    /// <summary>The commit that waits for its erasures to be looked up.</summary>
+    private TopicCommit? _prepared;
     private long _commits;
 
     public TopicReplica(
@@ -42,7 +47,8 @@ public sealed class TopicReplica : IStateMachine
         _policy = new(_topic, self);
         _mesh = new(_topic.Id, options.Mesh, draw);
         _lanes = new(_topic, _mesh, rules, self.Did, options);
-        _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules));
+        (_rules, _erasures) = (rules, new(_topic, rules, options));
+        _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules), _erasures);
         _tracer = new(_topic, _delivery, _sync);
     }
 
@@ -52,6 +58,7 @@ public sealed class TopicReplica : IStateMachine
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
         var before = _topic.Next.Entries.Count;
+        _erasures.Hear(signal, now, outbox);
         Receive(signal, now, outbox);
         if (signal is Signal.Received received)
         {
@@ -74,6 +81,7 @@ public sealed class TopicReplica : IStateMachine
             Commit(now, outbox);
         }
 
+        _erasures.Advance(now, outbox);
         _topic.Lookups.Release(_committing is null ? _commits : _commits - 1, outbox);
         _sync.Pulls.Ask(now, outbox);
     }
@@ -81,7 +89,7 @@ public sealed class TopicReplica : IStateMachine
     /// <summary>Commits what has arrived, with the entries of our own that wait.</summary>
     private void Commit(ClockReading now, Outbox outbox)
     {
-        if (_topic.Next is { Touched.Count: 0, ChangesRights: false }
+        if (_topic.Next is { Touched.Count: 0, ChangesRights: false, ErasureSlots.Count: 0 }
             && !_own.HasWork && !_rotation.IsDue)
         {
             return;
@@ -101,14 +109,38 @@ public sealed class TopicReplica : IStateMachine
 
         _delivery.Headers.Forget();
         var next = _topic.TakeNext();
-        if (next.IsEmpty)
+        next.ErasureCommit = _topic.Erasures.Prepare(next);
+        if (next is { IsEmpty: true, ErasureCommit: null })
         {
             Conclude(next, now, outbox);
             return;
         }
 
         _committing = next;
+        if (next.ErasureCommit is { } erasures)
+        {
+            _prepared = next.ToCommit(_topic, ++_commits, null, now);
+            outbox.Add(erasures.Lookup);
+            return;
+        }
+
         outbox.Add(new Effect.Persist(next.ToCommit(_topic, ++_commits, _own.TakeUnstored(), now)));
+    }
+
+    /// <summary>Writes the commit that waited for its erasures, unless nothing changes.</summary>
+    private void Commit(Signal.ErasuresLookedUp found, ClockReading now, Outbox outbox)
+    {
+        var (next, erasures) = (_committing!, _committing!.ErasureCommit!);
+        var commit = erasures.Complete(_prepared!, found, _rules, _forks, outbox);
+        _prepared = null;
+        if (next.IsEmpty && !erasures.HasChanges)
+        {
+            _committing = null;
+            Conclude(next, now, outbox);
+            return;
+        }
+
+        outbox.Add(new Effect.Persist(commit with { OwnIncarnation = _own.TakeUnstored() }));
     }
 
     /// <summary>Called when a commit is durable: only now is anybody told, in this order.</summary>
@@ -133,6 +165,7 @@ public sealed class TopicReplica : IStateMachine
         }
 
         _sync.Judge([.. stored.Digests.Select(digest => digest.Log)], now, outbox);
+        _erasures.Resume(stored, now, outbox);
         CommitReport.RaiseEvents(stored, _topic.Name, outbox);
     }
 
@@ -182,6 +215,17 @@ public sealed class TopicReplica : IStateMachine
                 _ingest.Take(link, offer, FollowPolicy, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
+            case Signal.Received(var link, _, var said, var bytes) when ErasureSync.Takes(said):
+                if (_sync.Subscribers.Contains(link))
+                {
+                    _erasures.Take(link, said, now, outbox);
+                }
+
+                outbox.Add(new Effect.Credit(link, bytes));
+                break;
+            case Signal.ErasuresLookedUp found:
+                Commit(found, now, outbox);
+                break;
             case Signal.Received or Signal.DigestsReceived or Signal.PullExpired or Signal.Refetch
                 or Signal.Subscribed or Signal.PeerDown or Signal.PeerRestrictions:
                 _lanes.Hear(signal, now, outbox);
@@ -206,7 +250,7 @@ public sealed class TopicReplica : IStateMachine
                 Conclude(stored, now, outbox);
                 break;
             case Signal.PublishKeyLookedUp or Signal.HeadersLoaded or Signal.PullDue
-                or Signal.Stopping:
+                or Signal.ErasuresLoaded or Signal.ErasurePageRead or Signal.Stopping:
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);

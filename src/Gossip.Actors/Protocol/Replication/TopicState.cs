@@ -21,7 +21,7 @@ internal sealed class TopicState
         }
 
         Policy = new(new(Id, Name), record.Policies, _logs);
-        Erasures = new(this, record.Erasures);
+        Erasures = new(this, record);
         foreach (var digest in _logs.Values.Select(Policy.DigestOf).OfType<LogDigest>())
         {
             _durable.Add(digest.Log, digest);
@@ -162,12 +162,16 @@ internal sealed class TopicState
     }
 
     /// <summary>Tells <see cref="VersionVectors"/> all that is durable.</summary>
-    public void TellDurable(Outbox outbox) => _durable.Values.ToList()
-        .ForEach(digest => outbox.Tell(new Signal.Advanced(Id, digest)));
+    public void TellDurable(Outbox outbox)
+    {
+        Erasures.TellDurable(outbox);
+        _durable.Values.ToList().ForEach(digest => outbox.Tell(new Signal.Advanced(Id, digest)));
+    }
 
     /// <summary>Tells <see cref="VersionVectors"/> what is durable now.</summary>
     public void Advance(PendingCommit stored, Outbox outbox)
     {
+        Erasures.Conclude(stored, outbox);
         foreach (var digest in stored.Digests)
         {
             _durable[digest.Log] = digest;

@@ -14,6 +14,7 @@ internal static class Handshake
             TakesCompressed = options.Compression != Compression.Off,
             TakesMaskedHashes = true,
             TakesKeyedRounds = true,
+            ComparesErasures = true,
             ExchangesPeers = options.Discovery.Exchange,
             Region = self.Region,
             TracesEntries = true,

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimiter)
 {
-    private readonly Dictionary<(TopicId, bool), (long Request, long Items)> _asked = [];
+    private readonly Dictionary<(TopicId, long), (long Request, long Items)> _asked = [];
 
     /// <summary>
     /// Records a request that is sent. One pull runs per topic and link: the newest is the one to
@@ -53,6 +53,7 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
                 return logs.IsEmpty ? null : said with { Logs = logs };
             case GossipMessage.Graft or GossipMessage.Prune:
                 return Take(LimitKind.PeerSubscriptions, 1, now, outbox) == 1 ? message : null;
+            case GossipMessage.ErasureRequest or GossipMessage.ErasureResponse:
             case GossipMessage.PullRequest or GossipMessage.EntryQuery:
                 return Take(LimitKind.PeerPulls, 1, now, outbox) == 1 ? message : null;
             case GossipMessage.PeersRequest:
@@ -66,9 +67,9 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
     public bool MaySubscribe(ClockReading now, Outbox outbox) =>
         Take(LimitKind.PeerSubscriptions, 1, now, outbox) == 1;
 
-    /// <summary>Damaged entries are fetched beside that one pull.</summary>
-    private static (TopicId, bool) KeyOf(TopicId topic, long request) =>
-        (topic, request == EntryRefetch.Request);
+    /// <summary>Damaged entries and erased headers are fetched beside that one pull.</summary>
+    private static (TopicId, long) KeyOf(TopicId topic, long request) =>
+        (topic, request is EntryRefetch.Request or ErasedHeaderSearch.Request ? request : 0);
 
     private static long ItemsOf(WantedEntries want) =>
         want.Entries.Slots + want.Headers.Length + (want.WantsProof ? 1 : 0);

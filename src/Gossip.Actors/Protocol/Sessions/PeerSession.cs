@@ -116,6 +116,7 @@ public sealed class PeerSession(
             case (State.Established established, GossipMessage.Announcement
                 or GossipMessage.PullRequest or GossipMessage.PullResponse
                 or GossipMessage.Heads or GossipMessage.AntiEntropy or GossipMessage.MeshControl
+                or GossipMessage.ErasureRequest or GossipMessage.ErasureResponse
                 or GossipMessage.PeersRequest or GossipMessage.PeersResponse):
                 // The receiver of this signal returns the credit.
                 outbox.Tell(new Signal.Received(link, established.Peer.Did, message, bytes));
@@ -198,6 +199,7 @@ public sealed class PeerSession(
         _state = established;
         _encoder.Heed(hello);
         _topics.TakesKeyedRounds = hello.TakesKeyedRounds;
+        _topics.ComparesErasures = hello.ComparesErasures;
         _topics.Locality = new(self.IsInRegion(hello.Region), isMember);
         _topics.TracesEntries = hello.TracesEntries;
         outbox.Tell(new Signal.PeerUp(link, peer));

@@ -29,6 +29,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <summary>Whether the peer reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; set; }
 
+    /// <summary>Whether the peer compares erasures in rounds.</summary>
+    public bool ComparesErasures { get; set; }
+
     /// <summary>Where the peer is.</summary>
     public PeerLocality Locality { get; set; }
 
@@ -193,6 +196,8 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         GossipMessage.Announcement(var topic, _, _) when !names.Knows(topic) => null,
         GossipMessage.PullRequest(var topic, _, _) when !names.Knows(topic) => null,
         GossipMessage.PullResponse(var topic, _, _, _, _) when !names.Knows(topic) => null,
+        GossipMessage.ErasureRequest request when !names.Knows(request.Topic) => null,
+        GossipMessage.ErasureResponse response when !names.Knows(response.Topic) => null,
         GossipMessage.Heads(var topic, _) when !names.Knows(topic) => null,
         GossipMessage.MeshControl(var topic) when !names.Knows(topic) => null,
         GossipMessage.EntryReport(var topic, _, _) when !names.Knows(topic) => null,
@@ -227,6 +232,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         outbox.Tell(new Signal.Subscribed(link, peer, topic, isSubscribed)
         {
             TakesKeyedRounds = TakesKeyedRounds,
+            ComparesErasures = ComparesErasures,
             IsOutbound = isOutbound,
             RoundTrip = RoundTrip ?? TimeSpan.MaxValue,
         });

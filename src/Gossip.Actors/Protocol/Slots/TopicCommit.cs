@@ -103,9 +103,18 @@ public sealed record TopicCommit
     public ImmutableArray<Entry> Policies { get; init; } = [];
 
     /// <summary>
-    /// Erasures of entries, held or not: a topic's state machine starts from them.
+    /// Statements that erase entries, held or not: a topic's state machine starts from them.
     /// </summary>
     public ImmutableArray<Erasure> Erasures { get; init; } = [];
+
+    /// <summary>Statements of this or an earlier commit that are no longer kept.</summary>
+    public ImmutableArray<Erasure> ErasuresDropped { get; init; } = [];
+
+    /// <summary>
+    /// Erased entries of logs that the store knows, whether it holds the entries or not. Each
+    /// replaces the tombstone of its slot, and retention never deletes it.
+    /// </summary>
+    public ImmutableArray<Entry> Tombstones { get; init; } = [];
 
     /// <summary>
     /// Erasures whose short form replaces the payloads of held entries, unless a lower form stands
@@ -147,6 +156,9 @@ public sealed record TopicRecord
     /// <summary>Every entry of a policy log that was ever held.</summary>
     public ImmutableArray<Entry> Policies { get; init; } = [];
 
-    /// <summary>Every statement that was ever kept.</summary>
+    /// <summary>The statements that were stored and not dropped, oldest first.</summary>
     public ImmutableArray<Erasure> Erasures { get; init; } = [];
+
+    /// <summary>The sums of the tombstones, for each log and signer.</summary>
+    public ImmutableArray<ErasureTally> ErasureTallies { get; init; } = [];
 }

@@ -12,6 +12,8 @@ internal sealed class MemoryLog(LogId log)
 
     public LogRecord Record { get; private set; } = new() { Log = log };
 
+    public SortedList<long, Entry> Tombstones { get; } = [];
+
     public LogStatistics Tally { get; private set; }
 
     public bool Holds(long seq) => _entries.ContainsKey(seq);

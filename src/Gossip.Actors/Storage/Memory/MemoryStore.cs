@@ -77,6 +77,26 @@ public sealed class MemoryStore : IEntryStore
             last => _topics[topic].CountTakenBack(after, last)),
         stop);
 
+    public Task<ImmutableArray<ErasureSlot>> LookUpErasuresAsync(
+        TopicId topic, ImmutableArray<Dot> slots, CancellationToken stop) =>
+        Do(() => slots.Select(Topic(topic, topic).LookUpErasure).ToImmutableArray(), stop);
+
+    public Task<ImmutableArray<LogId>> ErasedLogsAsync(TopicId topic, CancellationToken stop) =>
+        Do(() => (Held(topic)?.ErasedLogs ?? []).ToImmutableArray(), stop);
+
+    public Task<ImmutableArray<Erasure>> ReadErasuresAsync(
+        TopicId topic, LogId log, SeqRange slots, int max, CancellationToken stop) => Do(
+        () => (Held(topic)?.ReadTombstones(log, slots) ?? [])
+            .Take(max).Select(Erasure.Of).OfType<Erasure>().ToImmutableArray(),
+        stop);
+
+    public Task<ImmutableArray<Entry>> ReadTombstonesAsync(
+        TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
+        CancellationToken stop) => Do(
+        () => (Held(topic)?.ReadTombstones(log, slots) ?? [])
+            .Page(e => e.Size, entriesMax, bytesMax).ToImmutableArray(),
+        stop);
+
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) => Do(
         () => _topics.Values.Select(t => t.Find(id)).FirstOrDefault(e => e is not null), stop);
 

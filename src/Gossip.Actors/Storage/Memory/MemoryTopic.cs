@@ -53,6 +53,9 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         Islands = [.. _logs.Values.SelectMany(l => l.Islands())],
         Policies = [.. _policies],
         Erasures = [.. _erasures],
+        ErasureTallies = ErasureTally.Of(
+            _logs.Values.SelectMany(l => l.Tombstones.Values).Select(Erasure.Of).OfType<Erasure>(),
+            _logs.Values.Select(l => l.Record)),
     };
 
     /// <summary>Commits a batch, after checking it: one that fails changes nothing.</summary>
@@ -94,7 +97,17 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
 
         Keys.Write(commit);
         _policies.AddRange(commit.Policies.Except(_policies));
-        _erasures.AddRange(commit.Erasures.Except(_erasures));
+        _erasures.AddRange(commit.Erasures.IsEmpty ? [] : commit.Erasures.Except(_erasures));
+        if (!commit.ErasuresDropped.IsEmpty)
+        {
+            _erasures.RemoveAll(commit.ErasuresDropped.ToHashSet().Contains);
+        }
+
+        foreach (var tombstone in commit.Tombstones)
+        {
+            LogOf(tombstone.Dot.Log).Tombstones[tombstone.Dot.Seq] = tombstone;
+        }
+
         _ownIncarnation = commit.OwnIncarnation ?? _ownIncarnation;
         Erase(commit.Erased);
     }
@@ -103,6 +116,23 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         _logs.TryGetValue(log, out var held)
             ? held.From(slots.First).TakeWhile(e => e.Header.Seq <= slots.Last)
             : [];
+
+    public IEnumerable<LogId> ErasedLogs =>
+        _logs.Where(log => log.Value.Tombstones.Count > 0).Select(log => log.Key);
+
+    public IEnumerable<Entry> ReadTombstones(LogId log, SeqRange slots) =>
+        _logs.TryGetValue(log, out var held)
+            ? held.Tombstones.From(slots.First).TakeWhile(e => e.Header.Seq <= slots.Last)
+            : [];
+
+    public ErasureSlot LookUpErasure(Dot dot)
+    {
+        var only = new SeqRange(dot.Seq, dot.Seq);
+        return ErasureSlot.Of(dot, Read(dot.Log, only).FirstOrDefault()) with
+        {
+            Recorded = ReadTombstones(dot.Log, only).Select(Erasure.Of).FirstOrDefault(),
+        };
+    }
 
     public IEnumerable<DeliveredEntry> ReadDelivered(long after) => _delivered.From(after + 1);
 

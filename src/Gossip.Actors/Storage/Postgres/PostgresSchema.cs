@@ -97,8 +97,17 @@ internal static class PostgresSchema
             PRIMARY KEY(topic, low));
         """;
 
+    private const string Tombstones = """
+        CREATE TABLE tombstones(
+            log bigint NOT NULL, seq bigint NOT NULL, id bytea NOT NULL, form bytea NOT NULL,
+            header bytea NOT NULL, signature bytea NOT NULL, PRIMARY KEY(log, seq));
+        INSERT INTO tombstones SELECT log, seq, id, payloads, header, signature FROM entries
+            WHERE payload_count = 0 AND length(payloads) = 98
+            AND substr(payloads, 1, 1) = decode('00', 'hex');
+        """;
+
     private static readonly string[] Migrations =
-        [First, KeyContents, AcknowledgedPayloads, PositionGaps];
+        [First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>
     public static void Migrate(PostgresWriterSession session, string database) =>

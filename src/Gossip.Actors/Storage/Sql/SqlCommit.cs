@@ -118,6 +118,16 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             SqlErasures.Keep(session, topic.Number, erasure);
         }
 
+        foreach (var erasure in commit.ErasuresDropped)
+        {
+            SqlErasures.Drop(session, topic.Number, erasure);
+        }
+
+        foreach (var tombstone in commit.Tombstones)
+        {
+            SqlTombstones.Write(session, LogOf(topic, tombstone.Dot.Log), tombstone);
+        }
+
         foreach (var erasure in commit.Erased)
         {
             if (topic.Logs.TryGetValue(erasure.Dot.Log, out var log)

@@ -19,11 +19,11 @@ internal static class SqlErasures
     public static void Keep(SqlSession session, long topic, Erasure erasure) => session.Run(
         $"INSERT INTO erasures(topic, {Columns}) "
         + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9) ON CONFLICT DO NOTHING",
-        [
-            topic, .. SqlRowMapper.Key(erasure.Dot.Log), erasure.Dot.Seq,
-            erasure.Entry.Hash.ToArray(), erasure.By.Key.ToArray(),
-            erasure.Signature,
-        ]);
+        ValuesOf(topic, erasure));
+
+    public static void Drop(SqlSession session, long topic, Erasure erasure) => session.Run(
+        $"DELETE FROM erasures WHERE (topic, {Columns}) = (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)",
+        ValuesOf(topic, erasure));
 
     public static IEnumerable<Erasure> Read(SqlSession session, long topic) => session
         .Rows($"SELECT {Columns} FROM erasures WHERE topic = ?1 ORDER BY number", topic)
@@ -56,6 +56,12 @@ internal static class SqlErasures
 
         return true;
     }
+
+    private static object?[] ValuesOf(long topic, Erasure erasure) =>
+    [
+        topic, .. SqlRowMapper.Key(erasure.Dot.Log), erasure.Dot.Seq,
+        erasure.Entry.Hash.ToArray(), erasure.By.Key.ToArray(), erasure.Signature,
+    ];
 
     private static Erasure Read(DbDataReader row) => new(
         new(SqlRowMapper.Log(row, 0), row.GetInt64(4)),

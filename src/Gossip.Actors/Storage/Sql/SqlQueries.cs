@@ -16,10 +16,12 @@ internal static class SqlQueries
         + $"WHERE topic = {TopicNumber} AND position > ?2 ORDER BY position";
 
     /// <summary>The parameters are those of <see cref="Key"/>.</summary>
-    private const string FromSlots =
-        $"FROM entries WHERE log = (SELECT number FROM logs WHERE topic = {TopicNumber} "
+    public const string InSlots =
+        $"log = (SELECT number FROM logs WHERE topic = {TopicNumber} "
         + "AND author = ?2 AND incarnation = ?3 AND admission_seq = ?4 AND admission_id = ?5) "
         + "AND seq >= ?6 AND seq <= ?7";
+
+    private const string FromSlots = $"FROM entries WHERE {InSlots}";
 
     public static ImmutableArray<TopicRef> Topics(SqlSession session) =>
     [
@@ -99,6 +101,6 @@ internal static class SqlQueries
                 topic.Hash.ToArray())
             .Select(row => SqlRowMapper.Tally(row, 0)));
 
-    private static object?[] Key(TopicId topic, LogId log, SeqRange slots) =>
+    public static object?[] Key(TopicId topic, LogId log, SeqRange slots) =>
         [topic.Hash.ToArray(), .. SqlRowMapper.Key(log), slots.First, slots.Last];
 }

@@ -74,6 +74,24 @@ public abstract class SqlStore : IEntryStore
                 session => SqlQueries.ReadDelivered(session, topic, after, entriesMax, bytesMax),
                 stop);
 
+    public Task<ImmutableArray<ErasureSlot>> LookUpErasuresAsync(
+        TopicId topic, ImmutableArray<Dot> slots, CancellationToken stop) => _reads.ReadAsync(
+        session => slots.Select(d => SqlTombstones.LookUp(session, topic, d)).ToImmutableArray(),
+        stop);
+
+    public Task<ImmutableArray<LogId>> ErasedLogsAsync(TopicId topic, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlTombstones.ReadLogs(session, topic), stop);
+
+    public Task<ImmutableArray<Erasure>> ReadErasuresAsync(
+        TopicId topic, LogId log, SeqRange slots, int max, CancellationToken stop) =>
+        _reads.ReadAsync(
+            session => SqlTombstones.ReadErasures(session, topic, log, slots, max), stop);
+
+    public Task<ImmutableArray<Entry>> ReadTombstonesAsync(
+        TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
+        CancellationToken stop) => _reads.ReadAsync(
+        session => SqlTombstones.Read(session, topic, log, slots, entriesMax, bytesMax), stop);
+
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) =>
         _reads.ReadAsync(session => SqlQueries.Find(session, id), stop);
 

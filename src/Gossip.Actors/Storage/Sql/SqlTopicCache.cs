@@ -111,6 +111,7 @@ internal sealed class SqlTopicCache(SqlSession session)
                     .Select(row => SqlRowMapper.Entry(row, 0, files: null)),
             ],
             Erasures = [.. SqlErasures.Read(session, topic.Number)],
+            ErasureTallies = ErasureTally.Of(SqlTombstones.ReadAll(session, topic), records),
         };
     }
 

@@ -165,10 +165,24 @@ internal static class SqliteSchema
             PRIMARY KEY(topic, low)) WITHOUT ROWID;
         """;
 
+    /// <summary>
+    /// Erased entries, which retention does not delete. The form of an erasure is 98 bytes that
+    /// begin with a zero.
+    /// </summary>
+    private const string Tombstones = """
+        CREATE TABLE tombstones(
+            number INTEGER PRIMARY KEY, log INTEGER NOT NULL, seq INTEGER NOT NULL,
+            id BLOB NOT NULL, form BLOB NOT NULL, header BLOB NOT NULL, signature BLOB NOT NULL,
+            UNIQUE(log, seq));
+        INSERT INTO tombstones(log, seq, id, form, header, signature)
+            SELECT log, seq, id, payloads, header, signature FROM entries
+            WHERE payload_count = 0 AND length(payloads) = 98 AND substr(payloads, 1, 1) = x'00';
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
-        KeyContents, AcknowledgedPayloads, PositionGaps,
+        KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

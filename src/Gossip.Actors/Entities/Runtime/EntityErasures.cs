@@ -1,0 +1,39 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+/// <summary>
+/// Brings a topic's erasures to an index of entities. They have no place in the order of delivery:
+/// one may be permitted long after its carrier was read, or come from a peer without a carrier.
+/// </summary>
+internal static class EntityErasures
+{
+    /// <summary>
+    /// Passes erasures to an index, which ignores those that it has seen. The action runs in the
+    /// caller's context, because an index belongs to one actor.
+    /// </summary>
+    /// <param name="store">Holds the tombstones.</param>
+    /// <param name="topic">The topic of the entities.</param>
+    /// <param name="changed">Where to look; null for everywhere, as after a start.</param>
+    /// <param name="erase">Takes one erasure.</param>
+    /// <param name="stop">Cancels the reads.</param>
+    public static async Task ApplyAsync(
+        IEntryStore store,
+        TopicId topic,
+        IEnumerable<(LogId Log, SeqRange Slots)>? changed,
+        Action<Erasure> erase,
+        CancellationToken stop)
+    {
+        changed ??= (await store.ErasedLogsAsync(topic, stop).ConfigureAwait(true))
+            .Select(log => (log, new SeqRange(1, Dot.SeqMax)));
+        foreach (var (log, slots) in changed)
+        {
+            await foreach (var erasure in ErasureReader
+                .ReadAllAsync(store, topic, log, slots, stop).ConfigureAwait(true))
+            {
+                erase(erasure);
+            }
+        }
+    }
+}

@@ -1,0 +1,163 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Decides what one commit erases. The slots in question are looked up before the commit is
+/// written, while no other commit of the topic runs, so the decision sees all that is stored.
+/// </summary>
+internal sealed class ErasureCommit(
+    TopicState topic, RecentErasures recent, PendingCommit pending, ImmutableArray<LogId> recounts)
+{
+    /// <summary>The ends of the logs as of this commit; the next one may move them.</summary>
+    private readonly Dictionary<LogId, long> _ends = pending.ErasureSlots.Select(dot => dot.Log)
+        .Union(recounts).ToDictionary(log => log, topic.EndOf);
+
+    private readonly List<(Entry Tombstone, Erasure? Replaced)> _recorded = [];
+    private readonly List<Erasure> _erased = [];
+    private ImmutableArray<ErasureTally> _recounted = [];
+
+    /// <summary>Whether the lookup led to anything that must be written.</summary>
+    public bool HasChanges { get; private set; }
+
+    public Effect.LookUpErasures Lookup => new(
+        topic.Id,
+        [.. pending.ErasureSlots.OrderBy(dot => (dot.Log, dot.Seq))],
+        [.. recounts.Select(log => (log, _ends[log]))]);
+
+    /// <summary>Returns the commit with its erasures.</summary>
+    public TopicCommit Complete(
+        TopicCommit commit,
+        Signal.ErasuresLookedUp found,
+        EntryValidator rules,
+        ForkDetector forks,
+        Outbox outbox)
+    {
+        _recounted = found.Recounted;
+        var arriving = pending.Entries.Index().ToDictionary(e => e.Item.Dot, e => e.Index);
+        var offered = pending.Tombstones.ToLookup(offer => offer.Tombstone.Dot);
+        foreach (var slot in found.Slots)
+        {
+            var entry = arriving.TryGetValue(slot.Dot, out var at) ? pending.Entries[at] : null;
+            var held = entry?.Id ?? slot.Held;
+            foreach (var (from, other) in offered[slot.Dot]
+                .Where(offer => held is not null && offer.Tombstone.Id != held))
+            {
+                forks.Suspect(other.SignedHeader, from, outbox);
+            }
+
+            var tombstones = offered[slot.Dot].Select(offer => offer.Tombstone);
+            if (Decide(slot, entry, tombstones, rules) is { } erasure && entry is not null)
+            {
+                pending.Entries[at] = entry with { PayloadList = erasure.ToForm() };
+            }
+        }
+
+        var evicted = recent.Evict(topic.Next.ErasureSlots.Contains);
+        if (evicted.Count(statement => !statement.IsApplied) is > 0 and var dropped)
+        {
+            outbox.Refuse(
+                RefusalCode.QueueFull,
+                $"More than {RecentErasures.Max} erasures waited for their entry or their "
+                + $"permission. The oldest {dropped} were dropped; anti-entropy fetches the valid "
+                + "ones again.");
+        }
+
+        HasChanges = _recorded.Count + _erased.Count + evicted.Length > 0;
+        return commit with
+        {
+            Entries = [.. pending.Entries],
+            Erased = [.. _erased],
+            Tombstones = [.. _recorded.Select(change => change.Tombstone)],
+            ErasuresDropped = [.. evicted.Select(statement => statement.Erasure)],
+        };
+    }
+
+    /// <summary>Updates the fingerprints, once the commit is durable.</summary>
+    public void Count(ErasureTallies tallies)
+    {
+        var recounted = _recounted.ToLookup(tally => tally.Log);
+        foreach (var log in recounts)
+        {
+            tallies.Replace(log, _ends[log], recounted[log]);
+        }
+
+        foreach (var log in _recorded.GroupBy(
+            change => change.Tombstone.Dot.Log,
+            change => (Erasure.Of(change.Tombstone)!, change.Replaced)))
+        {
+            tallies.Add(log.Key, _ends[log.Key], log);
+        }
+    }
+
+    /// <summary>Returns the erasure that applies to the entry in the slot; null if none.</summary>
+    /// <param name="slot">What is stored in the slot.</param>
+    /// <param name="arriving">The entry that this commit adds to it, if any.</param>
+    /// <param name="offered">Tombstones from peers.</param>
+    /// <param name="rules">Checks a stored header, which may be damaged.</param>
+    private Erasure? Decide(
+        ErasureSlot slot, Entry? arriving, IEnumerable<Entry> offered, EntryValidator rules)
+    {
+        var (held, header) = (arriving?.Id ?? slot.Held, arriving?.SignedHeader ?? slot.Header);
+        var isErasable = header is null || EntryValidator.IsErasable(header.Header);
+        var statements = recent.At(slot.Dot);
+        List<(Erasure Erasure, SignedHeader? Header)> candidates =
+        [
+            .. offered.Select(tombstone => (Erasure.Of(tombstone)!, tombstone.SignedHeader)),
+            .. statements.Select(statement => statement.Erasure)
+                .Where(e => e.Entry == held && isErasable && topic.Policy.Allows(e))
+                .Select(erasure => (erasure, header)),
+        ];
+        if (arriving is not null && Erasure.Of(arriving) is { } form)
+        {
+            candidates.Add((form, header));
+        }
+
+        candidates.Sort((one, other) => Compare(one.Erasure, other.Erasure));
+        var (best, proof) = candidates
+            .TakeWhile(c => slot.Recorded is null || Compare(c.Erasure, slot.Recorded) < 0)
+            .FirstOrDefault(c => c.Header is not null
+                && (!ReferenceEquals(c.Header, slot.Header) || rules.IsSigned(c.Header)));
+        if (proof is not null)
+        {
+            _recorded.Add((new(proof.Detached(), best.ToForm()), slot.Recorded));
+        }
+
+        var recorded = proof is null ? slot.Recorded : best;
+        var before = slot.Recorded is { } old && topic.Policy.Allows(old) ? old.Entry : default;
+        var counted = recorded is not null && topic.Policy.Allows(recorded) ? recorded : null;
+        foreach (var statement in statements)
+        {
+            statement.IsApplied = statement.Erasure.Entry == counted?.Entry;
+        }
+
+        var applied = counted?.Entry == held
+            ? counted
+            : candidates.Select(c => c.Erasure)
+                .FirstOrDefault(e => e.Entry == held && topic.Policy.Allows(e));
+        if (applied is not null && slot.Held is not null && (slot.HasPayloads || proof is not null))
+        {
+            _erased.Add(applied);
+        }
+
+        if ((applied is not null && slot.HasPayloads ? applied
+            : counted?.Entry != before ? counted
+            : null) is { } news)
+        {
+            pending.Erased.Add(news);
+        }
+
+        return applied;
+    }
+
+    /// <summary>
+    /// Orders the erasures of one slot, so that all nodes keep the same one: a permitted one comes
+    /// first, then the lower entry id (two ids are a fork), then the lower form.
+    /// </summary>
+    private int Compare(Erasure one, Erasure other) =>
+        (!topic.Policy.Allows(one), one.Entry).CompareTo((!topic.Policy.Allows(other), other.Entry))
+            is not 0 and var order ? order
+        : Erasure.IsLower(one, other) ? -1
+        : Erasure.IsLower(other, one) ? 1
+        : 0;
+}

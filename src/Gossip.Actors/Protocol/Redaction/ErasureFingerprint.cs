@@ -1,0 +1,26 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Identifies a set of erased entries by their number and the sum of their id prefixes. An id
+/// covers the log and the slot, so it does not matter who signed the erasure.
+/// </summary>
+public readonly record struct ErasureFingerprint(long Count, UInt128 Sum)
+{
+    internal static ErasureFingerprint Of(IEnumerable<Erasure> erasures) =>
+        erasures.Aggregate(default(ErasureFingerprint), (all, next) => all.With(next));
+
+    internal ErasureFingerprint With(Erasure erasure) =>
+        new(Count + 1, Sum + erasure.Entry.Hash.Prefix);
+
+    internal ErasureFingerprint With(ErasureFingerprint other) =>
+        new(Count + other.Count, Sum + other.Sum);
+
+    internal ErasureFingerprint Without(Erasure erasure) =>
+        new(Count - 1, Sum - erasure.Entry.Hash.Prefix);
+}
+
+/// <summary>The erased entries of one log.</summary>
+public readonly record struct ErasedLog(LogId Log, ErasureFingerprint Fingerprint);
+
+/// <summary>The erased entries after the previous range, up to and including a slot.</summary>
+public readonly record struct ErasedRange(long Last, ErasureFingerprint Fingerprint);
