@@ -107,6 +107,9 @@ internal static partial class Log
             case NodeEvent.KeyReplaced(var old, var next):
                 logger.KeyReplaced(old.ToString(), next.ToString());
                 break;
+            case NodeEvent.Reopened(var topic, var log, var from):
+                logger.LogReopened(topic.Value, log.ToString(), from);
+                break;
             case NodeEvent.Revoked(var topic, var log, var from, _):
                 logger.LogRevoked(topic.ToString(), log.ToString(), from);
                 break;
@@ -216,6 +219,12 @@ internal static partial class Log
     [LoggerMessage(
         LogLevel.Information, "the policy of {topic} takes away {log} from slot {slot} on")]
     private static partial void LogRevoked(
+        this ILogger logger, string topic, string log, long slot);
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "a revocation in {topic} is void: {log} counts again from slot {slot}")]
+    private static partial void LogReopened(
         this ILogger logger, string topic, string log, long slot);
 
     [LoggerMessage(LogLevel.Warning, "nothing is forgotten for its age: {reason}")]

@@ -46,6 +46,12 @@ public abstract record NodeEvent
         : NodeEvent;
 
     /// <summary>
+    /// The revocation or take-over that ended a log at slot <paramref name="From"/> has become
+    /// void. The entries that it withdrew are delivered again, marked late.
+    /// </summary>
+    public sealed record Reopened(TopicName Topic, LogId Log, long From) : NodeEvent;
+
+    /// <summary>
     /// An author replaced its key: the entry in this slot ends one of its logs, signed by both
     /// keys. Grants to the old key, and attestations about it, pass to the new one.
     /// </summary>

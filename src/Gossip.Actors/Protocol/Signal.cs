@@ -259,6 +259,9 @@ public abstract record Signal
         /// <summary>Policy entries and key rotations, in no order; none in a public topic.
         /// </summary>
         internal ImmutableArray<Entry> Policy { get; init; } = [];
+
+        /// <summary>Policy entries to offer to keys that are not among the readers.</summary>
+        internal ImmutableDictionary<Did, ImmutableArray<Entry>>? Notices { get; init; }
     }
 
     /// <summary>
@@ -372,4 +375,7 @@ public abstract record LookupReason
 
     /// <summary>The policy revokes the log from this slot on: the id before it is needed.</summary>
     public sealed record OfRevocation(long End) : LookupReason;
+
+    /// <summary>The policy has raised the log's end: the entries past it are needed.</summary>
+    internal sealed record OfReopening : LookupReason;
 }

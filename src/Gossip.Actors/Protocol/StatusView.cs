@@ -81,7 +81,7 @@ public abstract record StatusView
 
 /// <summary>
 /// A topic's policy as this node holds it: empty until it has arrived. <paramref name="Problem"/>
-/// says why nobody has permissions.
+/// says why nobody has permissions, or why this node has lost them.
 /// </summary>
 public sealed record PolicyView(
     Did? Owner,
@@ -146,7 +146,19 @@ public sealed record PolicyView(
                 ? "The policy has not come yet: connect to the owner, or to a member, that knows "
                     + "of this node's invitation. If the topic is regional, only nodes of its "
                     + "region get it (gossip.region)."
-                : null);
+                : LostOwnershipOf(permissions, self));
+
+    /// <summary>Explains why this node no longer owns the topic; null if it lost nothing.</summary>
+    internal static string? LostOwnershipOf(Permissions permissions, Did self) =>
+        permissions.Readers.Allow(self) ? null
+        : permissions.ReplacedSeatOf(self) is not null
+            ? "A successor has taken over this topic, so this node no longer reads or writes it. "
+                + "Revoking the successor makes this node the owner again, and withdraws what the "
+                + "successor and those whom it invited have written since."
+        : permissions.IsVoidedSuccessor(self)
+            ? "This node's appointment as successor was revoked, so its take-over is void. It no "
+                + "longer reads or writes this topic."
+        : null;
 }
 
 /// <summary>Right: reader, writer, checkpointer, delegate, successor or owner-by-succession.

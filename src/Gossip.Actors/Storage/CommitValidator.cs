@@ -36,10 +36,10 @@ internal static class CommitValidator
         }
     }
 
-    /// <summary>Checks that a log's closure only moves to lower slots.</summary>
-    public static void CheckClosure(LogRecord record, long? closedAt) =>
+    /// <summary>Checks that a log's end rises only if a policy set it.</summary>
+    public static void CheckClosure(LogRecord record, long? closedAt, long? policyEnd) =>
         Invariant.Holds(
-            closedAt is null || record.ClosedAt <= closedAt,
+            closedAt is null || record.ClosedAt <= closedAt || closedAt == policyEnd,
             $"The closure of {record.Log} moves from {closedAt} to {record.ClosedAt}.");
 
     public static InvariantException TopicUnknown(object topic) =>

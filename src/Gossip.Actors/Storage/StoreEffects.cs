@@ -12,6 +12,11 @@ internal static class StoreEffects
     {
         switch (effect)
         {
+            case Effect.LookUpHeaders(var topic, var log, var slots, LookupReason.OfReopening page):
+                var headers = await store
+                    .ReadHeadersAsync(topic, log, slots, LogReopening.PageMax, stop)
+                    .ConfigureAwait(false);
+                return new Signal.HeadersLookedUp(topic, log, headers, page);
             case Effect.LookUpHeaders(var topic, var log, var slots, var reason):
                 return new Signal.HeadersLookedUp(
                     topic, log, await ReadAsync(topic, log, slots).ConfigureAwait(false), reason);

@@ -16,7 +16,7 @@ internal static class HeaderDecoder
     public static Header Read(ReadOnlyMemory<byte> bytes)
     {
         var (seq, time, count, size) = (0UL, 0UL, 0UL, 0UL);
-        var (isEnd, isPolicy, erases) = (false, false, false);
+        var (isEnd, isPolicy, erases, isFinal) = (false, false, false, false);
         ReadOnlyMemory<byte> network = default, topic = default, prev = default, hash = default;
         ReadOnlyMemory<byte> successor = default, signature = default, keyMarks = default;
         LogId? log = null;
@@ -71,6 +71,9 @@ internal static class HeaderDecoder
                     // A copy, because a header may be kept longer than the frame it came in.
                     keyMarks = reader.Bytes.ToArray();
                     break;
+                case Proto.Header.FinalRevocationsFieldNumber:
+                    isFinal = reader.Varint != 0;
+                    break;
             }
         }
 
@@ -92,6 +95,7 @@ internal static class HeaderDecoder
             Statement = Rotation(successor, signature),
             Erases = erases,
             KeyMarks = keyMarks,
+            HasFinalRevocations = isFinal,
         };
     }
 

@@ -34,6 +34,12 @@ internal static class EventMapper
             ResponseMapper.Kind(closure.Proof), undelivered),
         NodeEvent.Revoked(var topic, var log, var from, var undelivered) =>
             Closed(time, topic, log, from, "revocation", undelivered),
+        NodeEvent.Reopened(var topic, var log, var from) => new("reopened", time)
+        {
+            Topic = topic.Value,
+            Log = ResponseMapper.Name(log),
+            Slot = from,
+        },
         NodeEvent.Rotated(var topic, var old, var next, var slot) => new("rotated", time)
         {
             Topic = topic.Value,

@@ -215,22 +215,28 @@ public sealed class PolicyTests
             (rig.Policy!.Owner, rig.Policy.MayWrite, rig.Policy.MayGovern);
     }
 
-    [Fact]
-    public void A_take_over_is_void_if_its_cut_includes_the_revocation_of_the_successor()
+    /// <summary>With the cut at 2, the take-over is backdated to before the revocation.</summary>
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(2, true)]
+    [InlineData(2, false)]
+    public void A_successor_that_was_revoked_before_takes_nothing_over(long cut, bool marks)
     {
         var appoint = _owner.Say(
             new PolicyChange.Appointment(_ann.Did, PolicyRole.Successor), _founding);
         var revoke = Revoke(_ann.Did, appoint, appoint);
+        _ann.Marks = marks;
         var takeOver = _ann.Say(
             new PolicyChange.Revocation(
-                _owner.Did, [InvitationId.None], [new LastSlot(_founding.Header.Log, 3)]),
+                _owner.Did, [InvitationId.None], [new LastSlot(_founding.Header.Log, cut)]),
             null, At(appoint));
         var invite = Invite(_bob.Did, revoke);
         Entry[] all = [_founding, appoint, revoke, takeOver, invite];
 
         var rig = Rig(all);
         Assert.True(rig.Readers.Allow(_bob.Did), "the owner still decides");
-        SameInEveryOrder(all, rig, 120);
+        Assert.Equal(_owner.Did, rig.Policy!.Owner);
+        SameInEveryOrder(all, rig, 40);
     }
 
     [Fact]

@@ -18,6 +18,15 @@ internal sealed class PolicyWriter
 
     public TopicRef Topic { get; }
 
+    /// <summary>Whether policy entries have the mark that release 50a6274 does not write.</summary>
+    public bool Marks { get; set; } = true;
+
+    /// <summary>The incarnation of the logs that it begins.</summary>
+    public ulong Incarnation { get; set; } = 1;
+
+    /// <summary>The dependencies of the entries that it writes.</summary>
+    public Entry[] After { get; set; } = [];
+
     /// <summary>The founding entry of an owner's topic, and the owner.</summary>
     public static (PolicyWriter Owner, Entry Founding) Found(SimulatedKeys keys)
     {
@@ -87,15 +96,17 @@ internal sealed class PolicyWriter
         {
             Network = "test",
             Topic = Topic.Id,
-            Log = new(Did, 1, invitation),
+            Log = new(Did, prev?.Header.Log.Incarnation ?? Incarnation, invitation),
             Seq = (prev?.Header.Seq ?? 0) + 1,
             Prev = prev?.Id ?? EntryId.None,
-            Clock = [],
+            Clock = [.. After.Select(
+                e => new CausalDependency(e.Header.Log, e.Header.Seq, e.Id.Hash.Prefix))],
             Time = 1,
             PayloadCount = 1,
             PayloadBytes = list.Length,
             PayloadHash = Hash.OfBytes(list),
             IsPolicy = isPolicy,
+            HasFinalRevocations = isPolicy && Marks,
             Erases = erases,
         };
         return Sign(header, list);

@@ -88,6 +88,19 @@ internal sealed class ReplicaRig
             .Select(d => d.Entry),
     ];
 
+    /// <summary>The policy entries and rotations that it has stored.</summary>
+    public List<Entry> PolicyEntries { get; } = [];
+
+    /// <summary>The digests that it shows to peers.</summary>
+    public IEnumerable<LogDigest> Rows => _rows.Values;
+
+    /// <summary>The delivered entries that are marked late.</summary>
+    public IReadOnlyList<Dot> Late =>
+    [
+        .. Done(_store.ReadDeliveredAsync(_topic.Id, 0, int.MaxValue, int.MaxValue, default))
+            .Where(d => d.IsLate).Select(d => d.Entry.Dot),
+    ];
+
     /// <summary>A new machine from the store alone.</summary>
     public void Restart()
     {
@@ -262,6 +275,7 @@ internal sealed class ReplicaRig
     private void Commit(TopicCommit commit)
     {
         Written.AddRange(commit.Entries.Where(e => e.Header.Log.Author.Equals(_keys.Self)));
+        PolicyEntries.AddRange(commit.Policies);
         Done(_store.CommitAsync(commit, _generation, default));
     }
 

@@ -155,6 +155,28 @@ public abstract partial class StoreContract : IAsyncLifetime
     }
 
     [StoreFact]
+    public async Task An_end_that_a_policy_set_can_rise_and_its_entries_come_again_as_late()
+    {
+        await CommitAsync(_log.Append(1, 4, position: 1));
+        await CommitAsync(_log.Batch() with { Logs = [_log.Record(2, 2) with { PolicyEnd = 3 }] });
+        Assert.Equal([1L, 2], await PositionsAsync(0));
+
+        await CommitAsync(_log.Batch() with { Logs = [_log.Record(4, 2)] });
+        Assert.Equal(_log.Record(4, 2), Assert.Single((await LoadAsync()).Logs));
+        Assert.Equal(4, (await Store.StatisticsAsync(Id, Go)).Entries);
+        await CommitAsync(_log.Batch() with
+        {
+            Logs = [_log.Record(4, 4)],
+            Placements = [new(_log[3].Dot, 5), new(_log[4].Dot, 6)],
+        });
+
+        Assert.Equal(
+            [(1L, false), (2L, false), (5L, true), (6L, true)],
+            (await Store.ReadDeliveredAsync(Id, 0, 9, 9999, Go))
+                .Select(delivered => (delivered.Position, delivered.IsLate)));
+    }
+
+    [StoreFact]
     public async Task An_older_generation_is_refused_once_a_newer_one_loaded()
     {
         await CommitAsync(_log.Append(1, 1));

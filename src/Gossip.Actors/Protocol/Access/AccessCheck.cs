@@ -49,7 +49,7 @@ internal sealed class AccessCheck(TopicState topic, EntryValidator rules)
     /// </summary>
     public bool AllowsErasure(Link link, Entry entry, Outbox outbox)
     {
-        if (Erasure.Of(entry) is not { } erasure || topic.Policy.Allows(erasure))
+        if (Erasure.Of(entry) is not { } erasure || topic.Policy.OnceAllowed(erasure))
         {
             return true;
         }
@@ -62,9 +62,9 @@ internal sealed class AccessCheck(TopicState topic, EntryValidator rules)
     public (Link Link, Entry Entry)[] TakeHeldBack() => _awaitingPolicy.TakeAll();
 
     /// <summary>
-    /// Adds a signed revocation or key rotation that contradicts its log or lies past its end:
-    /// these count all the same, without a slot here, and the log's digest shows them. True when it
-    /// is new.
+    /// Adds a signed policy entry or key rotation that contradicts its log or lies past its end, if
+    /// it is replicated all the same. It gets no slot here, and the log's digest shows it. True
+    /// when it is new.
     /// </summary>
     public bool LearnLate(Entry entry)
     {
@@ -73,8 +73,7 @@ internal sealed class AccessCheck(TopicState topic, EntryValidator rules)
             return false;
         }
 
-        topic.Learn(entry);
-        topic.Next.Touched.Add(topic.LogOf(entry.Header.Log).Log);
+        topic.LearnWithoutSlot(entry);
         return true;
     }
 
@@ -82,12 +81,15 @@ internal sealed class AccessCheck(TopicState topic, EntryValidator rules)
     {
         var (header, permission) = (entry.Header, topic.Permissions.RulingOn(entry.Header.Log));
         return header.Statement is not null
-            ? permission.PermissionState == PermissionState.Admitted
+            ? topic.Permissions.KeepsRotationsOf(header.Log)
             && header.IsPolicy == permission.IsPolicyLog
             : header.IsPolicy
                 && permission.IsPolicyLog
                 && header.Seq <= permission.Last
-                && PolicyEntry.Of(entry).Change is PolicyChange.Revocation;
+                && PolicyEntry.Of(entry) is var policy
+                && (header.Seq >= Math.Min(permission.End, topic.EndOf(header.Log))
+                    ? topic.Policy.OutlivesEnd(policy)
+                    : policy.Change is PolicyChange.Revocation);
     }
 
     /// <summary>A full log can still be ended.</summary>

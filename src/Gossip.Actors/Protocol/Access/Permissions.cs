@@ -54,14 +54,14 @@ internal sealed class Permissions
 
         _founder = founding.Log.Author;
         (Terms, OwnersEntriesMax) = (terms, ownersMax);
-        _delegations = new(_founder, held, extentOf);
+        _delegations = new(founding, held, keySuccession, extentOf);
         foreach (var delegation in _delegations.All)
         {
             Count(delegation);
         }
 
         Owner = Delegations
-            .Where(s => s.Role != PolicyRole.Delegate && IsSeated(s) && MayAct(s))
+            .Where(s => IsSeated(s) && IsOwnership(s))
             .SelectMany(Holders)
             .FirstOrDefault(_founder);
         Readers = IsUnreadable
@@ -95,6 +95,19 @@ internal sealed class Permissions
     /// <summary>Identities that may write policy now.</summary>
     public IEnumerable<Did> Governors =>
         Delegations.Where(IsSeated).SelectMany(Holders).Distinct();
+
+    /// <inheritdoc cref="CountedRevocations.IsAnyVoid"/>
+    public bool IsAnyRevocationVoid => _delegations?.Revocations.IsAnyVoid == true;
+
+    /// <summary>Former owners that a successor replaced.</summary>
+    public IEnumerable<Did> Replaced => ReplacedSeats.SelectMany(Holders);
+
+    /// <summary>What keys that may not read are told; null before the policy has come.</summary>
+    public SuccessionNotices? Notices =>
+        _delegations is null ? null : new(_delegations, _keySuccession);
+
+    private IEnumerable<PolicyDelegation> ReplacedSeats => Delegations.Where(s =>
+        _delegations!.IsTakenOver(s) && _delegations.IsAppointed(s) && !IsRevoked(s.Invitation));
 
     /// <summary>All delegations, in force or not: the owner's first.</summary>
     private IEnumerable<PolicyDelegation> Delegations => _delegations?.All ?? [];
@@ -196,10 +209,49 @@ internal sealed class Permissions
         .Where(s => s.Role == PolicyRole.Successor)
         .MinBy(s => (!MayAct(s), s.Invitation));
 
-    /// <summary>Whether this key is or was the owner's, or took over from it.</summary>
-    public bool Owns(Did who) => Delegations.Any(s =>
-        s.Role != PolicyRole.Delegate && MayAct(s)
-        && _keySuccession.Authors(s.Invitation, s.Author).Contains(who));
+    /// <summary>
+    /// The delegation in which a successor replaced this identity; null if none. By it the identity
+    /// can still revoke that successor.
+    /// </summary>
+    public PolicyDelegation? ReplacedSeatOf(Did who) =>
+        ReplacedSeats.FirstOrDefault(s => Holders(s).Contains(who));
+
+    /// <summary>Whether this identity was a successor that took over, and was revoked.</summary>
+    public bool IsVoidedSuccessor(Did who) => OnceOwned(who) && !Owns(who);
+
+    /// <summary>Whether this identity holds an appointment as successor, revoked or not.</summary>
+    public bool IsSuccessor(Did who) =>
+        Delegations.Any(s => s.Role == PolicyRole.Successor && Holders(s).Contains(who));
+
+    /// <summary>
+    /// Whether this key is or was the owner's, or took over from it and was not revoked.
+    /// </summary>
+    public bool Owns(Did who) =>
+        Delegations.Any(s => _delegations!.IsAuthor(s, who) && IsOwnership(s));
+
+    /// <summary>As <see cref="Owns"/>, but a take-over that is void counts too.</summary>
+    public bool OnceOwned(Did who) => Delegations.Any(s => _delegations!.IsAuthor(s, who)
+        && (s.Role is null || _delegations.TakeOvers(s).Any()));
+
+    /// <summary>Whether the entry appoints somebody, revokes an appointee, or takes over.</summary>
+    public bool ChangesDelegations(PolicyEntry entry) => entry.Change is PolicyChange.Appointment
+        || entry.Revoked.Any(invitation => _delegations?.Find(invitation) is not null);
+
+    /// <summary>Whether a marked revocation or take-over ends this log.</summary>
+    public bool IsEndedByMarked(LogId log) =>
+        _delegations?.EndsOf(log.Invitation).Any(end => end.IsMarked) == true;
+
+    /// <summary>
+    /// Whether rotations in this log are kept. They are also under a void invitation, because some
+    /// nodes stored them before they knew that it was void.
+    /// </summary>
+    public bool KeepsRotationsOf(LogId log) => RulingOn(log).PermissionState switch
+    {
+        PermissionState.Admitted => true,
+        PermissionState.Refused =>
+            _held.GetValueOrDefault(log.Invitation.Id)?.Grantee is { } first && IsLetIn(first, log),
+        _ => false,
+    };
 
     /// <summary>Whether the delegation permits more than to take over.</summary>
     public bool MayAct(PolicyDelegation delegation) => _delegations!.MayAct(delegation);
@@ -217,10 +269,28 @@ internal sealed class Permissions
             .Order(),
     ];
 
-    /// <summary>Invitations that pass to the next key when this one is rotated.</summary>
+    /// <summary>
+    /// What a revocation of this identity names: all that it holds, and appointments that only an
+    /// earlier release revoked. Revoking those again makes that final.
+    /// </summary>
+    public ImmutableArray<InvitationId> RevocableOf(Did who) =>
+    [
+        .. Delegations
+            .Where(s => s.Role is not null && Holders(s).Contains(who)
+                && !_delegations!.Revocations.Against(s.Invitation).Any(r => r.IsMarked))
+            .Select(s => s.Invitation)
+            .Union(AdmissionsOf(who))
+            .Order(),
+    ];
+
+    /// <summary>
+    /// Invitations that pass to the next key when this one is rotated. A replaced founder passes
+    /// on its own too, since it gets it back if it revokes the successor.
+    /// </summary>
     public IEnumerable<InvitationId> RotatesUnder(Did who) =>
         IsPublic ? [InvitationId.None]
-        : HoldsOwners(who) ? AdmissionsOf(who).Append(OwnersAdmission)
+        : HoldsOwners(who) || ReplacedSeatOf(who) is { Role: null }
+            ? AdmissionsOf(who).Append(OwnersAdmission)
         : AdmissionsOf(who);
 
     private PermissionState Judge(LogId log)
@@ -251,9 +321,7 @@ internal sealed class Permissions
         ? log.Invitation == InvitationId.None && IsLetIn(_topic.Name.Owner!, log)
         : _delegations.Find(log.Invitation) is { } delegation && IsLetIn(delegation.Author, log));
 
-    private long EndOf(LogId log) => _delegations is null ? long.MaxValue
-        : _delegations.Find(log.Invitation) is { } delegation ? _delegations.EndOf(delegation, log)
-        : _delegations.EndOf(log);
+    private long EndOf(LogId log) => _delegations?.EndOf(log) ?? long.MaxValue;
 
     private long LastOf(LogId log)
     {
@@ -269,6 +337,9 @@ internal sealed class Permissions
     private bool IsSeated(PolicyDelegation delegation) => _delegations!.IsAppointed(delegation)
         && !IsRevoked(delegation.Invitation)
         && !_delegations.IsTakenOver(delegation);
+
+    private bool IsOwnership(PolicyDelegation delegation) =>
+        _delegations!.IsInSuccession(delegation) && MayAct(delegation);
 
     private bool IsRevoked(InvitationId invitation) => _delegations!.IsRevoked(invitation);
 
@@ -288,7 +359,7 @@ internal sealed class Permissions
     /// </summary>
     private bool IsLetIn(Did first, LogId log) => log.Author.Equals(first)
         || _keySuccession.Authors(log.Invitation, first).Contains(log.Author)
-        || _delegations?.Lists(log) == true;
+        || _delegations?.Revocations.Lists(log) == true;
 
     /// <summary>
     /// Whether the entry that the id names is held but is no invitation in force. An entry that
@@ -297,8 +368,8 @@ internal sealed class Permissions
     private bool IsPast(InvitationId invitation) =>
         _held.TryGetValue(invitation.Id, out var entry)
         && ((entry.Seq <= _extentOf(entry.Log).Head && !AwaitsTakeOver(entry.Log))
-            || entry.Seq >= _extentOf(entry.Log).ClosedAt
-            || entry.Seq >= EndOf(entry.Log));
+            || _delegations!.IsPastFork(entry)
+            || entry.Seq >= RulingOn(entry.Log).End);
 
     /// <summary>
     /// Whether this is the policy log of a successor that has not taken over, as far as is known: a
@@ -319,7 +390,7 @@ internal sealed class Permissions
                         ? invitation with { Checkpoints = false }
                         : invitation;
                     break;
-                case PolicyChange.NewTerms(var terms) when delegation.Role != PolicyRole.Delegate:
+                case PolicyChange.NewTerms(var terms) when _delegations.IsInSuccession(delegation):
                     Terms = terms;
                     break;
                 case null:
@@ -329,7 +400,12 @@ internal sealed class Permissions
         }
     }
 
-    /// <summary>Returns admitted or unknown: a key rotation may still admit the author.</summary>
+    /// <summary>
+    /// Admits the invited key. Another is unknown, since a key rotation may still admit it; but if
+    /// a revocation listed its log and is void, what was admitted by that is withdrawn.
+    /// </summary>
     private PermissionState Only(Did first, LogId log) =>
-        IsLetIn(first, log) ? PermissionState.Admitted : PermissionState.Unknown;
+        IsLetIn(first, log) ? PermissionState.Admitted
+        : IsAnyRevocationVoid && _held.Values.Any(e => e.Lists(log)) ? PermissionState.Refused
+        : PermissionState.Unknown;
 }

@@ -20,8 +20,9 @@ public enum PolicyRole
     Delegate = 1,
 
     /// <summary>
-    /// Takes the owner's place, from a slot that it names: the remedy when the owner's key is lost
-    /// or stolen. Until then it may do nothing else.
+    /// Takes the owner's place, from a slot that it names: the remedy when the owner's key is lost.
+    /// Until then it may do nothing else. The owner's key can always revoke it, so for a stolen
+    /// owner key the remedy is a new topic.
     /// </summary>
     Successor = 2,
 }

@@ -23,9 +23,11 @@ internal static class PolicyCommands
                 "topic-public", "A public topic has no owner and no policy: it is its name.");
         }
 
-        if (permissions.SeatOf(self) is not { } delegation)
+        if ((ReplacedSeatFor(wish, self, permissions) ?? permissions.SeatOf(self))
+            is not { } delegation)
         {
-            return Refusal("Only the topic's owner, or whom it appointed, writes policy.");
+            return Refusal(PolicyView.LostOwnershipOf(permissions, self)
+                ?? "Only the topic's owner, or whom it appointed, writes policy.");
         }
 
         if (topic.IsOverQuota)
@@ -65,6 +67,15 @@ internal static class PolicyCommands
         };
     }
 
+    /// <summary>
+    /// The delegation by which a replaced owner revokes a successor; null for any other command.
+    /// </summary>
+    public static PolicyDelegation? ReplacedSeatFor(
+        PolicyCommand wish, Did self, Permissions permissions) =>
+        wish is PolicyCommand.Revoke(var who) && permissions.IsSuccessor(who)
+            ? permissions.ReplacedSeatOf(self)
+            : null;
+
     private static PolicyAnswer Invite(PolicyCommand.Invite wish, Permissions permissions)
     {
         var (who, writes, entriesMax, address) = wish;
@@ -93,13 +104,15 @@ internal static class PolicyCommands
         Did who, Did self, PolicyDelegation delegation, TopicState topic)
     {
         // Of two successors that took over on two sides of a partition, one can end the dispute.
-        var isRival = delegation.Role == PolicyRole.Successor && !who.Equals(self);
-        if (who.Equals(topic.Permissions.Owner) && !isRival)
+        // The founder can end any successor's ownership.
+        var mayOverrule = delegation.Role != PolicyRole.Delegate && !who.Equals(self);
+        if (who.Equals(topic.Permissions.Owner)
+            && !(mayOverrule && topic.Permissions.IsSuccessor(who)))
         {
             return Refusal("The owner cannot be revoked; it can leave.");
         }
 
-        var admissions = topic.Permissions.AdmissionsOf(who)
+        var admissions = topic.Permissions.RevocableOf(who)
             .RemoveAll(a => !topic.Permissions.MayRevoke(delegation, a));
         return admissions.IsEmpty
             ? Refusal(

@@ -4,28 +4,32 @@ namespace Gossip.Actors.Protocol;
 /// Delegations of the right to write policy, and the slots up to which their entries count. The
 /// owner's comes with the first entry, every other with an appointment. An appointment names an
 /// entry that exists, so delegations never form a circle. A grant counts while its delegation is in
-/// force. A revocation counts for ever, against what its delegation and those below it granted: so
-/// ends only fall, and the result does not depend on the order of arrival.
+/// force. <see cref="CountedRevocations"/> decides which revocations count.
 /// </summary>
 internal sealed class PolicyDelegations
 {
     private readonly Dictionary<InvitationId, PolicyDelegation> _seats = [];
     private readonly ILookup<InvitationId, PolicyEntry> _entries;
+    private readonly ILookup<InvitationId, PolicyEntry> _takeOvers;
+    private readonly Dictionary<LogId, long> _forks;
     private readonly Func<LogId, PolicyLogExtent> _extentOf;
-    private readonly Dictionary<InvitationId, List<PolicyChange.Revocation>> _revocations = [];
-    private readonly Dictionary<LogId, long> _ends = [];
     private readonly IReadOnlyDictionary<EntryId, PolicyEntry> _held;
+    private readonly KeySuccession _keySuccession;
 
     public PolicyDelegations(
-        Did owner,
+        PolicyEntry founding,
         IReadOnlyDictionary<EntryId, PolicyEntry> held,
+        KeySuccession keySuccession,
         Func<LogId, PolicyLogExtent> extentOf)
     {
-        (_extentOf, _held) = (extentOf, held);
+        (_extentOf, _held, _keySuccession) = (extentOf, held, keySuccession);
+        OwnersAdmission = founding.Invitation;
         _entries = held.Values
             .OrderBy(e => (e.Seq, e.Entry.Id))
             .ToLookup(e => e.Log.Invitation);
-        var waiting = new Queue<PolicyDelegation>([new(owner, InvitationId.None, null, null)]);
+        _forks = held.Values.GroupBy(e => e.Log).ToDictionary(log => log.Key, ForkIn);
+        var waiting = new Queue<PolicyDelegation>(
+            [new(founding.Log.Author, InvitationId.None, null, null)]);
         while (waiting.TryDequeue(out var delegation))
         {
             if (!_seats.TryAdd(delegation.Invitation, delegation)
@@ -44,12 +48,14 @@ internal sealed class PolicyDelegations
             }
         }
 
-        foreach (var delegation in _seats.Values.Where(s => s.Role != PolicyRole.Successor
-            || HasTakenOver(s)))
-        {
-            CountRevocations(delegation);
-        }
+        _takeOvers = _seats.Values.SelectMany(FindTakeOvers).ToLookup(e => e.Log.Invitation);
+        Revocations = new(this);
     }
+
+    /// <summary>The invitation under which the founder writes entries.</summary>
+    public InvitationId OwnersAdmission { get; }
+
+    public CountedRevocations Revocations { get; }
 
     /// <summary>All delegations, in force or not: the owner's first.</summary>
     public IEnumerable<PolicyDelegation> All =>
@@ -60,84 +66,80 @@ internal sealed class PolicyDelegations
     /// <summary>Whether its appointment counts, and those of all delegations above it.</summary>
     public bool IsAppointed(PolicyDelegation delegation) =>
         delegation is not { Appointer: { } above, Entry: { } entry }
-        || (IsUndisputed(above, entry) && IsAppointed(above));
+        || (IsUndisputed(above, entry) && MayAct(above));
 
     /// <summary>Whether it may write policy: a successor, once it has taken over.</summary>
     public bool MayAct(PolicyDelegation delegation) => IsAppointed(delegation)
         && (delegation.Role != PolicyRole.Successor
-            || TakeOvers(delegation).Any(e => e.Seq < EndOf(delegation, e.Log)));
+            || TakeOvers(delegation).Any(e => IsBeforeEnd(delegation, e)));
+
+    /// <summary>
+    /// Whether this is the founder's delegation, or follows from it by take-overs of which none is
+    /// void.
+    /// </summary>
+    public bool IsInSuccession(PolicyDelegation delegation) =>
+        delegation.Appointer is not { } above
+        || (Revocations.Replacing(above.Invitation)
+                .Any(takeOver => takeOver.Log.Invitation == delegation.Invitation)
+            && IsInSuccession(above));
 
     /// <summary>Whether a successor that it appointed has taken over.</summary>
     public bool IsTakenOver(PolicyDelegation delegation) =>
-        _seats.Values.Any(s => s.Appointer == delegation && HasTakenOver(s));
+        Revocations.Replacing(delegation.Invitation).Count > 0;
 
     /// <summary>Invitations, appointments and terms that count.</summary>
     public IEnumerable<PolicyEntry> Grants(PolicyDelegation delegation) =>
         MayAct(delegation) ? Entries(delegation).Where(e => IsUndisputed(delegation, e)) : [];
 
-    /// <summary>Whether a revocation of the log's invitation lists this log.</summary>
-    public bool Lists(LogId log) => _revocations.TryGetValue(log.Invitation, out var revocations)
-        && revocations.Any(r => r.Logs.Any(l => l.Log == log));
+    public bool IsRevoked(InvitationId invitation) => Revocations.Against(invitation).Count > 0;
 
-    public bool IsRevoked(InvitationId invitation) => _revocations.ContainsKey(invitation);
-
-    /// <summary>The first slot of a log that is revoked; beyond all slots, if none.</summary>
-    public long EndOf(LogId log) => _revocations.TryGetValue(log.Invitation, out var revocations)
-        ? revocations.Min(r => r.EndOf(log)!.Value)
-        : long.MaxValue;
+    /// <summary>The revocations and take-overs that end the logs under an invitation.</summary>
+    public IEnumerable<PolicyEntry> EndsOf(InvitationId invitation) =>
+        Revocations.Against(invitation).Concat(Revocations.Replacing(invitation));
 
     /// <summary>
-    /// The first slot of this delegation's log whose grants do not count: it is revoked, or an
-    /// appointed successor took over.
+    /// The first slot of a log that is revoked, or from which a successor took over; beyond all
+    /// slots, if none.
     /// </summary>
-    public long EndOf(PolicyDelegation delegation, LogId log)
-    {
-        if (!_ends.TryGetValue(log, out var end))
-        {
-            end = _seats.Values.Where(s => s.Appointer == delegation).SelectMany(TakeOvers)
-                .Select(e => ((PolicyChange.Revocation)e.Change!).EndOf(log) ?? long.MaxValue)
-                .Append(EndOf(log))
-                .Min();
-            _ends.Add(log, end);
-        }
+    public long EndOf(LogId log) => EndsOf(log.Invitation).Min(e => e.EndOf(log)) ?? long.MaxValue;
 
-        return end;
-    }
+    /// <summary>Entries under this delegation, whether they count or not.</summary>
+    public IEnumerable<PolicyEntry> Entries(PolicyDelegation delegation) =>
+        _entries[delegation.Invitation];
+
+    /// <summary>A successor's take-overs, whether they count or not.</summary>
+    public IEnumerable<PolicyEntry> TakeOvers(PolicyDelegation delegation) =>
+        _takeOvers[delegation.Invitation];
+
+    /// <summary>Whether this is the appointed key, or one that replaced it.</summary>
+    public bool IsAuthor(PolicyDelegation delegation, Did who) =>
+        _keySuccession.Authors(delegation.Invitation, delegation.Author).Contains(who);
+
+    /// <summary>
+    /// Whether the entry lies at or after a fork of its log. The held entries may show one for
+    /// which no proof is kept, because it lies past the log's end or is still being looked up.
+    /// </summary>
+    public bool IsPastFork(PolicyEntry entry) =>
+        entry.Seq >= Math.Min(_forks[entry.Log], _extentOf(entry.Log).ClosedAt);
+
+    /// <summary>The lowest slot for which these entries of one log claim two ids.</summary>
+    private static long ForkIn(IEnumerable<PolicyEntry> log) => log
+        .SelectMany(e => new[] { (e.Seq, e.Entry.Id), (Seq: e.Seq - 1, Id: e.Entry.Header.Prev) })
+        .Distinct()
+        .CountBy(claim => claim.Seq)
+        .Min(slot => slot.Value > 1 ? slot.Key : long.MaxValue);
 
     /// <summary>
     /// Whether the entry lies before any fork and the log's end, and has no gap below it, which
     /// could hide a revocation.
     /// </summary>
     private bool IsUndisputed(PolicyDelegation delegation, PolicyEntry entry) =>
-        entry.Seq <= _extentOf(entry.Log).Head && entry.Seq < EndOf(delegation, entry.Log);
+        entry.Seq <= _extentOf(entry.Log).Head
+        && !IsPastFork(entry)
+        && IsBeforeEnd(delegation, entry);
 
-    /// <summary>
-    /// Entries under this delegation; only its holder and successor keys write them.
-    /// </summary>
-    private IEnumerable<PolicyEntry> Entries(PolicyDelegation delegation) =>
-        _entries[delegation.Invitation];
-
-    private void CountRevocations(PolicyDelegation delegation)
-    {
-        foreach (var revocation in Entries(delegation).Select(e => e.Change)
-            .OfType<PolicyChange.Revocation>())
-        {
-            foreach (var invitation in revocation.Admissions)
-            {
-                if (!IsUnder(delegation, invitation))
-                {
-                    continue;
-                }
-
-                if (!_revocations.TryGetValue(invitation, out var known))
-                {
-                    _revocations.Add(invitation, known = []);
-                }
-
-                known.Add(revocation);
-            }
-        }
-    }
+    private bool IsBeforeEnd(PolicyDelegation delegation, PolicyEntry entry) =>
+        entry.Seq < EndOf(entry.Log) && Revocations.IsBy(delegation, entry);
 
     /// <summary>
     /// Whether this delegation, or one below it, granted the invitation. A successor's covers also
@@ -170,34 +172,16 @@ internal sealed class PolicyDelegations
         return false;
     }
 
-    private bool HasTakenOver(PolicyDelegation delegation) => TakeOvers(delegation).Any();
-
     /// <summary>
     /// A successor's revocations of the delegation that appointed it, from a slot where the
-    /// appointment was in force. All up to that slot must be held: then nothing that comes later
-    /// can undo the takeover.
+    /// appointment was in force.
     /// </summary>
-    private IEnumerable<PolicyEntry> TakeOvers(PolicyDelegation delegation) =>
+    private IEnumerable<PolicyEntry> FindTakeOvers(PolicyDelegation delegation) =>
         delegation is { Role: PolicyRole.Successor, Appointer: { } above, Entry: { } appointed }
-            ? Entries(delegation).Where(e => e.Change is PolicyChange.Revocation revocation
-                && revocation.EndOf(appointed.Log) is { } end
-                && appointed.Seq < end
-                && revocation.Logs.All(IsHeld)
-                && !IsRevokedBy(above, delegation, revocation))
+            ? Entries(delegation).Where(e => appointed.Seq < e.EndOf(appointed.Log)
+                && !Entries(above).Any(earlier => earlier.Revoked.Contains(delegation.Invitation)
+                    && !IsPastFork(earlier) && !e.Cuts(earlier)))
             : [];
-
-    private bool IsHeld(LastSlot last)
-    {
-        var (head, closedAt) = _extentOf(last.Log);
-        return head >= Math.Min(last.Seq, closedAt - 1);
-    }
-
-    private bool IsRevokedBy(
-        PolicyDelegation above, PolicyDelegation delegation, PolicyChange.Revocation takeOver) =>
-        Entries(above).Any(e => e.Change is PolicyChange.Revocation earlier
-            && earlier.Admissions.Contains(delegation.Invitation)
-            && e.Seq <= _extentOf(e.Log).Head
-            && e.Seq < (takeOver.EndOf(e.Log) ?? 1));
 }
 
 /// <summary>
@@ -208,6 +192,9 @@ internal sealed record PolicyDelegation(
 {
     /// <summary>Null for the owner.</summary>
     public PolicyRole? Role { get; init; }
+
+    /// <summary>Number of delegations above it.</summary>
+    public int Depth { get; } = Appointer is null ? 0 : Appointer.Depth + 1;
 }
 
 /// <summary>Head of a policy log below its first gap, and the slot of its closure.</summary>

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -33,6 +35,12 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
             var end = topic.Permissions.RulingOn(state.Log).End;
             if (end >= state.PolicyEnd)
             {
+                if (state.ClosedAt is not null && topic.IsPolicyLog(state.Log))
+                {
+                    // What its digest shows past the end depends on the policy, too.
+                    topic.Next.Touched.Add(state.Log);
+                }
+
                 continue;
             }
 
@@ -49,10 +57,14 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         }
     }
 
-    /// <summary>Applies a revocation, now that the store returned the id before it.</summary>
+    /// <summary>
+    /// Applies a revocation, now that the store returned the id before it, unless it has become
+    /// void meanwhile.
+    /// </summary>
     public void Conclude(Signal.HeadersLookedUp found, LookupReason.OfRevocation revocation)
     {
-        if (topic.Logs.TryGetValue(found.Log, out var state) && revocation.End < state.PolicyEnd)
+        if (topic.Logs.TryGetValue(found.Log, out var state) && revocation.End < state.PolicyEnd
+            && topic.Permissions.RulingOn(found.Log).End <= revocation.End)
         {
             topic.Revoke(state, revocation.End, found.Headers.FirstOrDefault()?.Id);
         }
@@ -61,15 +73,18 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
     /// <summary>Tells other state machines with whom the topic is shared, and its terms.</summary>
     public void Tell(Outbox outbox)
     {
+        var notices = topic.Permissions.Notices;
         outbox.Tell(new Signal.TopicCarried(topic.Id, topic.Name)
         {
             Readers = topic.IsOverQuota ? ReadAccess.Nobody : topic.Permissions.Readers,
             Scope = topic.Scope,
 
-            // Every copy of the policy names the founder. No byte leaves before it is durable.
-            Policy = topic.Name.IsPublic || self.Did.Equals(topic.Name.Owner)
-                ? []
-                : [.. topic.Policy.All.Except(topic.Next.Policies)],
+            // Every copy of the policy names the founder, unless a successor has replaced it.
+            Policy = topic.Name.IsPublic ? []
+                : self.Did.Equals(topic.Name.Owner) ? Durable(notices?.Revocations ?? [])
+                : Durable(topic.Policy.All),
+            Notices = notices?.ForOthersThan(topic.Permissions.Readers)
+                .ToImmutableDictionary(n => n.Key, n => Durable(n.Value)),
         });
         topic.IsScopeTold = topic.Permissions is { IsPublic: true } or { Terms: not null };
         TellTerms(outbox);
@@ -99,4 +114,8 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
             outbox.Add(new Effect.Show(new StatusView.Policy(topic.Id, view)));
         }
     }
+
+    /// <summary>No byte leaves this node before it is stored.</summary>
+    private ImmutableArray<Entry> Durable(IEnumerable<Entry> entries) =>
+        [.. entries.Except(topic.Next.Policies)];
 }

@@ -19,7 +19,8 @@ internal static class PolicyOffers
     /// <summary>
     /// Returns the new entries in runs of one author; apply each before the next is taken. Only
     /// authors count that may read by then, and so could have brought the entry themselves: a key
-    /// that is known here as replaced or revoked gains nothing. A bad entry ends it, and nobody is
+    /// that is known here as rotated or revoked gains nothing. The exception is an owner that a
+    /// successor replaced, which may revoke that successor. A bad entry ends it, and nobody is
     /// blamed, since that would be an answer.
     /// </summary>
     public static IEnumerable<Entry[]> Accept(
@@ -28,9 +29,11 @@ internal static class PolicyOffers
         var left = offer.Entries.Distinct()
             .Where(e => e.Header.IsPolicy || e.Header.Statement is not null)
             .Where(e => !topic.Policy.Holds(e.Id)).ToList();
-        while (left.FindIndex(e => topic.Permissions.Readers.Allow(AuthorOf(e))) is >= 0 and var at)
+        while (left.FindIndex(Acceptable(topic.Permissions, rules)) is >= 0 and var at)
         {
-            Entry[] run = [.. left.Skip(at).TakeWhile(e => AuthorOf(e).Equals(AuthorOf(left[at])))];
+            var isAcceptable = Acceptable(topic.Permissions, rules);
+            Entry[] run = [.. left.Skip(at)
+                .TakeWhile(e => AuthorOf(e).Equals(AuthorOf(left[at])) && isAcceptable(e))];
             if (!run.All(e => rules.RefusalOf(e) is null && rules.IsSigned(e)))
             {
                 yield break;
@@ -39,6 +42,15 @@ internal static class PolicyOffers
             left.RemoveRange(at, run.Length);
             yield return run;
         }
+    }
+
+    private static Predicate<Entry> Acceptable(Permissions permissions, EntryValidator rules)
+    {
+        var replaced = permissions.Replaced.ToHashSet();
+        return entry => permissions.Readers.Allow(AuthorOf(entry))
+            || (replaced.Contains(AuthorOf(entry)) && (entry.Header.Statement is not null
+                || (rules.RefusalOf(entry) is null
+                    && permissions.ChangesDelegations(PolicyEntry.Of(entry)))));
     }
 
     private static Did AuthorOf(Entry entry) => entry.Header.Log.Author;

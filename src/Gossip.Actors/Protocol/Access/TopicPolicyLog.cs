@@ -86,6 +86,14 @@ internal sealed class TopicPolicyLog
                 || Permissions.Owns(by));
     }
 
+    /// <summary>
+    /// Whether the erasure is permitted, or was while its signer's take-over stood. An entry that
+    /// was erased then may exist in no other form.
+    /// </summary>
+    public bool OnceAllowed(Erasure erasure) => Allows(erasure)
+        || (!Permissions.RulingOn(erasure.Dot.Log).IsPolicyLog
+            && Permissions.OnceOwned(erasure.By));
+
     /// <summary>Computes the permissions anew if entries were added; true when it did.</summary>
     public bool Settle()
     {
@@ -99,8 +107,8 @@ internal sealed class TopicPolicyLog
     }
 
     /// <summary>
-    /// Digest of a log; null where there is nothing to show. It covers also the revocations and
-    /// rotations past the log's end.
+    /// Digest of a log; null where there is nothing to show. It covers also the policy entries and
+    /// rotations that are replicated past the log's end.
     /// </summary>
     public LogDigest? DigestOf(LogState log)
     {
@@ -109,18 +117,37 @@ internal sealed class TopicPolicyLog
     }
 
     /// <summary>
-    /// Revocations and rotations at or after the end of their own log: they still count, so peers
-    /// must be able to find and pull them.
+    /// Whether a policy entry is replicated although it lies past the end of its log. A revocation
+    /// may count there. Other entries tell every node which invitations are void, so that none
+    /// waits for the logs under them. Release 50a6274 expects only revocations in a digest, so
+    /// that is all as long as no marked entry is involved.
+    /// </summary>
+    public bool OutlivesEnd(PolicyEntry entry) => entry.Change is PolicyChange.Revocation
+        || entry.IsMarked || Permissions.IsEndedByMarked(entry.Log);
+
+    /// <summary>
+    /// Policy entries and rotations that are replicated at or after the end of their own log.
     /// </summary>
     public IEnumerable<Entry> DisputedOf(LogState log) =>
         log.ClosedAt is null || (_held.Count == 0 && _keySuccession.IsEmpty)
             ? []
-            : _held.Values
-                .Where(e => e.Log == log.Log && e.Change is PolicyChange.Revocation)
-                .Select(e => e.Entry)
-                .Concat(_keySuccession.Of(log.Log))
-                .Where(e => e.Header.Seq >= log.End)
-                .OrderBy(e => (e.Header.Seq, e.Id));
+            : Of(log.Log, OutlivesEnd).Where(e => e.Header.Seq >= log.End);
+
+    /// <summary>
+    /// What a peer needs of a log that it has closed: the entries past the end here, and before
+    /// them those that may void what closed it there.
+    /// </summary>
+    public IEnumerable<Entry> EvidenceOf(LogState log) => Permissions.RulingOn(log.Log).IsPolicyLog
+        ? Of(log.Log, Permissions.ChangesDelegations).Union(DisputedOf(log))
+        : DisputedOf(log);
+
+    /// <summary>Held entries of a log that the filter accepts, and its rotations.</summary>
+    public IEnumerable<Entry> Of(LogId log, Func<PolicyEntry, bool> filter) =>
+        (Permissions.RulingOn(log).IsPolicyLog ? _held.Values : [])
+            .Where(e => e.Log == log && filter(e))
+            .Select(e => e.Entry)
+            .Concat(_keySuccession.Of(log))
+            .OrderBy(e => (e.Header.Seq, e.Id));
 
     private PolicyLogExtent ExtentOf(LogId log) => _logs.TryGetValue(log, out var state)
         ? new(state.Holdings.Head, state.Closure?.Slot ?? long.MaxValue)
@@ -138,6 +165,27 @@ internal sealed record PolicyEntry(Entry Entry, PolicyChange? Change)
 
     /// <summary>The id under which others write, if this entry invites or appoints them.</summary>
     public InvitationId Invitation => new(Seq, Entry.Id);
+
+    /// <inheritdoc cref="Header.HasFinalRevocations"/>
+    public bool IsMarked => Entry.Header.HasFinalRevocations;
+
+    /// <summary>The key that it invites or appoints; null for other changes.</summary>
+    public Did? Grantee => (Change as PolicyChange.Invitation)?.Author
+        ?? (Change as PolicyChange.Appointment)?.Author;
+
+    /// <summary>The invitations and appointments that it revokes; none for other changes.</summary>
+    public ImmutableArray<InvitationId> Revoked =>
+        (Change as PolicyChange.Revocation)?.Admissions ?? [];
+
+    /// <summary>The first slot of this log that it revokes; null for none.</summary>
+    public long? EndOf(LogId log) => (Change as PolicyChange.Revocation)?.EndOf(log);
+
+    /// <summary>Whether it revokes the slot of the other entry.</summary>
+    public bool Cuts(PolicyEntry other) => other.Seq >= EndOf(other.Log);
+
+    /// <summary>Whether it is a revocation that names the last slot of this log.</summary>
+    public bool Lists(LogId log) => Change is PolicyChange.Revocation revocation
+        && Revoked.Contains(log.Invitation) && revocation.Logs.Any(l => l.Log == log);
 
     public static PolicyEntry Of(Entry entry)
     {

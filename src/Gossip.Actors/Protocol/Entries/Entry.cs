@@ -58,6 +58,12 @@ public sealed record Header
     public bool IsPolicy { get; init; }
 
     /// <summary>
+    /// Whether this policy entry was signed under the rules of <see cref="CountedRevocations"/>.
+    /// Release 50a6274 neither writes nor reads the mark.
+    /// </summary>
+    internal bool HasFinalRevocations { get; init; }
+
+    /// <summary>
     /// Whether its one payload says which entries are erased, for the topic's state machine and not
     /// for readers.
     /// </summary>

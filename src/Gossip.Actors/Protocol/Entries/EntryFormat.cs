@@ -29,6 +29,7 @@ public static class EntryFormat
             Policy = header.IsPolicy,
             Erases = header.Erases,
             KeyMarks = UnsafeByteOperations.UnsafeWrap(header.KeyMarks),
+            FinalRevocations = header.HasFinalRevocations,
         };
         if (header.Statement is { } statement)
         {

@@ -16,7 +16,7 @@ internal static class LogTruncation
             if (topic.Logs.TryGetValue(log, out var state)
                 && !topic.IsPolicyLog(log)
                 && Math.Min(wanted, state.FloorMost) is var floor
-                && floor > state.Floor)
+                && floor > state.FloorMax)
             {
                 var lost = state.Lost.Slots;
                 Change(topic, state, state.Trim(floor), state.Lost.Slots - lost);

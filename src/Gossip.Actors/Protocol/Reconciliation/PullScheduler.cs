@@ -293,7 +293,10 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     {
         var wants = ImmutableArray.CreateBuilder<WantedEntries>();
         var isPolicyFirst = LacksPolicy(offers);
-        var proofs = offers.Proofs.Where(p => MayAsk(p.Key, isPolicyFirst)).Take(SuspectsMax);
+        var proofs = offers.Proofs
+            .Where(p => MayAsk(p.Key, isPolicyFirst)
+                || (!isPolicyFirst && topic.Permissions.KeepsRotationsOf(p.Key)))
+            .Take(SuspectsMax);
         foreach (var (log, slot) in proofs.ToArray())
         {
             offers.Proofs.Remove(log);

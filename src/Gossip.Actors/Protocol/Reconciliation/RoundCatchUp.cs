@@ -18,6 +18,7 @@ internal sealed class RoundCatchUp(
 
     private readonly HashSet<LogId> _looking = [];
     private readonly HashSet<LogId> _probed = [];
+    private readonly HashSet<LogId> _unproven = [];
 
     public Link Link => link;
 
@@ -46,6 +47,10 @@ internal sealed class RoundCatchUp(
                 {
                     SettleRefused(log);
                 }
+                else if (_unproven.Contains(log) && digest.Holdings.Last == 0)
+                {
+                    _open.Remove(log);
+                }
             }
             else if (HoldsAll(mine, digest))
             {
@@ -62,6 +67,10 @@ internal sealed class RoundCatchUp(
             }
         }
     }
+
+    /// <summary>Stops waiting for these logs to end here where they end at the peer.</summary>
+    public void IgnoreEndsOf(IReadOnlyCollection<LogId> logs) =>
+        Judge([.. logs.Where(log => _open.ContainsKey(log) && _unproven.Add(log))]);
 
     private void Judge(LogDigest digest, LogDigest mine)
     {
@@ -136,8 +145,7 @@ internal sealed class RoundCatchUp(
     /// </summary>
     private void SettleRefused(LogId log)
     {
-        if (topic.Permissions.RulingOn(log)
-            is { IsPolicyLog: true } or { PermissionState: PermissionState.Admitted })
+        if (topic.IsPolicyLog(log) || topic.Permissions.KeepsRotationsOf(log))
         {
             pulls.AskProof(link, log);
         }
@@ -164,7 +172,7 @@ internal sealed class RoundCatchUp(
         && digest.Holdings.Equals(mine.Holdings)
         && mine.Holdings.Islands.IsEmpty;
 
-    private static bool HoldsAll(LogDigest mine, LogDigest theirs) =>
-        mine.End <= theirs.End
+    private bool HoldsAll(LogDigest mine, LogDigest theirs) =>
+        (mine.End <= theirs.End || _unproven.Contains(mine.Log))
         && theirs.Holdings.Beyond(mine.Holdings).Within(1, mine.End - 1).IsEmpty;
 }

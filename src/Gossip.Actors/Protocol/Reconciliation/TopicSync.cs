@@ -16,6 +16,7 @@ internal sealed class TopicSync(
         new(2 * options.Times.RoundInterval, topic);
 
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
+    private int _turn;
 
     public PullScheduler Pulls =>
         field ??= new(topic, options, lanes) { IsPassedOver = IsPassedOver };
@@ -190,6 +191,30 @@ internal sealed class TopicSync(
         ingest.Take(link, said.Entries, said.Proofs, bytes, outbox);
         lanes.Take(link, [.. topic.Next.Entries.Skip(before)], now, outbox);
         Assess(link, pull, said, outbox);
+        AcceptPolicyEnds(link, pull, said, outbox);
+    }
+
+    /// <summary>
+    /// A closure for which the peer has no proof comes from its policy. Rounds do not wait for it:
+    /// the peer may count a revocation that is void here.
+    /// </summary>
+    private void AcceptPolicyEnds(
+        Link link, PendingPull pull, GossipMessage.PullResponse said, Outbox outbox)
+    {
+        LogId[] logs = topic.Name.IsPublic ? [] : [.. pull.Wants.Where(want => want.WantsProof)
+            .Select(want => want.Log)
+            .Except(said.Proofs.Where(proof => proof.Slot < topic.EndOf(proof.First.Header.Log))
+                .Select(proof => proof.First.Header.Log))];
+        if (logs.Length == 0)
+        {
+            return;
+        }
+
+        foreach (var catchUp in _catchUps.Values.Where(c => c.Link == link).ToArray())
+        {
+            catchUp.IgnoreEndsOf(logs);
+            FinishIfDone(catchUp, outbox);
+        }
     }
 
     /// <summary>
@@ -203,6 +228,11 @@ internal sealed class TopicSync(
         {
             Pulls.Renew(link, pull, said.Entries);
             return;
+        }
+
+        if (!topic.Name.IsPublic && pull.Wants.All(want => want.WantsProof))
+        {
+            return; // The end that a policy gives a log has no proof.
         }
 
         var isUseful = !said.Headers.IsEmpty || !said.Proofs.IsEmpty || said.Entries.Any(IsHeld);
@@ -250,7 +280,7 @@ internal sealed class TopicSync(
                 wants.Add(want with
                 {
                     Entries = want.Entries.Intersect(state.Held),
-                    Headers = [.. want.Headers.Where(state.Holds)],
+                    Headers = [.. want.Headers.Where(state.Holds), .. InPlaceOfProof(want, state)],
                 });
                 if (want.WantsProof)
                 {
@@ -259,7 +289,7 @@ internal sealed class TopicSync(
                         proofs.Add(closure.Proof);
                     }
 
-                    revocations.AddRange(topic.Policy.DisputedOf(state));
+                    revocations.AddRange(topic.Policy.EvidenceOf(state));
                 }
             }
         }
@@ -267,8 +297,35 @@ internal sealed class TopicSync(
         outbox.Add(new Effect.ServePull(
             link, topic.Id, said.Request, wants.DrainToImmutable(), proofs.DrainToImmutable())
         {
-            Revocations = revocations.DrainToImmutable(),
+            Revocations = InTurn(revocations.DrainToImmutable()),
         });
+    }
+
+    /// <summary>
+    /// The slot of a header to send for a log without a proof. Release 50a6274 asks for one in
+    /// every round in which rights differ, and counts an empty answer as a broken promise.
+    /// </summary>
+    private long[] InPlaceOfProof(WantedEntries want, LogState state) =>
+        want.WantsProof && !topic.Name.IsPublic && state is { Closure: null, Held.IsEmpty: false }
+            ? [state.Held[0].First]
+            : [];
+
+    /// <summary>Begins each answer elsewhere if the entries do not fit one page.</summary>
+    private ImmutableArray<Entry> InTurn(ImmutableArray<Entry> entries)
+    {
+        var (fitting, room) = (0, options.Sizes.PageBytesMax);
+        while (fitting < entries.Length && (room -= entries[fitting].Size) > 0)
+        {
+            fitting++;
+        }
+
+        if (fitting == entries.Length)
+        {
+            return entries;
+        }
+
+        _turn = (_turn + Math.Max(1, fitting / 2)) % entries.Length;
+        return [.. entries[_turn..], .. entries[.._turn]];
     }
 
     /// <summary>

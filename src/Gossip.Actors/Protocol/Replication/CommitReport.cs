@@ -56,6 +56,7 @@ internal static class CommitReport
                    topic, entry.Header.Log.Author, rotation.Successor, entry.Dot),
             .. stored.Erased.Select(e => new NodeEvent.Erased(topic, e.Dot, e.Entry, e.By)),
             .. stored.Revoked,
+            .. stored.Reopened,
         ];
         foreach (var happened in events)
         {

@@ -111,6 +111,10 @@ internal sealed class EntryIngest(
         }
     }
 
+    /// <summary>Gives slots to verified policy entries whose log has been reopened.</summary>
+    public void Readmit(Entry[] entries, Outbox outbox) =>
+        Array.ForEach(entries, entry => Admit(default, entry, isSigned: true, outbox));
+
     /// <summary>Whether judging it will most likely get as far as its signature.</summary>
     private bool IsExpected(Entry entry) =>
         topic.Logs.TryGetValue(entry.Header.Log, out var state)

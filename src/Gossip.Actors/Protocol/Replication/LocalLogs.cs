@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -129,6 +130,28 @@ internal sealed class LocalLogs(
     }
 
     /// <summary>
+    /// Signs a replaced owner's revocation of a successor; null for any other command, and for one
+    /// that <see cref="Govern"/> declines. The take-over has ended the owner's policy logs, so the
+    /// entry begins a new one, which counts only once the entry has voided the take-over.
+    /// </summary>
+    public (Entry Entry, ImmutableArray<Signal.Publish> Publishes)? SignAsReplaced(
+        Signal.Govern asked, ClockReading now, Outbox outbox)
+    {
+        if (PolicyCommands.ReplacedSeatFor(asked.Wish, author.Did, topic.Permissions)
+                is not { } seat
+            || PolicyCommands.Of(asked.Wish, author.Did, topic).Changes is not [var revocation])
+        {
+            return null;
+        }
+
+        Renounce(outbox);
+        var writer = new LogWriter(topic, author, isPolicy: true);
+        writer.Open(new(author.Did, _incarnation, seat.Invitation), outbox);
+        writer.Enqueue(new(topic.Id, asked.Call, [new Payload(PolicyFormat.Encode(revocation))]));
+        return writer.Write(VectorClock.Zero, now);
+    }
+
+    /// <summary>
     /// Erases an entry's payloads at a user's request, by a signed entry of this node.
     /// </summary>
     public void Erase(Signal.Erase asked, Outbox outbox)
@@ -160,8 +183,9 @@ internal sealed class LocalLogs(
     {
         if (writer.Log is not { } log)
         {
-            return Decline(writer, "write-refused",
-                "The topic's policy does not let this node write here: ask its owner.", outbox);
+            var reason = PolicyView.LostOwnershipOf(topic.Permissions, author.Did)
+                ?? "The topic's policy does not let this node write here: ask its owner.";
+            return Decline(writer, "write-refused", reason, outbox);
         }
 
         var last = topic.Permissions.RulingOn(log).Last;

@@ -106,6 +106,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             PayloadHash = Hash.OfBytes(list),
             IsEnd = publishes.All(p => p.IsEnd),
             IsPolicy = isPolicy,
+            HasFinalRevocations = isPolicy,
             Erases = publishes[0].Erases,
             KeyMarks = PublishKeyMarks.Encode(publishes),
         };

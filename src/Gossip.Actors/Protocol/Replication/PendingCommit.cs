@@ -34,6 +34,9 @@ internal sealed class PendingCommit
     /// <summary>Logs that the policy ends with this.</summary>
     public List<NodeEvent.Revoked> Revoked { get; } = [];
 
+    /// <summary>Logs whose end rises with this.</summary>
+    public List<NodeEvent.Reopened> Reopened { get; } = [];
+
     /// <summary>Entries of policy logs, kept whatever becomes of their slots.</summary>
     public List<Entry> Policies { get; } = [];
 
@@ -74,7 +77,8 @@ internal sealed class PendingCommit
     /// <summary>True when nothing of it needs a commit.</summary>
     public bool IsEmpty =>
         Entries.Count == 0 && Placements.Count == 0 && Proofs.Count == 0 && Credits.Count == 0
-        && Policies.Count == 0 && Revoked.Count == 0 && Erasures.Count == 0 && Bounds.Count == 0;
+        && Policies.Count == 0 && Revoked.Count == 0 && Erasures.Count == 0 && Bounds.Count == 0
+        && Reopened.Count == 0;
 
     /// <summary>Drops entries that their log does not hold any more: it was cut or trimmed.
     /// </summary>
@@ -91,7 +95,11 @@ internal sealed class PendingCommit
         TopicState topic, long number, ulong? ownIncarnation, ClockReading now)
     {
         LogState[] touched = [.. Touched.Select(log => topic.Logs[log])];
-        Logs = [.. touched.Where(s => s.IsKnown).Select(s => s.Record)];
+        Logs =
+        [
+            .. touched.Where(s => s.IsKnown || Reopened.Exists(r => r.Log == s.Log))
+                .Select(s => s.Record),
+        ];
         Digests = [.. touched.Select(topic.Policy.DigestOf).OfType<LogDigest>()];
         Withdrawn = [.. Touched.Except(Digests.Select(d => d.Log))];
         return new()

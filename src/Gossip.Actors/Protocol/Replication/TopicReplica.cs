@@ -19,6 +19,7 @@ public sealed class TopicReplica : IStateMachine
     private readonly ForkDetector _forks;
     private readonly EntryIngest _ingest;
     private readonly PolicyEnforcement _policy;
+    private readonly LogReopening _reopening;
     private readonly TopicMesh _mesh;
     private readonly Lanes _lanes;
     private readonly TopicSync _sync;
@@ -45,6 +46,7 @@ public sealed class TopicReplica : IStateMachine
         _forks = new(_topic, rules, _own);
         _ingest = new(_topic, rules, _forks, _delivery, _own);
         _policy = new(_topic, self);
+        _reopening = new(_topic, _ingest, _forks);
         _mesh = new(_topic.Id, options.Mesh, draw);
         _lanes = new(_topic, _mesh, rules, self.Did, options);
         (_rules, _erasures) = (rules, new(_topic, rules, options));
@@ -102,7 +104,18 @@ public sealed class TopicReplica : IStateMachine
         Write(_own.Content, now, outbox);
         if (_rotation.IsDue)
         {
-            _rotation.Write(_delivery.Clock, now, outbox).ToList().ForEach(e => Add(e, [], outbox));
+            foreach (var end in _rotation.Write(_delivery.Clock, now, outbox))
+            {
+                if (end.Header.Seq < _topic.Permissions.RulingOn(end.Header.Log).End)
+                {
+                    Add(end, [], outbox);
+                }
+                else
+                {
+                    _topic.LearnWithoutSlot(end); // A successor has replaced this key.
+                }
+            }
+
             FollowPolicy(outbox); // What the old key was granted passes to the next.
             _delivery.Advance(_topic.Next.Touched);
         }
@@ -191,7 +204,7 @@ public sealed class TopicReplica : IStateMachine
                 _own.Content.Enqueue(recalled.Asked);
                 break;
             case Signal.Govern govern:
-                _own.Govern(govern, outbox);
+                Govern(govern, now, outbox);
                 break;
             case Signal.Erase erase:
                 _own.Erase(erase, outbox);
@@ -269,6 +282,32 @@ public sealed class TopicReplica : IStateMachine
         _status.Show(outbox);
     }
 
+    /// <summary>
+    /// Takes a command. A replaced owner's revocation of a successor is applied before it gets its
+    /// slot; it gets none while another successor's take-over stands.
+    /// </summary>
+    private void Govern(Signal.Govern asked, ClockReading now, Outbox outbox)
+    {
+        if (_own.SignAsReplaced(asked, now, outbox) is not var (revocation, publishes))
+        {
+            _own.Govern(asked, outbox);
+            return;
+        }
+
+        _topic.Learn(revocation);
+        FollowPolicy(outbox);
+        _topic.Next.Publishes.Add((revocation, publishes, 0));
+        if (_topic.LogOf(revocation.Header.Log).CanGoOn)
+        {
+            _ingest.Hold(revocation, outbox);
+        }
+        else
+        {
+            _topic.LearnWithoutSlot(revocation);
+            _own.Renounce(outbox);
+        }
+    }
+
     private void TakeLookedUp(Signal.HeadersLookedUp found, Outbox outbox)
     {
         _topic.Lookups.Conclude(found.LookupReason);
@@ -276,6 +315,9 @@ public sealed class TopicReplica : IStateMachine
         {
             case LookupReason.OfClaim claim:
                 _sync.Confirm(found, claim, outbox);
+                break;
+            case LookupReason.OfReopening:
+                _reopening.Take(found, outbox);
                 break;
             case LookupReason.OfRevocation revocation:
                 _policy.Conclude(found, revocation);
@@ -292,7 +334,7 @@ public sealed class TopicReplica : IStateMachine
     /// </summary>
     private void FollowPolicy(Outbox outbox)
     {
-        if (_topic.Policy.Settle())
+        while (_topic.Policy.Settle())
         {
             _topic.Next.ChangesRights = true;
             _policy.Revoke(outbox);
@@ -300,7 +342,10 @@ public sealed class TopicReplica : IStateMachine
             _topic.Erasures.Review();
             _topic.Next.Touched.UnionWith(_delivery.BlockedLogs);
             _ingest.Retry(outbox);
+            _reopening.Review();
         }
+
+        _reopening.Continue();
     }
 
     /// <summary>Writes as much of what waits for this log as one commit holds.</summary>

@@ -103,6 +103,13 @@ internal sealed class TopicState
         }
     }
 
+    /// <summary>Learns an entry that lies past its log's end; the log's digest shows it.</summary>
+    public void LearnWithoutSlot(Entry entry)
+    {
+        Learn(entry);
+        Next.Touched.Add(LogOf(entry.Header.Log).Log);
+    }
+
     /// <summary>
     /// Closes a log by a proof; <paramref name="idBefore"/> is the id just before the closure.
     /// </summary>
@@ -128,6 +135,18 @@ internal sealed class TopicState
     {
         Next.Revoked.Add(new(Name, log.Log, end, log.Revoke(end, idBefore)));
         Next.Clip(log);
+    }
+
+    /// <summary>Raises the end that the policy gave a log, over these stored entries.</summary>
+    public void Reopen(LogState log, long end, IEnumerable<OutOfOrderEntry> stored)
+    {
+        Next.Reopened.Add(new(Name, log.Log, log.PolicyEnd));
+        log.Reopen(end, stored);
+        Next.Touched.Add(log.Log);
+        if (IsPolicyLog(log.Log))
+        {
+            Policy.Touch();
+        }
     }
 
     /// <summary>Looks up stored headers of a log, unless too many lookups are open.</summary>

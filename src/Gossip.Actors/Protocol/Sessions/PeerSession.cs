@@ -279,7 +279,7 @@ public sealed class PeerSession(
         if (_state is State.Established established)
         {
             ShareWaiting(established, now, outbox);
-            _topics.OfferPolicies(established.Names, outbox);
+            _topics.OfferPolicies(proven, established.Names, outbox);
             FollowClocks(established, now, outbox);
         }
 

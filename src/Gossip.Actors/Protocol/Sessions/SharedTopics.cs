@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -57,21 +58,26 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     public void Carry(Signal.TopicCarried carried)
     {
         _carried[carried.Topic] = carried;
-        if (!carried.Policy.IsEmpty)
+        if (!carried.Policy.IsEmpty || carried.Notices is { IsEmpty: false })
         {
             _unoffered.Add(carried.Topic);
         }
     }
 
-    /// <summary>For topics that the peer may read and has not named: see <see
-    /// cref="PolicyOffers"/>.</summary>
-    public void OfferPolicies(TopicTokens names, Outbox outbox)
+    /// <summary>
+    /// Offers the policy of topics that the peer may read and has not named (see <see
+    /// cref="PolicyOffers"/>), and the notices of those that it may not read.
+    /// </summary>
+    public void OfferPolicies(Did peer, TopicTokens names, Outbox outbox)
     {
         foreach (var topic in _unoffered
-            .Where(topic => names.Knows(topic) && !_tokens.Contains(names.TokenOf(topic).Hash))
+            .Where(topic => names.Knows(topic)
+                ? !_tokens.Contains(names.TokenOf(topic).Hash)
+                : NoticeOf(topic, peer) is not null)
             .Take(OffersMax).ToArray())
         {
-            if (PolicyOffers.Of(_carried[topic].Policy.Except(_offered)) is { } offer)
+            var entries = NoticeOf(topic, peer) ?? _carried[topic].Policy;
+            if (PolicyOffers.Of(entries.Except(_offered)) is { } offer)
             {
                 _offered.UnionWith(offer.Entries);
                 Say(offer, names, outbox);
@@ -205,6 +211,12 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             step with { Topics = [.. step.Topics.Where(t => names.Knows(t.Topic))] },
         _ => message,
     };
+
+    private ImmutableArray<Entry>? NoticeOf(TopicId topic, Did peer) =>
+        _carried[topic] is { Notices: { } notices } carried
+        && Locality.IsWithin(carried.Scope) && notices.TryGetValue(peer, out var notice)
+            ? notice
+            : null;
 
     /// <summary>Stops sharing a topic with the peer, and forgets its token.</summary>
     private void Withdraw(TopicId topic, Did peer, TopicTokens names, Outbox outbox)

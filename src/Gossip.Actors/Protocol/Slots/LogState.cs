@@ -247,6 +247,28 @@ internal sealed class LogState
         return Cut(idBefore);
     }
 
+    /// <summary>
+    /// Raises the policy's end. <paramref name="stored"/> are the entries from the former end on
+    /// that the store still has, in order; they are delivered again.
+    /// </summary>
+    public void Reopen(long end, IEnumerable<OutOfOrderEntry> stored)
+    {
+        Invariant.Holds(end > PolicyEnd, $"the policy's end of {Log} was not raised");
+        PolicyEnd = end;
+        foreach (var entry in stored.Where(e => e.Dot.Seq < End))
+        {
+            Holdings = Holdings.Add(entry.Dot.Seq);
+            _islands.Add(entry.Dot.Seq, entry);
+            Absorb();
+        }
+
+        // Retention had deleted these before the revocation lowered the floor.
+        while (End > FloorMax && FirstGap?.First < FloorMax)
+        {
+            LoseGap();
+        }
+    }
+
     private long Cut(EntryId? idBefore)
     {
         var delivered = Delivered;

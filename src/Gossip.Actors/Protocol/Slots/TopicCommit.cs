@@ -36,7 +36,10 @@ public sealed record LogRecord
 
     public LogClosure? Closure { get; init; }
 
-    /// <summary>The first slot that the policy revokes; beyond every slot, if none.</summary>
+    /// <summary>
+    /// The first slot that the policy revokes; beyond every slot, if none. It rises when the
+    /// revocation becomes void. Withdrawn entries are then placed again, and read as late.
+    /// </summary>
     public long PolicyEnd { get; init; } = long.MaxValue;
 
     /// <summary>

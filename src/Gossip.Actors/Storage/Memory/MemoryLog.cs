@@ -7,6 +7,7 @@ internal sealed class MemoryLog(LogId log)
 {
     private SortedList<long, Entry> _entries = [];
     private readonly Dictionary<long, long> _positions = [];
+    private readonly HashSet<long> _withdrawn = [];
     private readonly Dictionary<long, long> _arrivals = [];
     private readonly SortedDictionary<long, Segment> _segments = [];
 
@@ -26,7 +27,12 @@ internal sealed class MemoryLog(LogId log)
     public (long Position, long ArrivedAt) PlaceOf(long seq) =>
         (_positions.GetValueOrDefault(seq), _arrivals[seq]);
 
-    public void Place(long seq, long position) => _positions.Add(seq, position);
+    /// <summary>Gives an entry its position; true if it had one that was withdrawn.</summary>
+    public bool Place(long seq, long position)
+    {
+        _positions.Add(seq, position);
+        return _withdrawn.Remove(seq);
+    }
 
     public Entry this[long seq] => _entries[seq];
 
@@ -95,9 +101,9 @@ internal sealed class MemoryLog(LogId log)
     /// <summary>Replaces the record. Returns the positions that its closure withdraws.</summary>
     public IEnumerable<long> Replace(LogRecord record)
     {
-        var isLowered = record.ClosedAt != Record.ClosedAt;
+        var isMoved = record.ClosedAt != Record.ClosedAt;
         Record = record;
-        if (!isLowered)
+        if (!isMoved)
         {
             return [];
         }
@@ -105,6 +111,7 @@ internal sealed class MemoryLog(LogId log)
         Tally = LogStatistics.Of(_entries.Values.TakeWhile(e => !IsDisputed(e.Header.Seq)));
         var disputed = _positions.Where(p => IsDisputed(p.Key)).ToList();
         disputed.ForEach(p => _positions.Remove(p.Key));
+        _withdrawn.UnionWith(disputed.Select(p => p.Key));
         return disputed.Select(p => p.Value);
     }
 

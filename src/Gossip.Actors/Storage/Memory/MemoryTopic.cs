@@ -91,8 +91,8 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
                 continue;
             }
 
-            log.Place(dot.Seq, position);
-            _delivered.Add(position, new(position, log[dot.Seq]) { IsLate = placement.IsLate });
+            var isLate = log.Place(dot.Seq, position) || placement.IsLate;
+            _delivered.Add(position, new(position, log[dot.Seq]) { IsLate = isLate });
         }
 
         Keys.Write(commit);
@@ -197,8 +197,8 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         CommitValidator.Check(commit, _position);
         foreach (var record in commit.Logs)
         {
-            CommitValidator.CheckClosure(
-                record, _logs.GetValueOrDefault(record.Log)?.Record.ClosedAt);
+            var stored = _logs.GetValueOrDefault(record.Log)?.Record;
+            CommitValidator.CheckClosure(record, stored?.ClosedAt, stored?.PolicyEnd);
         }
 
         foreach (var dot in commit.Entries.Select(e => e.Dot))

@@ -36,8 +36,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
 
         foreach (var late in commit.Placements.Where(p => p.IsLate))
         {
-            session.Run(
-                "INSERT INTO late(topic, position) VALUES(?1, ?2)", topic.Number, late.Position);
+            MarkLate(topic, late.Position);
         }
 
         SqlPublishKeys.Write(session, topic.Number, commit, log => LogOf(topic, log).Number);
@@ -57,18 +56,25 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
     }
 
     /// <summary>
-    /// Closes a log at a lower slot. Entries from there on are disputed: kept, but no longer
+    /// Moves the end of a log. Entries from there on are disputed: kept, but no longer
     /// delivered. Their positions are negated, to tell them from entries that retention removed.
     /// </summary>
     private void Close(SqlTopic topic, SqlLog log, LogRecord record)
     {
-        CommitValidator.CheckClosure(record, log.ClosedAt);
-        if (record.ClosedAt is not { } end || end == log.ClosedAt)
+        CommitValidator.CheckClosure(record, log.ClosedAt, log.PolicyEnd);
+        log.PolicyEnd = record.PolicyEnd;
+        if (record.ClosedAt == log.ClosedAt)
         {
             return;
         }
 
-        log.ClosedAt = end;
+        log.ClosedAt = record.ClosedAt;
+        if (record.ClosedAt is null)
+        {
+            WriteClosure(log, record);
+        }
+
+        var end = record.ClosedAt ?? long.MaxValue;
         var takenBack = session.Change(
             "UPDATE entries SET position = -position WHERE log = ?1 AND seq >= ?2 "
             + "AND position > 0",
@@ -141,11 +147,22 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
     private void Place(SqlTopic topic, Dot dot, long position)
     {
         var log = topic.Logs.GetValueOrDefault(dot.Log);
-        var changed = log is null ? 0 : session.Change(
-            "UPDATE entries SET position = ?1 WHERE log = ?2 AND seq = ?3 AND position IS NULL",
-            log.IsDisputed(dot.Seq) ? -position : position, log.Number, dot.Seq);
-        Invariant.Holds(changed == 1, $"{dot} is placed but not stored, or placed twice.");
+        if (!Update("position IS NULL"))
+        {
+            // The entry was withdrawn, and its log has been reopened.
+            var isPlaced = Update("position < 0");
+            Invariant.Holds(isPlaced, $"{dot} is placed but not stored, or placed twice.");
+            MarkLate(topic, position);
+        }
+
+        bool Update(string condition) => log is not null && session.Change(
+            $"UPDATE entries SET position = ?1 WHERE log = ?2 AND seq = ?3 AND {condition}",
+            log.IsDisputed(dot.Seq) ? -position : position, log.Number, dot.Seq) == 1;
     }
+
+    private void MarkLate(SqlTopic topic, long position) => session.Run(
+        "INSERT INTO late(topic, position) VALUES(?1, ?2) ON CONFLICT DO NOTHING",
+        topic.Number, position);
 
     private SqlLog LogOf(SqlTopic topic, LogId id)
     {

@@ -64,7 +64,7 @@ internal sealed class SqlTopicCache(SqlSession session)
             .SingleOrDefault() ?? throw CommitValidator.TopicUnknown(name);
         var logs = session.Rows(
             $"SELECT {SqlRowMapper.LogColumns}, number, closed_at, entries, payloads, bytes, "
-            + "oldest, newest, floor_max FROM logs WHERE topic = ?1",
+            + "oldest, newest, floor_max, policy_end FROM logs WHERE topic = ?1",
             known.Number);
         foreach (var row in logs)
         {
@@ -73,6 +73,7 @@ internal sealed class SqlTopicCache(SqlSession session)
                 ClosedAt = row.IsDBNull(5) ? null : row.GetInt64(5),
                 Tally = SqlRowMapper.Tally(row, 6),
                 FloorMax = row.GetInt64(11),
+                PolicyEnd = row.IsDBNull(12) ? null : row.GetInt64(12),
             });
         }
 
@@ -144,6 +145,10 @@ internal sealed class SqlLog(long number)
     public long Number => number;
 
     public long? ClosedAt { get; set; }
+
+    /// <summary>The first slot that the policy revokes; null or beyond every slot, if none.
+    /// </summary>
+    public long? PolicyEnd { get; set; }
 
     public LogStatistics Tally { get; set; }
 

@@ -149,7 +149,7 @@ internal sealed class SqliteRecount(SqliteSession session)
             log, record.ClosedAt ?? long.MaxValue))
         {
             held = held.Add(new(row.GetInt64(0), row.GetInt64(0)));
-            placed = row.IsDBNull(1) ? placed : row.GetInt64(0);
+            placed = row.IsDBNull(1) || row.GetInt64(1) < 0 ? placed : row.GetInt64(0);
         }
 
         var head = held.NextOutside(placed + 1) - 1;
