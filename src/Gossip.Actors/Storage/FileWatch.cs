@@ -113,9 +113,10 @@ internal sealed class FileWatch
 
         public string? FindProblem(bool isThorough)
         {
-            var changed = FileIdentity.ChangeOf(path) is { Length: > 0 } known
-                ? known
-                : $"{Directory.GetLastWriteTimeUtc(path).Ticks}";
+            // Unlike Directory.GetLastWriteTimeUtc, this cannot throw on the writer's thread.
+            var changed = FileIdentity.ChangeOf(path) is { Length: > 0 } known ? known
+                : new DirectoryInfo(path) is { Exists: true } info ? $"{info.LastWriteTimeUtc:O}"
+                : "";
             if (changed != _changed)
             {
                 (_changed, _changeSeenAt, _isVerified) = (changed, Stopwatch.GetTimestamp(), false);
