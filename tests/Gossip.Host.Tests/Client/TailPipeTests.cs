@@ -30,6 +30,8 @@ public sealed class TailPipeTests
             Assert.Equal("0 1\n", await FinishAsync(first));
         }
 
+        var stored = Assert.Single(await rig.Node.SubscriptionsAsync(new("news"), default));
+        Assert.Equal((0, 2), (stored.Position, stored.AcknowledgedPayloads));
         using var second = Start(rig, "--count 5 | { read -r a; echo $a; }");
         Assert.Equal("2\n", await FinishAsync(second));
         using var third = Start(rig, "--no-follow | { while read -r a; do echo $a; done; }");
