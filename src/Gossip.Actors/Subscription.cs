@@ -100,7 +100,8 @@ public sealed partial class Subscription
 
     /// <summary>
     /// Acknowledges all entries up to a position; durable when the task completes. A position below
-    /// the current one changes nothing: to go back, call <see cref="ResetAsync"/>.
+    /// the current one changes nothing: to go back, call
+    /// <see cref="ResetAsync(long, CancellationToken)"/>.
     /// </summary>
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
