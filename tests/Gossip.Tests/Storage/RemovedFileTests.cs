@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
@@ -108,7 +109,7 @@ public sealed class RemovedFileTests : SqliteTestBase
         Assert.Matches("node.key' was replaced", Assert.Single(await node.CheckAsync(Go)));
         PrivateFile.Write(key, pem, replaces: true);
         Assert.Empty(await node.CheckAsync(Go));
-        KeyFile.Rewrite(cluster.DirectoryOf("a"), null, new("a passphrase of a test")).Dispose();
+        PrivateFile.Write(key, Encrypt(pem), replaces: true);
         Assert.Empty(await node.CheckAsync(Go));
 
         File.Delete(Path.Combine(cluster.DirectoryOf("a"), "actors.db"));
@@ -118,5 +119,14 @@ public sealed class RemovedFileTests : SqliteTestBase
         Assert.Equal("store-io", refusal.Code);
         await cluster.StopAsync(node);
         Assert.Contains("actors.db", node.FileFault, StringComparison.Ordinal);
+    }
+
+    /// <summary>Like <c>gossip key encrypt</c>, without its slow key derivation.</summary>
+    private static string Encrypt(string pem)
+    {
+        using var key = ECDsa.Create();
+        key.ImportFromPem(pem);
+        return key.ExportEncryptedPkcs8PrivateKeyPem(
+            "a passphrase", new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1));
     }
 }
