@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
+using Google.Protobuf;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Wire;
@@ -18,7 +19,8 @@ internal static class HeaderDecoder
         var (seq, time, count, size) = (0UL, 0UL, 0UL, 0UL);
         var (isEnd, isPolicy, erases, isFinal) = (false, false, false, false);
         ReadOnlyMemory<byte> network = default, topic = default, prev = default, hash = default;
-        ReadOnlyMemory<byte> successor = default, signature = default, keyMarks = default;
+        ReadOnlyMemory<byte> successor = default, signature = default;
+        var keyMarks = ByteString.Empty;
         LogId? log = null;
         var reader = new ProtobufReader(bytes);
         while (reader.Next())
@@ -69,7 +71,7 @@ internal static class HeaderDecoder
                     break;
                 case Proto.Header.KeyMarksFieldNumber when reader.IsBytes:
                     // A copy, because a header may be kept longer than the frame it came in.
-                    keyMarks = reader.Bytes.ToArray();
+                    keyMarks = ByteString.CopyFrom(reader.Bytes.Span);
                     break;
                 case Proto.Header.FinalRevocationsFieldNumber:
                     isFinal = reader.Varint != 0;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 
@@ -48,7 +49,7 @@ public sealed class PublishKeyMarksTests : IDisposable
         ]);
         var list = EntryFormat.EncodePayloads(Enumerable.Repeat(Order, 4));
         var entry = Entry.Sign(
-            Largest([]) with { PayloadCount = 4, KeyMarks = (byte[])[.. marks.Span, 7] },
+            Largest([]) with { PayloadCount = 4, KeyMarks = ByteString.CopyFrom([.. marks, 7]) },
             list, _signer);
 
         Assert.Equal(
@@ -73,7 +74,7 @@ public sealed class PublishKeyMarksTests : IDisposable
         };
 
         Assert.True(EntryFormat.TryDecodeHeader(EntryFormat.Encode(header), out var read));
-        Assert.Equal(header.KeyMarks.ToArray(), read.KeyMarks.ToArray());
+        Assert.Equal(header with { Clock = [] }, read with { Clock = [] });
     }
 
     private static UInt128 HashOf(string key) => PublishKeyMarks.HashOf(Topic, new(key));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 
 namespace Gossip.Actors.Protocol;
 
@@ -70,7 +71,7 @@ public sealed record Header
     public bool Erases { get; init; }
 
     /// <summary>The keys of its publishes; see <see cref="PublishKeyMarks"/>.</summary>
-    internal ReadOnlyMemory<byte> KeyMarks { get; init; }
+    internal ByteString KeyMarks { get; init; } = ByteString.Empty;
 
     /// <summary>
     /// The first entry of a topic with an owner. The topic is named by its id, so it cannot name

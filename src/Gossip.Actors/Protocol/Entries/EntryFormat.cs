@@ -28,7 +28,7 @@ public static class EntryFormat
             End = header.IsEnd,
             Policy = header.IsPolicy,
             Erases = header.Erases,
-            KeyMarks = UnsafeByteOperations.UnsafeWrap(header.KeyMarks),
+            KeyMarks = header.KeyMarks,
             FinalRevocations = header.HasFinalRevocations,
         };
         if (header.Statement is { } statement)

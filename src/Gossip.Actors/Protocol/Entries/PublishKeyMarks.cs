@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Text;
+using Google.Protobuf;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -53,12 +54,12 @@ internal static class PublishKeyMarks
     }
 
     /// <summary>Encodes the marks of the publishes that share an entry.</summary>
-    public static ReadOnlyMemory<byte> Encode(ImmutableArray<Signal.Publish> publishes)
+    public static ByteString Encode(ImmutableArray<Signal.Publish> publishes)
     {
         var keyed = publishes.Count(publish => publish.Key is not null);
         if (keyed == 0)
         {
-            return default;
+            return ByteString.Empty;
         }
 
         var marks = new byte[keyed * MarkBytes];
@@ -79,7 +80,7 @@ internal static class PublishKeyMarks
             first += publish.Payloads.Length;
         }
 
-        return marks;
+        return UnsafeByteOperations.UnsafeWrap(marks);
     }
 
     /// <summary>
@@ -88,7 +89,7 @@ internal static class PublishKeyMarks
     /// </summary>
     public static IEnumerable<RecoveredPublishKey> KeysIn(Entry entry)
     {
-        var marks = entry.Header.KeyMarks;
+        var marks = entry.Header.KeyMarks.Memory;
         var payloads = marks.IsEmpty ? [] : entry.Payloads;
         for (; marks.Length >= MarkBytes; marks = marks[MarkBytes..])
         {
