@@ -267,7 +267,8 @@ public sealed record GossipTimeoutOptions
     public TimeSpan RoundInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Time without a step after which a round has failed; the next one continues a large repair.
+    /// Time without a step, and without data arriving for it, after which a round has failed. The
+    /// next one continues a large repair.
     /// </summary>
     public TimeSpan RoundTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
@@ -282,7 +283,10 @@ public sealed record GossipTimeoutOptions
     /// </summary>
     public TimeSpan PullGrace { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Time after which an unanswered pull is given up and sent to another peer.</summary>
+    /// <summary>
+    /// Time after which an unanswered pull is given up and sent to another peer. It restarts while
+    /// a slow link delays the answer and moves at least 512 bytes a second.
+    /// </summary>
     public TimeSpan PullTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>Longest time from connecting to the peer's hello.</summary>

@@ -53,7 +53,7 @@ public sealed record GossipRateLimitOptions
 
     /// <summary>
     /// Pulls, and questions about entries, that one peer sends; at once it may send one more for
-    /// each topic. A pull is answered by up to a page, one after the other in each topic.
+    /// each topic. A pull is answered by up to a page, and a topic sends up to four at a time.
     /// </summary>
     public int PeerPulls { get; init; } = 1000;
 

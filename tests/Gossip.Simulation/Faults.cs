@@ -22,6 +22,9 @@ public sealed record Faults
     /// <summary>What one link carries each way; 0 for as much as there is.</summary>
     public long BytesPerSecond { get; init; }
 
+    /// <summary>What each frame takes of that rate beyond its own bytes.</summary>
+    public int FrameOverheadBytes { get; init; }
+
     /// <summary>Sent and not yet read by the other side: then the sender waits.</summary>
     public long WindowBytes { get; init; } = 256 * 1024;
 

@@ -5,6 +5,15 @@ namespace Gossip.Actors.Runtime;
 /// <summary>What a session does while the peer's window is closed.</summary>
 internal sealed partial class SessionActor
 {
+    /// <summary>Performs <see cref="Effect.ExtendSendDeadlines"/>.</summary>
+    public void ExtendSendDeadlines()
+    {
+        if (_link.ExtendWriteDeadline())
+        {
+            Timers.Cancel(nameof(Stalled));
+        }
+    }
+
     /// <summary>Bounds the time for which messages wait for the peer's window.</summary>
     private void LimitWait(TimeSpan now)
     {

@@ -56,6 +56,12 @@ public abstract record Effect
         public bool IsSilent { get; init; }
     }
 
+    /// <summary>
+    /// Restarts the deadlines within which the peer has to take what is sent to it, because the
+    /// link is moving bytes.
+    /// </summary>
+    internal sealed record ExtendSendDeadlines(Link Link) : Effect;
+
     /// <summary>Answered by a new session, or by <see cref="Signal.DialFailed"/>.</summary>
     public sealed record Dial(string Address) : Effect;
 
@@ -132,6 +138,9 @@ public abstract record Effect
         /// Revocations past the end of their policy log; sent along with its closure proof.
         /// </summary>
         public ImmutableArray<Entry> Revocations { get; init; } = [];
+
+        /// <inheritdoc cref="GossipMessage.PullRequest.BytesMax"/>
+        internal int BytesMax { get; init; }
     }
 
     /// <summary>Completes a call: its entries are durable.</summary>

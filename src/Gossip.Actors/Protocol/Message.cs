@@ -80,6 +80,9 @@ public abstract record GossipMessage
         /// </summary>
         public bool ComparesErasures { get; init; }
 
+        /// <summary>Whether the sender keeps to <see cref="PullRequest.BytesMax"/>.</summary>
+        internal bool LimitsPages { get; init; }
+
         /// <summary>Whether the sender answers a <see cref="PeersRequest"/>.</summary>
         public bool ExchangesPeers { get; init; }
 
@@ -132,7 +135,14 @@ public abstract record GossipMessage
     /// <summary>Asks for entries, headers and proofs. Answered once, with one page.</summary>
     public sealed record PullRequest(
         TopicId Topic, long Request, ImmutableArray<WantedEntries> Wants)
-        : GossipMessage;
+        : GossipMessage
+    {
+        /// <summary>
+        /// Limit for the bytes of the entries in the answer; 0 for none. An entry that is larger
+        /// is sent alone.
+        /// </summary>
+        internal int BytesMax { get; init; }
+    }
 
     /// <summary>Answer to a pull: as much as fits a page, in log and seq order.</summary>
     public sealed record PullResponse(

@@ -43,6 +43,8 @@ public static class Routing
     public static (MachineId[] Some, Everyone All) Of(Signal signal) => signal switch
     {
         Signal.Frame(var link, _) => To(new MachineId.Session(link)),
+        Signal.FramePart(var link, _) => To(new MachineId.Session(link)),
+        Signal.LinkCheckDue(var link) => To(new MachineId.Session(link)),
         Signal.LinkClosed(var link, _) => To(new MachineId.Session(link)),
         Signal.LivenessDue(var link) => To(new MachineId.Session(link)),
         Signal.Send(var link, _) => To(new MachineId.Session(link)),
@@ -78,8 +80,8 @@ public static class Routing
         Signal.Advanced or Signal.Withdrawn or Signal.HeadsDue or Signal.TakeSnapshot
             or Signal.PeerCompared or Signal.MeshChanged => To(new MachineId.VersionVectors()),
         Signal.RoundDue or Signal.FreshRoundsDue or Signal.RoundExpired or Signal.SnapshotTaken
-            or Signal.CaughtUp or Signal.SyncAsked or Signal.PartitionTimeout =>
-                To(new MachineId.AntiEntropy()),
+            or Signal.CaughtUp or Signal.SyncAsked or Signal.PartitionTimeout
+            or Signal.RoundDelayed => To(new MachineId.AntiEntropy()),
 
         Signal.Called called => To(new MachineId.Topic(called.Topic)),
         Signal.PublishKeyLookedUp recalled => To(new MachineId.Topic(recalled.Asked.Topic)),
@@ -94,6 +96,7 @@ public static class Routing
         Signal.ErasuresLookedUp found => To(new MachineId.Topic(found.Topic)),
         Signal.ErasuresLoaded loaded => To(new MachineId.Topic(loaded.Topic)),
         Signal.ErasurePageRead read => To(new MachineId.Topic(read.Page.Topic)),
+        Signal.PullDelayed(var topic, _, _) => To(new MachineId.Topic(topic)),
         Signal.PullDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.PullExpired(var topic, _, _) => To(new MachineId.Topic(topic)),
 

@@ -37,6 +37,9 @@ public abstract record Signal
             Math.Max(CompressedFrame.SizeOf(frame.Head) + frame.Tail.Length, 1024);
     }
 
+    /// <summary>So many more bytes have arrived of a frame that is not complete yet.</summary>
+    internal sealed record FramePart(Link Link, int Bytes) : Signal;
+
     /// <summary>The connection is gone.</summary>
     public sealed record LinkClosed(Link Link, string Reason) : Signal;
 
@@ -163,6 +166,9 @@ public abstract record Signal
         public bool IsPeerWaiting { get; init; }
     }
 
+    /// <summary>Checks whether awaited answers are delayed by the link.</summary>
+    internal sealed record LinkCheckDue(Link Link) : Signal;
+
     public sealed record RoundDue(long Round) : Signal;
 
     /// <summary>Begins rounds with peers that are new.</summary>
@@ -203,7 +209,17 @@ public abstract record Signal
     /// From a session: a message from its peer. Its bytes are returned with
     /// <see cref="Effect.Credit"/> once they are stored or refused.
     /// </summary>
-    public sealed record Received(Link Link, Did From, GossipMessage Message, int Bytes) : Signal;
+    public sealed record Received(Link Link, Did From, GossipMessage Message, int Bytes) : Signal
+    {
+        /// <summary>With the answer to a pull: the page size that suits the link.</summary>
+        internal int PageBytes { get; init; }
+    }
+
+    /// <summary>From a session: a pull is waiting for a link that is slow but moving.</summary>
+    internal sealed record PullDelayed(TopicId Topic, Link Link, long Request) : Signal;
+
+    /// <summary>From a session: the round that this node began is waiting for data.</summary>
+    internal sealed record RoundDelayed(Link Link) : Signal;
 
     public sealed record PeerUp(Link Link, Peer Peer) : Signal;
 
@@ -298,6 +314,9 @@ public abstract record Signal
 
         /// <summary>Whether the peer compares erasures in rounds.</summary>
         public bool ComparesErasures { get; init; }
+
+        /// <summary>Whether the peer ignores the limit in bytes of a pull request.</summary>
+        internal bool IgnoresPageLimit { get; init; }
 
         /// <summary>Whether this node dialled the peer.</summary>
         public bool IsOutbound { get; init; }

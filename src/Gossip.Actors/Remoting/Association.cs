@@ -15,6 +15,9 @@ namespace Gossip.Actors.Remoting;
 /// </summary>
 internal sealed partial class Association : AssociationHandle
 {
+    /// <summary>A heartbeat of Akka.Remote: a control message with command 3.</summary>
+    private static readonly ByteString Heartbeat = ByteString.CopyFrom(0x12, 0x02, 0x08, 0x03);
+
     private readonly PeerConnections _connections;
     private readonly IConnection _connection;
     private readonly AssociationWriter _writer;
@@ -69,6 +72,18 @@ internal sealed partial class Association : AssociationHandle
         _ = ExpireAsync();
     }
 
+    /// <summary>
+    /// Restarts the deadline of a waiting write, unless so much is waiting that the peer must have
+    /// granted a window that it cannot read.
+    /// </summary>
+    public void ExtendWriteDeadline()
+    {
+        if (!_writer.IsOverloaded)
+        {
+            (_connection as IProgressConnection)?.ExtendWriteDeadline();
+        }
+    }
+
     /// <summary>Writes a message. When false is returned, Akka retries by a slow timer.</summary>
     public override bool Write(ByteString payload)
     {
@@ -98,6 +113,7 @@ internal sealed partial class Association : AssociationHandle
     private async Task ReadAsync()
     {
         var listener = await ReadHandlerSource.Task.WaitAsync(_stop.Token).ConfigureAwait(false);
+        (_connection as IProgressConnection)?.PartReceived = bytes => OnPart(bytes, listener);
         var reason = await ReadAsync(listener).ConfigureAwait(false);
         await OnReadEndedAsync(listener, reason).ConfigureAwait(false);
     }
@@ -169,6 +185,24 @@ internal sealed partial class Association : AssociationHandle
         BinaryPrimitives.WriteInt64LittleEndian(placeholder.Span, Number);
         BinaryPrimitives.WriteInt64LittleEndian(placeholder.Span[8..], Bodies.Add(body));
         await Allowance.ReadAsync(cost, OnSlowed, _stop.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Tells the sessions that a frame is arriving. Akka.Remote is handed a heartbeat: its failure
+    /// detector sees only whole frames, and the peer's heartbeats are waiting behind this one.
+    /// </summary>
+    private void OnPart(int bytes, IHandleEventListener listener)
+    {
+        foreach (var link in _links)
+        {
+            link.OnPartReceived(bytes);
+        }
+
+        // Before the peer has associated, Akka takes anything else for an error.
+        if (PeerUid != 0)
+        {
+            listener.Notify(new InboundPayload(Heartbeat));
+        }
     }
 
     private void OnSlowed(LimitKind limit) =>

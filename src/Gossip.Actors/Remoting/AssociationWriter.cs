@@ -33,6 +33,9 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
     private bool _isWriting;
     private bool _isFinishing;
 
+    /// <summary>Whether four times the default window of a session is waiting.</summary>
+    public bool IsOverloaded => Volatile.Read(ref _waitingBytes) > WaitingBytesMax / 4;
+
     /// <summary>Whether other actors than sessions use the connection.</summary>
     public bool IsShared { get; private set; }
 

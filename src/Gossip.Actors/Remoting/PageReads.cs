@@ -1,8 +1,8 @@
 namespace Gossip.Actors.Remoting;
 
 /// <summary>
-/// Bounds the pages that are read for one peer and not sent yet. It sends one pull per topic at a
-/// time.
+/// Bounds the pages that are read for one peer and not sent yet. It sends a few pulls per topic at
+/// a time.
 /// </summary>
 internal sealed class PageReads
 {

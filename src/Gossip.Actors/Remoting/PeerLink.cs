@@ -26,6 +26,9 @@ internal sealed partial class PeerLink(
     private Association? _outbound;
     private Association? _inbound;
     private long _window = InitialWindow;
+
+    /// <summary>Bytes that were sent, and may still justify an extension of a deadline.</summary>
+    private long _unconfirmed;
     private volatile bool _isLost;
     private volatile bool _isSilent;
 
@@ -103,6 +106,25 @@ internal sealed partial class PeerLink(
         return _window < before;
     }
 
+    /// <summary>
+    /// Restarts the write deadline, because the link has made a step of progress. Returns false if
+    /// there were more steps than the sent bytes account for: the peer is below the rate floor.
+    /// </summary>
+    public bool ExtendWriteDeadline()
+    {
+        if (_unconfirmed <= 0)
+        {
+            return false;
+        }
+
+        _unconfirmed -= RateFloor.StepBytes;
+        Volatile.Read(ref _outbound)?.ExtendWriteDeadline();
+        return true;
+    }
+
+    /// <summary>Called on the reader's thread while a large frame is arriving.</summary>
+    public void OnPartReceived(int bytes) => _session.Tell(new Signal.FramePart(id, bytes));
+
     /// <summary>Whether the peer was silent for too long.</summary>
     public bool IsSilent => _isSilent;
 
@@ -168,7 +190,9 @@ internal sealed partial class PeerLink(
 
     private void Tell(SessionMessage message)
     {
-        _window -= Signal.Frame.CostOf(message.Body);
+        var cost = Signal.Frame.CostOf(message.Body);
+        _window -= cost;
+        _unconfirmed = Math.Min(_unconfirmed + cost, 2L * sizes.CreditBytes);
         _recipient.Tell(message with { Link = this }, _session);
     }
 }

@@ -94,6 +94,9 @@ internal sealed partial class EffectRunner
             case Effect.Transmit transmit:
                 Transmit(transmit);
                 break;
+            case Effect.ExtendSendDeadlines:
+                ((SessionActor)actor).ExtendSendDeadlines();
+                break;
             case Effect.Credit(var link, var bytes):
                 ConnectionTable.GiveBack(link, bytes);
                 break;

@@ -12,12 +12,13 @@ public static class PullPageReader
     /// <summary>
     /// Limits the page by bytes, and wanted entries also by number; an entry larger than a page is
     /// sent alone. Headers and proofs are not counted: many headers at once locate a fork in few
-    /// rounds.
+    /// rounds. The limit of the request applies to the wanted entries alone, because only those
+    /// are requested again when they do not fit.
     /// </summary>
     public static async Task<GossipMessage.PullResponse> ReadAsync(
         IEntryStore store, Effect.ServePull serve, GossipLimitOptions sizes, CancellationToken stop)
     {
-        var page = new Page(sizes.PageBytesMax);
+        var page = new Page(sizes.PageBytesMax, serve.BytesMax > 0 ? serve.BytesMax : int.MaxValue);
         var entriesLeft = sizes.PageEntriesMax;
         foreach (var proof in serve.Proofs.Distinct().TakeWhile(_ => page.HasRoom))
         {
@@ -31,13 +32,14 @@ public static class PullPageReader
 
         foreach (var want in serve.Wants)
         {
-            foreach (var slots in want.Entries.TakeWhile(_ => entriesLeft > 0 && page.HasRoom))
+            foreach (var slots in want.Entries
+                .TakeWhile(_ => entriesLeft > 0 && page.EntryRoom > 0))
             {
                 var entries = await page.ReadIntactAsync(slots, part => store
-                    .ReadAsync(serve.Topic, want.Log, part, entriesLeft, page.BytesLeft, stop))
+                    .ReadAsync(serve.Topic, want.Log, part, entriesLeft, page.EntryRoom, stop))
                     .ConfigureAwait(false);
                 entriesLeft -= entries.Length;
-                page.Add(entries);
+                page.AddWanted(entries, slots);
             }
 
             foreach (var seq in want.Headers.TakeWhile(_ => page.HasRoom))
@@ -52,7 +54,7 @@ public static class PullPageReader
     }
 
     /// <summary>Page that is being filled, and the bytes left in it.</summary>
-    private sealed class Page(int bytesMax)
+    private sealed class Page(int bytesMax, int wantedBytesMax)
     {
         /// <summary>Reads that may meet damage: they cost much, and take no room.</summary>
         private const int DamagedMax = 8;
@@ -67,10 +69,16 @@ public static class PullPageReader
             ImmutableArray.CreateBuilder<ClosureProof>();
 
         private int _damaged;
+        private int _wantedBytes;
+        private bool _isCutShort;
 
         public int BytesLeft { get; private set; } = bytesMax;
 
         public bool HasRoom => BytesLeft > 0 && _damaged < DamagedMax;
+
+        /// <summary>Bytes left for wanted entries.</summary>
+        public int EntryRoom =>
+            HasRoom && !_isCutShort ? Math.Min(BytesLeft, wantedBytesMax - _wantedBytes) : 0;
 
         private bool IsEmpty => _entries.Count + _headers.Count + _proofs.Count == 0;
 
@@ -109,6 +117,24 @@ public static class PullPageReader
             {
                 _entries.AddRange(entries);
             }
+        }
+
+        /// <summary>
+        /// Adds entries that were read from these slots. Once some did not fit, no later ones are
+        /// added: the peer takes slots that an answer passes over for ones that are not held.
+        /// </summary>
+        public void AddWanted(ImmutableArray<Entry> entries, SeqRange slots)
+        {
+            var bytes = entries.Sum(e => e.Size);
+            if (_wantedBytes > 0 && bytes > wantedBytesMax - _wantedBytes)
+            {
+                _isCutShort = true;
+                return;
+            }
+
+            Add(entries);
+            _wantedBytes += bytes;
+            _isCutShort = _damaged == 0 && entries is [.., var last] && last.Dot.Seq < slots.Last;
         }
 
         public void Add(ImmutableArray<SignedHeader> headers)

@@ -11,7 +11,11 @@ internal sealed record DuplexStream(
     string RemoteAddress,
     Stream Input,
     Stream Output,
-    Func<ValueTask> CloseAsync);
+    Func<ValueTask> CloseAsync)
+{
+    /// <summary>The stream below the encryption; null if there is none.</summary>
+    public CountingStream? Counted { get; init; }
+}
 
 /// <summary>
 /// Connection that carries frames over a byte stream. It ends when the peer sends nothing, or takes
@@ -21,22 +25,37 @@ internal sealed class FramedConnection(
     DuplexStream duplexStream,
     GossipTimeoutOptions times,
     GossipLimitOptions sizes,
-    TimeProvider time) : IConnection
+    TimeProvider time) : IConnection, IProgressConnection
 {
+    /// <summary>A frame with fewer bytes fits one packet, and has no parts to report.</summary>
+    private const int PartBytesMin = 1024;
+
+    /// <summary>Shortest time between two reports, which a fast link would flood.</summary>
+    internal static readonly TimeSpan PartInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly FrameReader _reader = new(sizes.FrameBytesMax);
     private readonly PeerDeadline _silence = new(times.IdleTimeout, time);
     private readonly PeerDeadline _stall = new(times.WriteTimeout, time);
     private string? _receiveEnd;
     private string? _sendEnd;
     private volatile int _disposed;
+    private int _frameBytes;
+    private int _reportedBytes;
+    private long _lastReport;
 
     public Did Peer => duplexStream.Peer;
 
     public string RemoteAddress => duplexStream.RemoteAddress;
 
+    public Action<int>? PartReceived { get; set; }
+
+    public void ExtendWriteDeadline() => _stall.Extend();
+
     public async ValueTask<ReadOnlyMemory<byte>?> ReceiveAsync(CancellationToken stop)
     {
         ThrowIfEnded(_receiveEnd);
+        (_frameBytes, _reportedBytes) = (0, 0);
+        duplexStream.Counted?.BytesRead ??= CountPart;
         using var _ = _silence.Follow(stop);
         try
         {
@@ -45,6 +64,11 @@ internal sealed class FramedConnection(
                 if (_reader.Advance(bytes) is { } frame)
                 {
                     return frame;
+                }
+
+                if (duplexStream.Counted is null)
+                {
+                    CountPart(bytes);
                 }
             }
 
@@ -104,6 +128,17 @@ internal sealed class FramedConnection(
             _stall.Dispose();
             await Task.WhenAll(_silence.CancelAsync(), _stall.CancelAsync()).ConfigureAwait(false);
             await duplexStream.CloseAsync().ConfigureAwait(false);
+        }
+    }
+
+    private void CountPart(int bytes)
+    {
+        _silence.Extend();
+        _frameBytes += bytes;
+        if (_frameBytes >= PartBytesMin && time.GetElapsedTime(_lastReport) >= PartInterval)
+        {
+            PartReceived?.Invoke(_frameBytes - _reportedBytes);
+            (_reportedBytes, _lastReport) = (_frameBytes, time.GetTimestamp());
         }
     }
 

@@ -33,6 +33,15 @@ internal sealed class PeerDeadline : IDisposable
     /// <summary>Gives the peer the whole time, from now on.</summary>
     public void Start() => Volatile.Write(ref _start, _time.GetTimestamp());
 
+    /// <summary>Gives the peer the whole time again, if a wait is running. Thread-safe.</summary>
+    public void Extend()
+    {
+        if (Volatile.Read(ref _start) is var start and not NotWaiting)
+        {
+            Interlocked.CompareExchange(ref _start, _time.GetTimestamp(), start);
+        }
+    }
+
     /// <summary>Ends a wait in time.</summary>
     public void Stop() => Volatile.Write(ref _start, NotWaiting);
 

@@ -24,13 +24,17 @@ internal static class TlsHandshake
         TimeProvider time,
         CancellationToken stop)
     {
-        var tls = new SslStream(carried.Stream);
+        var counted = new CountingStream(carried.Stream);
+        var tls = new SslStream(counted);
         try
         {
             await authenticateAsync(tls, stop).ConfigureAwait(false);
             var peer = Certificates.DidOf(tls.RemoteCertificate)
                 ?? throw new UnreachableException("A handshake without a certificate passed.");
-            return new(peer, remote, tls, tls, () => CloseAsync(carried, tls, time));
+            return new(peer, remote, tls, tls, () => CloseAsync(carried, tls, time))
+            {
+                Counted = counted,
+            };
         }
         catch (Exception e)
         {

@@ -17,6 +17,7 @@ internal static class LinkMessageDecoder
         ReadOnlyMemory<byte> network = default, key = default, nonce = default, address = default;
         ReadOnlyMemory<byte> region = default;
         var comparesErasures = false;
+        var limitsPages = false;
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -58,6 +59,9 @@ internal static class LinkMessageDecoder
                 case Proto.Hello.RegionFieldNumber:
                     region = reader.Bytes;
                     break;
+                case Proto.Hello.LimitsPagesFieldNumber:
+                    limitsPages = reader.Varint != 0;
+                    break;
                 case Proto.Hello.TracesEntriesFieldNumber:
                     tracesEntries = reader.Varint != 0;
                     break;
@@ -84,6 +88,7 @@ internal static class LinkMessageDecoder
         {
             Time = TimeIn(body, Proto.Hello.TimeMsFieldNumber),
             TakesCompressed = takesCompressed,
+            LimitsPages = limitsPages,
             TakesMaskedHashes = takesMaskedHashes,
             TakesKeyedRounds = takesKeyedRounds,
             ComparesErasures = comparesErasures,

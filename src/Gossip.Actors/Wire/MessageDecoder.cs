@@ -155,7 +155,7 @@ internal sealed class MessageDecoder(
     private GossipMessage.PullRequest PullRequest(ReadOnlyMemory<byte> body)
     {
         var topic = Resolve(body);
-        var request = 0L;
+        var (request, bytesMax) = (0L, 0);
         var reader = new ProtobufReader(body);
         var count = reader.Count(Proto.PullRequest.WantsFieldNumber);
         if (count > WireLimits.WantsMax)
@@ -172,13 +172,16 @@ internal sealed class MessageDecoder(
                 case Proto.PullRequest.RequestFieldNumber:
                     request = checked((long)reader.Varint);
                     break;
+                case Proto.PullRequest.BytesMaxFieldNumber:
+                    bytesMax = (int)Math.Min(reader.Varint, int.MaxValue);
+                    break;
                 case Proto.PullRequest.WantsFieldNumber:
                     wants.Add(RowDecoder.Want(reader.Bytes, ref _headersLeft));
                     break;
             }
         }
 
-        return new(topic, request, wants.DrainToImmutable());
+        return new(topic, request, wants.DrainToImmutable()) { BytesMax = bytesMax };
     }
 
     private GossipMessage.PullResponse PullResponse(ReadOnlyMemory<byte> body)

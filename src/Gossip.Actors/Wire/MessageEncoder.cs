@@ -117,6 +117,7 @@ internal static class MessageEncoder
         TakesCompressed = hello.TakesCompressed,
         TakesKeyedRounds = hello.TakesKeyedRounds,
         ComparesErasures = hello.ComparesErasures,
+        LimitsPages = hello.LimitsPages,
         ExchangesPeers = hello.ExchangesPeers,
         Region = ByteString.CopyFromUtf8(hello.Region),
         TakesMaskedHashes = hello.TakesMaskedHashes,
@@ -145,6 +146,7 @@ internal static class MessageEncoder
         {
             Topic = Token(request.Topic, names),
             Request = (ulong)request.Request,
+            BytesMax = (uint)request.BytesMax,
         };
         message.Wants.AddRange(request.Wants.Select(Of));
         return new() { PullRequest = message };

@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Transport;
 
 namespace Gossip.Simulation;
 
@@ -9,6 +10,9 @@ namespace Gossip.Simulation;
 /// </summary>
 public sealed class Pipe(Cluster cluster, LinkEnd from)
 {
+    /// <summary>The payload of a TCP segment on Ethernet.</summary>
+    private const int PacketBytes = 1448;
+
     private readonly Queue<Parcel>[] _waiting = [[], [], []];
     private readonly long[] _waitingBytes = new long[3];
     private readonly Queue<Parcel> _stuck = [];
@@ -112,6 +116,9 @@ public sealed class Pipe(Cluster cluster, LinkEnd from)
         Read();
     }
 
+    /// <summary>The sender has learned that the link is moving bytes.</summary>
+    public void ExtendDeadline() => _taken++;
+
     private void Pump()
     {
         while (IsWaiting && (_onTheWay == 0 || _onTheWay < cluster.Faults.WindowBytes))
@@ -138,9 +145,7 @@ public sealed class Pipe(Cluster cluster, LinkEnd from)
 
         var now = cluster.Time.Now;
         var free = _wireFree > now ? _wireFree : now;
-        _wireFree = faults.BytesPerSecond == 0
-            ? free
-            : free + TimeSpan.FromSeconds((double)parcel.Frame.Length / faults.BytesPerSecond);
+        _wireFree = free + WireTime(parcel.Frame.Length + faults.FrameOverheadBytes);
         var arrival = _wireFree + cluster.Network.Delay(from.Node, To.Node);
         if (!(parcel.IsGossip && faults.Reorder))
         {
@@ -148,6 +153,7 @@ public sealed class Pipe(Cluster cluster, LinkEnd from)
         }
 
         _onTheWay += parcel.Frame.Length;
+        ReportParts(parcel.Frame.Length, arrival - now);
         cluster.Time.In(arrival - now, () => Arrive(parcel));
         if (parcel.IsGossip && cluster.Draw.Chance(faults.Replay))
         {
@@ -155,6 +161,29 @@ public sealed class Pipe(Cluster cluster, LinkEnd from)
             var copy = parcel with { IsCopy = true };
             cluster.Time.In(arrival - now + cluster.Network.Delay(), () => Arrive(copy));
             cluster.Sometimes.Reach(Rarity.FrameReplayed);
+        }
+    }
+
+    private TimeSpan WireTime(long bytes) => cluster.Faults.BytesPerSecond is > 0 and var rate
+        ? TimeSpan.FromSeconds((double)bytes / rate)
+        : TimeSpan.Zero;
+
+    /// <summary>Tells the receiver of a frame's packets, as often as a connection does.</summary>
+    private void ReportParts(int length, TimeSpan untilComplete)
+    {
+        var rate = cluster.Faults.BytesPerSecond;
+        var later = (long)Math.Max(PacketBytes, rate * FramedConnection.PartInterval.TotalSeconds);
+        for (long part = PacketBytes, sum = part; rate > 0 && sum < length; sum += part = later)
+        {
+            var signal = new Signal.FramePart(To.Link, (int)part);
+            cluster.Time.In(untilComplete - WireTime(length - sum), () =>
+            {
+                if (To.IsOpen && !_isBroken && !IsBlocked && _stuck.Count + _arrived.Count == 0
+                    && To.Node.ReadWait == TimeSpan.Zero)
+                {
+                    To.Node.Tell(signal);
+                }
+            });
         }
     }
 

@@ -99,6 +99,9 @@ public sealed partial class SimulatedNode
                 // The session says goodbye first: it hears of the end after what it was told.
                 _inboxes.Tell(new Signal.LinkClosed(link, reason));
                 break;
+            case Effect.ExtendSendDeadlines(var link):
+                EndOf(link)?.Out.ExtendDeadline();
+                break;
             case Effect.Dial(var address):
                 _cluster.Network.Dial(this, address);
                 break;

@@ -49,6 +49,7 @@ public abstract class Scenario
             ["loss-50"] = new Disseminate(Disturbances.Lose(0.5)),
             ["halves"] = new Halves(TimeSpan.FromMinutes(1)),
             ["stall"] = new Stall(),
+            ["slow-link"] = new SlowLink(),
             ["at-once"] = new AtOnce(),
             ["return"] = new Return(isWiped: false),
             ["return-wiped"] = new Return(isWiped: true),

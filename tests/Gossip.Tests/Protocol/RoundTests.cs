@@ -141,6 +141,41 @@ public sealed class RoundTests
         Assert.Equal(11, steps);
     }
 
+    [Fact]
+    [Row("G19")]
+    public void A_round_waits_up_to_an_hour_for_digests_that_are_on_a_slow_link()
+    {
+        Begin(Snapshot(1));
+        var began = _now;
+        do
+        {
+            Ask(new Signal.RoundDelayed(Link));
+        }
+        while (!Ended(Expire(TimeSpan.FromSeconds(5))).Any());
+
+        Assert.Equal(TimeSpan.FromHours(1), _now - began);
+    }
+
+    [Theory]
+    [Row("G19")]
+    [InlineData(false, 100)]
+    [InlineData(true, 10)]
+    public void A_round_waits_for_a_slow_repair_unless_a_new_topic_needs_the_next_round(
+        bool isTopicNamed, int seconds)
+    {
+        Begin(Snapshot(1));
+        Ask(Said(RoundStep.Digests, Root(1)));
+        Ask(new Signal.Subscribed(Link, Their, Topic(isTopicNamed ? 2 : 1), true));
+        var began = _now;
+        do
+        {
+            Ask(new Signal.RoundDelayed(Link));
+        }
+        while (!Ended(Expire(TimeSpan.FromSeconds(5))).Any());
+
+        Assert.Equal(TimeSpan.FromSeconds(seconds), _now - began);
+    }
+
     /// <summary>Ends the round, unless its last step was less than ten seconds ago.</summary>
     private Effect[] Expire(TimeSpan? after = null)
     {

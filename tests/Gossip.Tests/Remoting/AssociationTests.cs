@@ -4,6 +4,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Hostile;
+using ActorRefs = Akka.Actor.ActorRefs;
 using AkkaAddress = Akka.Actor.Address;
 
 namespace Gossip.Tests.Remoting;
@@ -17,22 +18,7 @@ public sealed class AssociationTests
     [Fact]
     public async Task The_end_of_a_connection_comes_after_the_last_message_is_taken()
     {
-        using var keys = P256Signer.Generate();
-        using var peerKeys = P256Signer.Generate();
-        var (self, peer) = (new LocalGreeting(keys.Self, "", 1), RemoteAddress.Of(
-            peerKeys.Self, "", 2));
-        var connections = new PeerConnections(
-            null!, null, self, new([], null, isOpen: false), new(), new(new StoppedClock()));
-        await using var connection = new Connection(peerKeys.Self, peer, self.Address);
-        var association = new Association(connections, 1, connection, peer, isMember: false)
-        {
-            Allowance = connections.Counts.Enter(peerKeys.Self, true, out _)!,
-            IsAccepted = true,
-        };
-        var listener = new Listener();
-        association.Start();
-        association.ReadHandlerSource.SetResult(listener);
-        await connection.IsRead;
+        var (association, connection, listener) = await StartAsync();
 
         // On a thread without a context all that follows is done before this returns.
         await Task.Run(connection.End);
@@ -43,8 +29,56 @@ public sealed class AssociationTests
         await listener.Disassociated.WaitAsync(TimeSpan.FromSeconds(20));
     }
 
+    [Fact]
+    [Row("G19")]
+    public async Task Akka_gets_a_heartbeat_while_a_frame_is_arriving()
+    {
+        var (_, connection, listener) = await StartAsync();
+
+        connection.PartReceived!(1448);
+
+        Assert.Equal(["Associate", "Goodbye", "Heartbeat"], listener.Heard);
+    }
+
+    [Fact]
+    [Row("G19")]
+    public async Task A_write_deadline_is_extended_only_as_often_as_the_sent_bytes_justify()
+    {
+        var (association, connection, _) = await StartAsync();
+        var link = new PeerLink(new(1), connection.Peer, "peer", ActorRefs.Nobody, new());
+        Assert.True(link.TryUse(association));
+        link.Send(new("Announcement", new byte[10 * RateFloor.StepBytes]), default, default);
+
+        var granted = Enumerable.Range(0, 100).Count(_ => link.ExtendWriteDeadline());
+
+        Assert.Equal((10, 10), (granted, connection.Extensions));
+    }
+
+    /// <summary>Returns when the association has read what the peer sends at first.</summary>
+    private static async Task<(Association, Connection, Listener)> StartAsync()
+    {
+        using var keys = P256Signer.Generate();
+        using var peerKeys = P256Signer.Generate();
+        var (self, peer) = (new LocalGreeting(keys.Self, "", 1), RemoteAddress.Of(
+            peerKeys.Self, "", 2));
+        var connections = new PeerConnections(
+            null!, null, self, new([], null, isOpen: false), new(), new(new StoppedClock()));
+        var connection = new Connection(peerKeys.Self, peer, self.Address);
+        var association = new Association(connections, 1, connection, peer, isMember: false)
+        {
+            Allowance = connections.Counts.Enter(peerKeys.Self, true, out _)!,
+            IsAccepted = true,
+        };
+        var listener = new Listener();
+        association.Start();
+        association.ReadHandlerSource.SetResult(listener);
+        await connection.IsRead;
+        return (association, connection, listener);
+    }
+
     /// <summary>A peer that associates, says goodbye and ends when the test says so.</summary>
-    private sealed class Connection(Did peer, AkkaAddress address, AkkaAddress self) : IConnection
+    private sealed class Connection(Did peer, AkkaAddress address, AkkaAddress self)
+        : IConnection, IProgressConnection
     {
         private readonly TaskCompletionSource _isRead = new();
         private readonly TaskCompletionSource<ReadOnlyMemory<byte>?> _end = new();
@@ -61,6 +95,12 @@ public sealed class AssociationTests
         public Did Peer => peer;
 
         public string RemoteAddress => "peer";
+
+        public Action<int>? PartReceived { get; set; }
+
+        public int Extensions { get; private set; }
+
+        public void ExtendWriteDeadline() => Extensions++;
 
         public void End() => _end.SetResult(null);
 

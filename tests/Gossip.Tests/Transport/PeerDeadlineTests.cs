@@ -49,6 +49,23 @@ public sealed class PeerDeadlineTests
         Assert.True(deadline.IsExpired);
     }
 
+    [Fact]
+    [Row("G19")]
+    public void An_extension_restarts_a_wait_and_begins_none()
+    {
+        var time = new OneTimer();
+        using var deadline = new PeerDeadline(Limit, time);
+        deadline.Extend();
+        time.Pass(Limit);
+        deadline.Start();
+        time.Pass(Limit / 2);
+        deadline.Extend();
+        time.Pass(Limit / 2);
+        Assert.False(deadline.IsExpired);
+        time.Pass(Limit / 2);
+        Assert.True(deadline.IsExpired);
+    }
+
     /// <summary>A clock that jumps, and fires the timer then, however late.</summary>
     private sealed class OneTimer : TimeProvider, ITimer
     {

@@ -18,6 +18,24 @@ public sealed class TcpTransportTests : TransportContract
         new TcpTransport(keys, times ?? Times, Sizes, TimeProvider.System);
 
     [Fact]
+    [Row("G19")]
+    public async Task The_parts_of_a_large_frame_are_reported_and_those_of_a_small_one_are_not()
+    {
+        await using var link = await LinkAsync();
+        var parts = new List<int>();
+        ((IProgressConnection)link.Accepted).PartReceived = parts.Add;
+        await link.Dialer.SendAsync(Frames(100), Stop);
+        await ExpectAsync(link.Accepted, Frames(100));
+        Assert.Empty(parts);
+
+        var sending = link.Dialer.SendAsync(Frames(200_000), Stop).AsTask();
+        await ExpectAsync(link.Accepted, Frames(200_000));
+        await sending;
+
+        Assert.InRange(parts.Sum(), 1024, 201_000);
+    }
+
+    [Fact]
     public async Task Half_open_connections_delay_nobody()
     {
         // Their deadline lies after that of the test: they cannot hold every place until then.

@@ -15,6 +15,12 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
     /// </summary>
     private const int TimeoutsMax = 10;
 
+    /// <summary>
+    /// The same for a round whose digests are still on a slow link, an hour by default. A new round
+    /// would send them again, whereas entries that have arrived stay.
+    /// </summary>
+    private const int DelayedTimeoutsMax = 360;
+
     private readonly SortedDictionary<Link, ComparedPeer> _peers = [];
     private readonly SortedDictionary<(Link Link, bool IsOurs), AntiEntropyRound> _rounds = [];
 
@@ -61,6 +67,9 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             case Signal.CaughtUp(var link, var topic, var id):
                 Step(link, id, now, outbox, round => round.CatchUp(topic, outbox));
                 break;
+            case Signal.RoundDelayed(var link):
+                Delay(link, now);
+                break;
             case Signal.RoundExpired(var link, var id):
                 Expire(link, id, now, outbox);
                 break;
@@ -99,6 +108,11 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
                 TakesKeyedRounds = subscribed.TakesKeyedRounds,
             });
             _partitions.Return(did, outbox);
+        }
+
+        if (isSubscribed && !peer.Topics.Contains(topic))
+        {
+            _rounds.GetValueOrDefault((link, true))?.MissesTopics = true;
         }
 
         if (!isSubscribed)
@@ -247,20 +261,45 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         }
     }
 
-    /// <summary>Ends a round of ours in which nothing was heard for the round timeout.</summary>
+    /// <summary>
+    /// Restarts the deadline of a round whose data is still moving. A long repair does not keep
+    /// its round alive while other topics depend on the next one.
+    /// </summary>
+    private void Delay(Link link, ClockReading now)
+    {
+        if (_rounds.GetValueOrDefault((link, true)) is { } round
+            && (!round.IsCatchingUp || (options.Push && !round.MissesTopics)))
+        {
+            round.LastDelay = now.Elapsed;
+        }
+    }
+
+    /// <summary>
+    /// Ends a round of ours that had no step for the round timeout, and was not waiting for data
+    /// in that time.
+    /// </summary>
     private void Expire(Link link, RoundId id, ClockReading now, Outbox outbox)
     {
-        var timeout = options.Times.RoundTimeout;
-        if (_rounds.GetValueOrDefault((link, true)) is { LastStep: { } last } round
-            && round.Id == id
-            && now.Elapsed < last + timeout
-            && now.Elapsed < _peers[link].Began + TimeoutsMax * timeout)
+        if (_rounds.GetValueOrDefault((link, true)) is not { } round || round.Id != id)
         {
-            outbox.After(last + timeout - now.Elapsed, new Signal.RoundExpired(link, id));
+            return;
+        }
+
+        var timeout = options.Times.RoundTimeout;
+        var isDelayed = now.Elapsed < round.LastDelay + timeout;
+        var timeoutsMax = isDelayed && !round.IsCatchingUp ? DelayedTimeoutsMax : TimeoutsMax;
+        var last = round.LastDelay > round.LastStep ? round.LastDelay : round.LastStep;
+        if (last + timeout is { } due && now.Elapsed < due
+            && now.Elapsed < _peers[link].Began + timeoutsMax * timeout)
+        {
+            outbox.After(due - now.Elapsed, new Signal.RoundExpired(link, id));
         }
         else
         {
-            Abandon(link, id, "no step within the round timeout", now, outbox);
+            var why = isDelayed
+                ? "data is still arriving, and the next round continues the repair"
+                : "no step within the round timeout";
+            Abandon(link, id, why, now, outbox);
         }
     }
 

@@ -61,6 +61,15 @@ internal sealed class AntiEntropyRound(
     /// <summary>When this node last did something in it; null before it began.</summary>
     public TimeSpan? LastStep { get; set; }
 
+    /// <summary>When it was last waiting for data on its link; null if it never was.</summary>
+    public TimeSpan? LastDelay { get; set; }
+
+    /// <summary>Whether the peer has named a further topic since the round began.</summary>
+    public bool MissesTopics { get; set; }
+
+    /// <summary>Whether either side is fetching entries, rather than comparing digests.</summary>
+    public bool IsCatchingUp => _catchingUp > 0 || _ourClosing is not null;
+
     /// <summary>The result; null while the round runs.</summary>
     public RoundOutcome? Outcome { get; private set; }
 

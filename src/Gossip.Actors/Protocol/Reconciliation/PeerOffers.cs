@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Gossip.Actors.Protocol;
 
-/// <summary>Offers of one peer in one topic, and the request that runs with it.</summary>
+/// <summary>Offers of one peer in one topic, and the requests that run with it.</summary>
 internal sealed class PeerOffers
 {
     /// <summary>Logs that one peer may offer at once; a round brings the rest.</summary>
@@ -30,22 +30,18 @@ internal sealed class PeerOffers
 
     public SpeculativeRequests Speculative { get; } = new();
 
-    public PendingPull? Running { get; set; }
+    public required PullPipeline Pipeline { get; init; }
 
-    /// <summary>Time for the answer to a small request: then another peer may be asked, too.
-    /// </summary>
-    public required TimeSpan Patience { get; init; }
+    /// <summary>The time that the handshake with the peer took.</summary>
+    public required TimeSpan RoundTrip { get; init; }
 
     /// <summary>Whether nothing can be requested now.</summary>
-    public bool IsIdle => Running is not null
+    public bool IsIdle => !Pipeline.HasRoom
         || (Offers.Count == 0 && Proofs.Count == 0 && Probes.Count == 0 && Speculative.IsEmpty);
 
-    /// <summary>Whether the running request wants any of these slots.</summary>
+    /// <summary>Whether a running request wants any of these slots.</summary>
     public bool IsAsked(LogId log, IntervalSet slots) =>
-        Running?.Overlaps([WantedEntries.EntriesOf(log, slots)]) == true;
-
-    public bool IsOverdue(TimeSpan now) =>
-        Running is { IsSmall: true } pull && now >= pull.LateAt;
+        Pipeline.Running.Any(pull => pull.Overlaps([WantedEntries.EntriesOf(log, slots)]));
 
     /// <summary>Records the slots of a digest up to this one, and its closure if it is news.
     /// </summary>
@@ -79,23 +75,6 @@ internal sealed class PeerOffers
             .. Offers.Where(offer => !later.Contains(offer.Key)),
         ];
     }
-}
-
-/// <summary>
-/// A pull that waits for its answer, until it is due; from another time on it is late. IsHope: the
-/// peer did not offer its slots.
-/// </summary>
-internal sealed record PendingPull(
-    long Number, ImmutableArray<WantedEntries> Wants, bool IsHope, TimeSpan LateAt, TimeSpan Due)
-{
-    /// <summary>More entries take long, and a second answer would cost too much.</summary>
-    private const int SmallMax = 16;
-
-    public bool IsSmall => !IsHope && Wants.Sum(want => want.Entries.Slots) <= SmallMax;
-
-    /// <summary>Whether it asks for some of these entries.</summary>
-    public bool Overlaps(ImmutableArray<WantedEntries> wants) => Wants.Any(mine => wants.Any(
-        want => want.Log == mine.Log && !want.Entries.Intersect(mine.Entries).IsEmpty));
 }
 
 /// <summary>Slots requested from any peer now.</summary>

@@ -4,10 +4,10 @@ using Gossip.Actors.Wire;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Decides which entries to request from which peer. Peers offer what they hold and we lack; one
-/// request runs per peer, with a deadline that frees its slots. No offered slot is asked of two at
-/// once, unless a few entries are late. In a topic with an owner the policy comes first, then only
-/// what it admits.
+/// Decides which entries to request from which peer. Peers offer what they hold and we lack; a few
+/// requests run per peer, each with a deadline that frees its slots. No offered slot is asked of
+/// two at once, unless it is late. In a topic with an owner the policy comes first, then only what
+/// it admits.
 /// </summary>
 internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lanes lanes)
 {
@@ -40,15 +40,16 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// <summary>True for links that get no requests now, since others offer the same.</summary>
     public Predicate<Link> IsPassedOver { get; init; } = _ => false;
 
+    private bool AreEntriesCheap => topic.RecentEntryBytes <= CheapBytesMax;
+
     /// <summary>
     /// Adds a peer. It may hold slots that no other could serve: they are requested once, without
     /// blame.
     /// </summary>
-    public void Add(Link link, TimeSpan roundTrip)
+    public void Add(Signal.Subscribed peer)
     {
-        var (least, most) = (options.Times.PullGrace, 4 * options.Times.PullGrace);
-        var patience = roundTrip < least / 2 ? least : roundTrip > most / 2 ? most : 2 * roundTrip;
-        if (_sources.TryAdd(link, new() { Patience = patience }))
+        var (link, pipeline) = (peer.Link, new PullPipeline(options, peer.IgnoresPageLimit));
+        if (_sources.TryAdd(link, new() { Pipeline = pipeline, RoundTrip = peer.RoundTrip }))
         {
             _offers = [.. _sources.Values];
             foreach (var state in topic.Logs.Values.Where(s => !s.Lost.IsEmpty))
@@ -61,6 +62,22 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     /// <summary>Requests slots that the peer did not offer but may hold, without blame.</summary>
     public void Hope(Link link, LogId log, IntervalSet slots) =>
         _sources.GetValueOrDefault(link)?.Speculative.Add(log, slots);
+
+    /// <summary>The requests that run with a peer; null if it is no subscriber.</summary>
+    public PullPipeline? PipelineOf(Link link) => _sources.GetValueOrDefault(link)?.Pipeline;
+
+    /// <summary>
+    /// Gives a request more time because its link is slow. A second peer is then asked only for
+    /// small entries, since copies of large ones would slow this node's link further.
+    /// </summary>
+    public void Delay(Link link, long number, ClockReading now)
+    {
+        if (PipelineOf(link) is { } pipeline && pipeline.Find(number) is { } pull)
+        {
+            pipeline.Renew(pull, now.Elapsed);
+            pull.LateAt = AreEntriesCheap ? pull.LateAt : null;
+        }
+    }
 
     public void Drop(Link link)
     {
@@ -173,39 +190,55 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
             return; // Called for every signal.
         }
 
-        var requested = new RequestedSlots(_sources.Values
-            .Where(s => !s.IsOverdue(now.Elapsed)).SelectMany(s => s.Running?.Wants ?? []));
-        foreach (var (link, offers) in _sources)
+        foreach (var (link, offers) in _sources.Where(source => !source.Value.IsIdle))
         {
-            if (offers.Running is not null)
+            var requested = new RequestedSlots(
+                from holder in _offers
+                from pull in holder.Pipeline.Running
+                where holder == offers
+                    || !holder.Pipeline.YieldsTo(offers.Pipeline, pull, now.Elapsed)
+                from want in pull.Wants
+                select want);
+            while (offers.Pipeline.HasRoom && NextPull(link, offers, requested, now) is { } pull)
             {
-                continue;
-            }
-
-            var wants = IsPassedOver(link) ? [] : WantsOf(offers, requested);
-            var isHope = wants.IsEmpty;
-            wants = isHope
-                ? offers.Speculative.Take(
-                    topic.Logs, options.Sizes.PageEntriesMax, log => MayAsk(log, false))
-                : wants;
-            if (!wants.IsEmpty)
-            {
-                requested.Add(wants);
-                var request = ++_request;
-                var patience = PatienceOf(offers, wants, now);
-                offers.Running = new(
-                    request, wants, isHope,
-                    now.Elapsed + patience, now.Elapsed + options.Times.PullTimeout);
-                outbox.Count(Counter.PullsSent);
-                outbox.Send(link, new GossipMessage.PullRequest(topic.Id, request, wants));
-                outbox.After(
-                    options.Times.PullTimeout, new Signal.PullExpired(topic.Id, link, request));
-                if (offers.Running.IsSmall && patience < options.Times.PullTimeout)
-                {
-                    outbox.After(patience, new Signal.PullDue(topic.Id));
-                }
+                requested.Add(pull.Wants);
+                Send(link, offers, pull, now, outbox);
             }
         }
+    }
+
+    /// <summary>Returns the next request to a peer; null if there is nothing to ask for.</summary>
+    private PendingPull? NextPull(
+        Link link, PeerOffers offers, RequestedSlots requested, ClockReading now)
+    {
+        var (wants, isBacklog) = IsPassedOver(link) ? ([], false) : WantsOf(offers, requested);
+        var isHope = wants.IsEmpty && offers.Pipeline.Running.Count == 0;
+        wants = isHope
+            ? offers.Speculative.Take(
+                topic.Logs, options.Sizes.PageEntriesMax, log => MayAsk(log, false))
+            : wants;
+        return wants.IsEmpty
+            ? null
+            : new(++_request, wants, now.Elapsed) { IsHope = isHope, IsBacklog = isBacklog };
+    }
+
+    private void Send(
+        Link link, PeerOffers offers, PendingPull pull, ClockReading now, Outbox outbox)
+    {
+        var timeout = options.Times.PullTimeout;
+        outbox.Count(Counter.PullsSent);
+        outbox.Send(link, new GossipMessage.PullRequest(topic.Id, pull.Number, pull.Wants));
+        outbox.After(timeout, new Signal.PullExpired(topic.Id, link, pull.Number));
+        if (pull is { IsHope: false, IsBacklog: false } && offers.Pipeline.Running.Count == 0
+            && pull.Wants.Sum(want => want.Entries.Slots) <= PendingPull.SmallMax
+            && PatienceOf(offers, pull.Wants, now) is var patience && patience < timeout)
+        {
+            pull.LateAt = now.Elapsed + patience;
+            outbox.After(patience, new Signal.PullDue(topic.Id));
+        }
+
+        pull.Due = now.Elapsed + timeout;
+        offers.Pipeline.Add(pull);
     }
 
     /// <summary>
@@ -245,26 +278,28 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
     private TimeSpan PatienceOf(
         PeerOffers offers, ImmutableArray<WantedEntries> wants, ClockReading now)
     {
-        var overdue = Array.FindAll(_offers, o => o.IsOverdue(now.Elapsed));
+        var overdue = _offers.SelectMany(o => o.Pipeline.Running)
+            .Where(pull => pull.IsOverdue(now.Elapsed)).ToArray();
         var late = overdue.Length == 0
             ? 0
-            : wants.Max(want => overdue.Count(o => o.Running!.Overlaps([want])));
-        late = Math.Max(0, late - (topic.RecentEntryBytes <= CheapBytesMax ? CheapLateMax : 0));
-        var patience = offers.Patience * (1 << Math.Min(2 * late, PatienceShiftMax));
-        return patience < options.Times.PullTimeout ? patience : options.Times.PullTimeout;
+            : wants.Max(want => overdue.Count(pull => pull.Overlaps([want])));
+        late = Math.Max(0, late - (AreEntriesCheap ? CheapLateMax : 0));
+        return FirstPatience(offers.RoundTrip) * (1 << Math.Min(2 * late, PatienceShiftMax));
     }
 
-    /// <summary>Ends and returns the request with this number; null when none runs.</summary>
-    public PendingPull? Finish(Link link, long number)
+    /// <summary>
+    /// Two round trips, within bounds, since a peer can pretend to be far away. For entries that
+    /// may be large, a distant peer gets the time in which the first packet of its answer arrives.
+    /// </summary>
+    private TimeSpan FirstPatience(TimeSpan roundTrip)
     {
-        if (!_sources.TryGetValue(link, out var offers)
-            || offers.Running is not { } pull || pull.Number != number)
-        {
-            return null;
-        }
-
-        offers.Running = null;
-        return pull;
+        var (least, most) = (options.Times.PullGrace, 4 * options.Times.PullGrace);
+        var longest = options.Times.PullTimeout / 2;
+        return roundTrip < least / 2 ? least
+            : roundTrip <= most / 2 ? 2 * roundTrip
+            : AreEntriesCheap || longest < most ? most
+            : roundTrip < longest / 3 ? 3 * roundTrip
+            : longest;
     }
 
     /// <summary>Requests again what the answer to a speculative request had no room for.</summary>
@@ -286,10 +321,16 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
             offers.Announced.Clear();
             offers.Proofs.Clear();
             offers.Probes.Clear();
+            foreach (var pull in offers.Pipeline.Running)
+            {
+                pull.IsExcused = true;
+            }
         }
     }
 
-    private ImmutableArray<WantedEntries> WantsOf(PeerOffers offers, RequestedSlots requested)
+    /// <summary>The next request to a peer, and whether it offers more than that.</summary>
+    private (ImmutableArray<WantedEntries> Wants, bool IsBacklog) WantsOf(
+        PeerOffers offers, RequestedSlots requested)
     {
         var wants = ImmutableArray.CreateBuilder<WantedEntries>();
         var isPolicyFirst = LacksPolicy(offers);
@@ -333,8 +374,9 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
             }
         }
 
-        wants.AddRange(Share(lacking, options.Sizes.PageEntriesMax));
-        return wants.DrainToImmutable();
+        var room = offers.Pipeline.PageEntries;
+        wants.AddRange(Share(lacking, room));
+        return (wants.DrainToImmutable(), lacking.Sum(log => log.Slots.Slots) > room);
     }
 
     /// <summary>

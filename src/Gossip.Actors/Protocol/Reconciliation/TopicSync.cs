@@ -47,11 +47,11 @@ internal sealed class TopicSync(
                 refetch.Take(said.Entries, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
-            case Signal.Received(var link, _, GossipMessage.PullResponse said, var bytes):
-                TakeResponse(link, said, bytes, now, outbox);
+            case Signal.Received { Message: GossipMessage.PullResponse said } received:
+                TakeResponse(received, said, now, outbox);
                 break;
-            case Signal.PullExpired(_, var link, var request):
-                Expire(link, request, now, outbox);
+            case Signal.PullExpired expired:
+                Expire(expired, now, outbox);
                 break;
             case Signal.Subscribed subscribed:
                 Note(subscribed, now, outbox);
@@ -80,7 +80,7 @@ internal sealed class TopicSync(
         if (isSubscribed)
         {
             _subscribers[link] = did;
-            Pulls.Add(link, subscribed.RoundTrip);
+            Pulls.Add(subscribed);
             _unavailable.Meet(link, Pulls);
 
             // After a restart nothing else tells of the gaps that were there before.
@@ -177,21 +177,28 @@ internal sealed class TopicSync(
     }
 
     private void TakeResponse(
-        Link link, GossipMessage.PullResponse said, int bytes, ClockReading now, Outbox outbox)
+        Signal.Received received, GossipMessage.PullResponse said, ClockReading now, Outbox outbox)
     {
-        if (Pulls.Finish(link, said.Request) is not { } pull)
+        var (link, bytes) = (received.Link, received.Bytes);
+        var pipeline = Pulls.PipelineOf(link);
+        var pull = pipeline?.Finish(said.Request, now.Elapsed);
+        if (pipeline is null || (pull is null && !pipeline.TakeLate(said.Request)))
         {
             outbox.Refuse(RefusalCode.MessageUnexpected, $"{link}: an answer nobody asked for");
             outbox.Add(new Effect.Credit(link, bytes));
             return;
         }
 
+        pipeline.Measure(said.Entries, received.PageBytes);
         ingest.TakeHeaders(link, said.Headers, outbox);
         var before = topic.Next.Entries.Count;
         ingest.Take(link, said.Entries, said.Proofs, bytes, outbox);
         lanes.Take(link, [.. topic.Next.Entries.Skip(before)], now, outbox);
         Assess(link, pull, said, outbox);
-        AcceptPolicyEnds(link, pull, said, outbox);
+        if (pull is not null)
+        {
+            AcceptPolicyEnds(link, pull, said, outbox);
+        }
     }
 
     /// <summary>
@@ -219,23 +226,29 @@ internal sealed class TopicSync(
 
     /// <summary>
     /// Drops the peer's offers, until it repeats them, when an answer brought nothing that we could
-    /// store. Answers to speculative requests are not judged.
+    /// store. Answers to speculative requests are not judged. The request is null if it has
+    /// expired, which was held against the peer already.
     /// </summary>
     private void Assess(
-        Link link, PendingPull pull, GossipMessage.PullResponse said, Outbox outbox)
+        Link link, PendingPull? pull, GossipMessage.PullResponse said, Outbox outbox)
     {
-        if (pull.IsHope)
+        if (pull is { IsHope: true })
         {
             Pulls.Renew(link, pull, said.Entries);
             return;
         }
 
-        if (!topic.Name.IsPublic && pull.Wants.All(want => want.WantsProof))
+        if (!topic.Name.IsPublic && pull?.Wants.All(want => want.WantsProof) == true)
         {
             return; // The end that a policy gives a log has no proof.
         }
 
         var isUseful = !said.Headers.IsEmpty || !said.Proofs.IsEmpty || said.Entries.Any(IsHeld);
+        if (!isUseful && pull is null or { IsExcused: true })
+        {
+            return;
+        }
+
         outbox.Answered(link, said, isUseful);
         if (!isUseful)
         {
@@ -243,14 +256,26 @@ internal sealed class TopicSync(
         }
     }
 
-    private void Expire(Link link, long number, ClockReading now, Outbox outbox)
+    private void Expire(Signal.PullExpired timer, ClockReading now, Outbox outbox)
     {
-        var pull = Pulls.Finish(link, number);
-        if (pull is { IsHope: true })
+        var (_, link, number) = timer;
+        if (Pulls.PipelineOf(link) is not { } pipeline || pipeline.Find(number) is not { } pull)
+        {
+            return;
+        }
+
+        if (now.Elapsed < pull.Due)
+        {
+            outbox.After(pull.Due - now.Elapsed, timer);
+            return;
+        }
+
+        pipeline.Expire(pull);
+        if (pull.IsHope)
         {
             Pulls.Retry(link, pull);
         }
-        else if (pull is not null)
+        else if (!pull.IsExcused)
         {
             Pulls.Distrust(link); // Others are asked first, whoever was slow.
             if (!LocalHealth.WasHeldUp(pull.Due, now.Elapsed))
@@ -298,6 +323,7 @@ internal sealed class TopicSync(
             link, topic.Id, said.Request, wants.DrainToImmutable(), proofs.DrainToImmutable())
         {
             Revocations = InTurn(revocations.DrainToImmutable()),
+            BytesMax = said.BytesMax,
         });
     }
 

@@ -244,6 +244,9 @@ public sealed class TopicReplica : IStateMachine
                 _lanes.Hear(signal, now, outbox);
                 _sync.Hear(signal, now, outbox);
                 break;
+            case Signal.PullDelayed(_, var link, var request):
+                _sync.Pulls.Delay(link, request, now);
+                break;
             case Signal.QuotaChecked(_, var isExceeded):
                 _policy.FollowQuota(isExceeded, outbox);
                 break;

@@ -12,6 +12,7 @@ internal static class Handshake
         self.ListenAddress, options.Sizes.FrameBytesMax)
         {
             TakesCompressed = options.Compression != Compression.Off,
+            LimitsPages = true,
             TakesMaskedHashes = true,
             TakesKeyedRounds = true,
             ComparesErasures = true,

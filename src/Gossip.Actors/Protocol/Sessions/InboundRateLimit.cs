@@ -8,17 +8,24 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimiter)
 {
-    private readonly Dictionary<(TopicId, long), (long Request, long Items)> _asked = [];
+    private readonly Dictionary<TopicId, List<(long Request, long Items)>> _asked = [];
 
-    /// <summary>
-    /// Records a request that is sent. One pull runs per topic and link: the newest is the one to
-    /// be answered.
-    /// </summary>
+    /// <summary>Records a request that is sent. Only the newest of each topic are kept.</summary>
     public void Note(GossipMessage message)
     {
         if (message is GossipMessage.PullRequest(var topic, var request, var wants))
         {
-            _asked[KeyOf(topic, request)] = (request, wants.Sum(ItemsOf));
+            if (!_asked.TryGetValue(topic, out var asked))
+            {
+                _asked[topic] = asked = [];
+            }
+
+            asked.RemoveAll(earlier => earlier.Request == request);
+            asked.Add((request, wants.Sum(ItemsOf)));
+            if (asked.Count > PullPipeline.AnswerableMax)
+            {
+                asked.RemoveAt(0);
+            }
         }
     }
 
@@ -67,18 +74,21 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
     public bool MaySubscribe(ClockReading now, Outbox outbox) =>
         Take(LimitKind.PeerSubscriptions, 1, now, outbox) == 1;
 
-    /// <summary>Damaged entries and erased headers are fetched beside that one pull.</summary>
-    private static (TopicId, long) KeyOf(TopicId topic, long request) =>
-        (topic, request is EntryRefetch.Request or ErasedHeaderSearch.Request ? request : 0);
-
     private static long ItemsOf(WantedEntries want) =>
         want.Entries.Slots + want.Headers.Length + (want.WantsProof ? 1 : 0);
 
-    private bool IsAnswer(GossipMessage.PullResponse said) =>
-        _asked.TryGetValue(KeyOf(said.Topic, said.Request), out var asked)
-        && asked.Request == said.Request
-        && _asked.Remove(KeyOf(said.Topic, said.Request))
-        && said.Entries.Length + said.Headers.Length + said.Proofs.Length <= asked.Items;
+    private bool IsAnswer(GossipMessage.PullResponse said)
+    {
+        if (!_asked.TryGetValue(said.Topic, out var asked)
+            || asked.FindIndex(pull => pull.Request == said.Request) is not (>= 0 and var index))
+        {
+            return false;
+        }
+
+        var items = asked[index].Items;
+        asked.RemoveAt(index);
+        return said.Entries.Length + said.Headers.Length + said.Proofs.Length <= items;
+    }
 
     /// <summary>Clips to the limits; the first ones stay, which leave no gaps.</summary>
     private (ImmutableArray<Entry> Entries, ImmutableArray<ClosureProof> Proofs) Cut(

@@ -27,6 +27,8 @@ public sealed class PeerSession(
     private State _state = new State.Greeting();
     private ulong _pings;
 
+    private LinkMonitor Monitor => field ??= new(link, options, Say);
+
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
         switch (signal)
@@ -38,6 +40,18 @@ public sealed class PeerSession(
                 _liveness.Hear(now.Elapsed);
                 Read(frame, now, outbox);
                 break;
+            case Signal.FramePart(_, var bytes) when _state is State.Established:
+                if (Monitor.TakePart(bytes, now, outbox))
+                {
+                    _liveness.Hear(now.Elapsed);
+                }
+
+                break;
+            case Signal.LinkCheckDue when _state is State.Established:
+                Monitor.Check(now, outbox);
+                break;
+            case Signal.FramePart or Signal.LinkCheckDue:
+                break;
             case Signal.Send(_, GossipMessage.Goodbye(var code, var reason)):
                 Part(code, reason, outbox);
                 break;
@@ -45,7 +59,7 @@ public sealed class PeerSession(
                 Ask(query, outbox);
                 break;
             case Signal.Send(_, var message):
-                Say(message, outbox);
+                Monitor.Send(message, now, outbox);
                 break;
             case Signal.TopicCarried carried:
                 Carry(carried, outbox);
@@ -90,7 +104,14 @@ public sealed class PeerSession(
         }
 
         var names = (_state as State.Established)?.Names;
-        switch (MessageCodec.Decode(frame.Bytes, names, options))
+        var decoded = MessageCodec.Decode(frame.Bytes, names, options);
+        if (_state is State.Established)
+        {
+            Monitor.TakeFrame(
+                frame.Bytes.Length, (decoded as DecodeResult.Read)?.Message, now, outbox);
+        }
+
+        switch (decoded)
         {
             case DecodeResult.Read(var message, var dropped):
                 dropped.ToList().ForEach(outbox.Add);
@@ -119,7 +140,10 @@ public sealed class PeerSession(
                 or GossipMessage.ErasureRequest or GossipMessage.ErasureResponse
                 or GossipMessage.PeersRequest or GossipMessage.PeersResponse):
                 // The receiver of this signal returns the credit.
-                outbox.Tell(new Signal.Received(link, established.Peer.Did, message, bytes));
+                outbox.Tell(new Signal.Received(link, established.Peer.Did, message, bytes)
+                {
+                    PageBytes = message is GossipMessage.PullResponse ? Monitor.PageBytes : 0,
+                });
                 return;
             case (State.Established, GossipMessage.PolicyOffer offer) when _topics.Takes(offer):
                 outbox.Tell(new Signal.Received(link, proven, offer, bytes));
@@ -200,6 +224,7 @@ public sealed class PeerSession(
         _encoder.Heed(hello);
         _topics.TakesKeyedRounds = hello.TakesKeyedRounds;
         _topics.ComparesErasures = hello.ComparesErasures;
+        _topics.IgnoresPageLimit = !hello.LimitsPages;
         _topics.Locality = new(self.IsInRegion(hello.Region), isMember);
         _topics.TracesEntries = hello.TracesEntries;
         outbox.Tell(new Signal.PeerUp(link, peer));
@@ -219,6 +244,7 @@ public sealed class PeerSession(
         State.Established established, TopicToken token, ClockReading now, Outbox outbox)
     {
         _topics.RoundTrip ??= _liveness.SinceOpened(now.Elapsed);
+        Monitor.AddRoundTrip(_topics.RoundTrip.Value);
         if (!_topics.Hear(token, established.Names, outbox))
         {
             outbox.Add(new Effect.RecordLimitReached(

@@ -33,6 +33,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <summary>Whether the peer compares erasures in rounds.</summary>
     public bool ComparesErasures { get; set; }
 
+    /// <inheritdoc cref="Signal.Subscribed.IgnoresPageLimit"/>
+    public bool IgnoresPageLimit { get; set; }
+
     /// <summary>Where the peer is.</summary>
     public PeerLocality Locality { get; set; }
 
@@ -245,6 +248,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         {
             TakesKeyedRounds = TakesKeyedRounds,
             ComparesErasures = ComparesErasures,
+            IgnoresPageLimit = IgnoresPageLimit,
             IsOutbound = isOutbound,
             RoundTrip = RoundTrip ?? TimeSpan.MaxValue,
         });

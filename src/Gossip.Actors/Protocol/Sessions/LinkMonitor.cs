@@ -1,0 +1,134 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Adapts a session to the speed of its link. It sees all messages in both directions, paces pull
+/// requests, and tells topics and rounds when an answer is late only because the link is slow.
+/// </summary>
+internal sealed class LinkMonitor(
+    Link link, GossipOptions options, Action<GossipMessage, Outbox> send)
+{
+    private readonly LinkProgress _progress = new(link, options.Times, send);
+    private readonly PullPacer _pulls = new(link, options, send);
+
+    /// <summary>When this node began a round that the peer has not ended; otherwise null.</summary>
+    private TimeSpan? _roundBegan;
+
+    /// <summary>When entries were last pulled in either direction.</summary>
+    private TimeSpan? _lastPage;
+    private TimeSpan? _checkDue;
+
+    /// <inheritdoc cref="PullWindow.PageBytes"/>
+    public int PageBytes => _pulls.Window.PageBytes;
+
+    public void AddRoundTrip(TimeSpan sample) => _pulls.Window.AddRoundTrip(sample);
+
+    /// <summary>Sends a message; a pull request may have to wait for the window.</summary>
+    public void Send(GossipMessage message, ClockReading now, Outbox outbox)
+    {
+        switch (message)
+        {
+            // The two highest numbers belong to repairs that have no deadline to renew.
+            case GossipMessage.PullRequest { Request: < ErasedHeaderSearch.Request } request:
+                _pulls.Add(request, now, outbox);
+                CheckIn(_progress.CheckInterval, now, outbox);
+                return;
+            case GossipMessage.AntiEntropy { IsInitiator: true, Step: RoundStep.Summary }:
+                _roundBegan = now.Elapsed;
+                break;
+            case GossipMessage.PullResponse { Entries.IsEmpty: false }:
+                _lastPage = now.Elapsed;
+                break;
+        }
+
+        send(message, outbox);
+    }
+
+    /// <summary>Takes a part of a frame, and returns whether the link is above the floor.</summary>
+    public bool TakePart(int bytes, ClockReading now, Outbox outbox)
+    {
+        var isStep = _progress.AddPart(bytes, now, outbox);
+        if (_pulls.HasSent)
+        {
+            CheckIn(_progress.FrameTime, now, outbox);
+        }
+
+        WatchRound(now, outbox);
+        return isStep;
+    }
+
+    /// <summary>Takes a complete frame, with its message unless it was refused.</summary>
+    public void TakeFrame(int length, GossipMessage? message, ClockReading now, Outbox outbox)
+    {
+        _progress.AddFrame(length, now, outbox);
+        switch (message)
+        {
+            case GossipMessage.PullResponse answer:
+                _lastPage = answer.Entries.IsEmpty ? _lastPage : now.Elapsed;
+                _pulls.TakeAnswer(answer, now, outbox);
+                break;
+            case GossipMessage.Pong(LinkProgress.ReceiptToken):
+                _progress.TakeReceipt(now.Elapsed, outbox);
+                break;
+            case GossipMessage.Pong(LinkProgress.ProbeToken) when _progress.Probed is { } probed:
+                _progress.TakeProbeAnswer(now.Elapsed);
+                _pulls.TakeProbeAnswer(probed, now, outbox);
+                break;
+            case GossipMessage.AntiEntropy(_, false, RoundStep.Equal or RoundStep.Closing, _, _):
+                _roundBegan = null;
+                break;
+        }
+
+        WatchRound(now, outbox);
+    }
+
+    /// <summary>Handles <see cref="Signal.LinkCheckDue"/>.</summary>
+    public void Check(ClockReading now, Outbox outbox)
+    {
+        if (_checkDue is null || now.Elapsed < _checkDue)
+        {
+            return; // An earlier check has replaced this one.
+        }
+
+        _checkDue = null;
+        var earlier = now.Elapsed - _progress.CheckInterval;
+        var isMoving = _progress.IsMoving(now.Elapsed);
+        var isRoundWaiting = _roundBegan <= earlier;
+        var isRepairing = _lastPage > now.Elapsed - 2 * _progress.CheckInterval;
+        if (isRoundWaiting && isMoving && (isRepairing || _progress.IsBackedUp(now.Elapsed)))
+        {
+            outbox.Tell(new Signal.RoundDelayed(link));
+        }
+
+        _pulls.Check(_progress, now, outbox);
+        if ((isMoving || _pulls.HasQueued)
+            && ((isRoundWaiting && !isRepairing) || _pulls.HasWaitedSince(earlier)))
+        {
+            _progress.Probe(now, outbox);
+        }
+
+        if (_pulls.HasSent)
+        {
+            CheckIn(_progress.CheckInterval, now, outbox);
+        }
+
+        WatchRound(now, outbox);
+    }
+
+    /// <summary>Rounds on an idle link need no timer, so it is set only while bytes move.</summary>
+    private void WatchRound(ClockReading now, Outbox outbox)
+    {
+        if (_roundBegan is not null && _progress.IsMoving(now.Elapsed))
+        {
+            CheckIn(_progress.CheckInterval, now, outbox);
+        }
+    }
+
+    private void CheckIn(TimeSpan delay, ClockReading now, Outbox outbox)
+    {
+        if (_checkDue is null || now.Elapsed + delay < _checkDue)
+        {
+            _checkDue = now.Elapsed + delay;
+            outbox.After(delay, new Signal.LinkCheckDue(link));
+        }
+    }
+}

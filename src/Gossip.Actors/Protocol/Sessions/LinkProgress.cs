@@ -1,0 +1,113 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Tracks whether a link moves bytes, and whether messages are waiting in it. Only both together
+/// explain a missing answer: on a link that is busy but fast, the answer was lost or withheld.
+/// </summary>
+internal sealed class LinkProgress(
+    Link link, GossipTimeoutOptions times, Action<GossipMessage, Outbox> send)
+{
+    /// <summary>
+    /// Token of a pong that answers no ping. It tells the peer that its bytes are arriving, which
+    /// the peer cannot find out by a ping, because the ping would wait behind those bytes.
+    /// </summary>
+    public const ulong ReceiptToken = 0;
+
+    /// <summary>Token of the ping that tests whether messages are waiting in the link.</summary>
+    public const ulong ProbeToken = ulong.MaxValue;
+
+    /// <summary>Time between receipts: two fit into the shortest default deadline.</summary>
+    private static readonly TimeSpan ReceiptInterval = TimeSpan.FromSeconds(2);
+
+    private readonly RateFloor _floor = new();
+    private TimeSpan? _lastStep;
+    private TimeSpan? _frameBegan;
+    private int _frameBytes;
+    private TimeSpan _nextReceipt;
+    private TimeSpan _nextProbe;
+
+    /// <summary>When the unanswered probe was sent; null if there is none.</summary>
+    public TimeSpan? Probed { get; private set; }
+
+    /// <summary>Time between two checks of the link while an answer is awaited.</summary>
+    public TimeSpan CheckInterval => times.PullTimeout / 5;
+
+    /// <summary>
+    /// Time after which an incomplete frame shows that the link is slow. It is shorter than the
+    /// wait before another peer is asked for the same entries.
+    /// </summary>
+    public TimeSpan FrameTime => times.PullGrace / 2;
+
+    /// <summary>Whether bytes have recently moved in either direction, above the floor.</summary>
+    public bool IsMoving(TimeSpan now) => now - _lastStep < times.PullTimeout;
+
+    /// <summary>Whether a frame is still arriving, or a probe is waiting behind data.</summary>
+    public bool IsBackedUp(TimeSpan now) =>
+        now - _frameBegan >= FrameTime || now - Probed >= CheckInterval;
+
+    /// <summary>Counts a part of a frame, and returns whether that is a step of progress.</summary>
+    public bool AddPart(int bytes, ClockReading now, Outbox outbox)
+    {
+        _frameBegan ??= now.Elapsed;
+        _frameBytes = (int)Math.Min((long)_frameBytes + bytes, int.MaxValue);
+        return Add(bytes, now, outbox);
+    }
+
+    /// <summary>Counts what <see cref="AddPart"/> has not counted of a complete frame.</summary>
+    public bool AddFrame(int length, ClockReading now, Outbox outbox)
+    {
+        var rest = Math.Max(0, length - _frameBytes);
+        (_frameBegan, _frameBytes) = (null, 0);
+        return Add(rest, now, outbox);
+    }
+
+    /// <summary>Records that the peer is receiving what this node has sent.</summary>
+    public void TakeReceipt(TimeSpan now, Outbox outbox)
+    {
+        _lastStep = now;
+        outbox.Add(new Effect.ExtendSendDeadlines(link));
+    }
+
+    /// <summary>Sends a probe, unless the state of the link was known a moment ago.</summary>
+    public void Probe(ClockReading now, Outbox outbox)
+    {
+        if (IsBackedUp(now.Elapsed))
+        {
+            PostponeProbe(now.Elapsed);
+        }
+        else if (Probed is null && now.Elapsed >= _nextProbe)
+        {
+            Probed = now.Elapsed;
+            send(new GossipMessage.Ping(ProbeToken), outbox);
+        }
+    }
+
+    public void TakeProbeAnswer(TimeSpan now)
+    {
+        Probed = null;
+        PostponeProbe(now);
+    }
+
+    /// <summary>A probe every second would take a tenth of a link of 32 kbit/s.</summary>
+    private void PostponeProbe(TimeSpan now) => _nextProbe = now + 1.5 * CheckInterval;
+
+    private bool Add(int bytes, ClockReading now, Outbox outbox)
+    {
+        if (!_floor.Add(bytes, now.Elapsed))
+        {
+            return false;
+        }
+
+        _lastStep = now.Elapsed;
+        if (now.Elapsed >= _nextReceipt)
+        {
+            _nextReceipt = now.Elapsed + ReceiptInterval;
+            send(new GossipMessage.Pong(ReceiptToken), outbox);
+
+            // The peer's own receipts may be waiting behind the bytes that are arriving.
+            outbox.Add(new Effect.ExtendSendDeadlines(link));
+        }
+
+        return true;
+    }
+}
