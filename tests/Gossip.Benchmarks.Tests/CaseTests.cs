@@ -11,6 +11,9 @@ public sealed class CaseTests
         "payloads_per_second cpu_seconds_per_1000_deliveries wire_bytes_per_delivery lost")]
     [InlineData("disseminate --rate 100", "copies_mean hops_p99 p50_ms p99_ms max_ms lost")]
     [InlineData("catch-up --count 50", "entries seconds wire_bytes payload_bytes cpu_seconds")]
+    [InlineData(
+        "slow-link --count 20 --kbit 2000 --round-trip 10",
+        "seconds wire_bytes ratio other_topic_ms copies disconnects")]
     [InlineData("restart --count 3000", "entries seconds memory_bytes")]
     [InlineData("verify --count 3000", "entries damaged seconds cpu_seconds memory_bytes_max")]
     [InlineData("repair --count 2000", "entries differences seconds metadata_bytes_max")]

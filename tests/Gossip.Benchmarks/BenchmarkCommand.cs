@@ -14,6 +14,7 @@ internal static class BenchmarkCommand
         ["latency"] = () => new Latency("latency", "w2"),
         ["disseminate"] = () => new Latency("disseminate", "w3"),
         ["catch-up"] = () => new CatchUp(),
+        ["slow-link"] = () => new SlowLink(),
         ["restart"] = () => new Restart(),
         ["many-logs"] = () => new ManyLogs(),
         ["idle"] = () => new Idle(),
@@ -66,6 +67,18 @@ internal static class BenchmarkCommand
     {
         Description = "latency, disseminate: payloads a second.",
         DefaultValueFactory = _ => 200,
+    };
+
+    private static readonly Option<int> Kilobits = new("--kbit")
+    {
+        Description = "slow-link: the rate of the link in each direction, in kbit/s.",
+        DefaultValueFactory = _ => 256,
+    };
+
+    private static readonly Option<int> RoundTrip = new("--round-trip")
+    {
+        Description = "slow-link: the round trip of the link, in milliseconds.",
+        DefaultValueFactory = _ => 600,
     };
 
     private static readonly Option<int?> Count = new("--count")
@@ -126,8 +139,15 @@ internal static class BenchmarkCommand
         var root = new RootCommand("Measures nodes in processes of their own.")
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
-            Publishers, Profile, PeersFolder, Against, Data, PictureFile, Json,
+            Publishers, Profile, PeersFolder, Against, Data, PictureFile, Json, Kilobits, RoundTrip,
         };
+        root.Validators.Add(result =>
+        {
+            if (result.GetResult(Kilobits)?.Tokens is [{ Value: ['-' or '0', ..] }])
+            {
+                result.AddError("--kbit takes a rate above 0.");
+            }
+        });
         Case.AcceptOnlyFromAmong([.. Cases.Keys]);
         PictureFile.Validators.Add(result =>
         {
@@ -190,6 +210,8 @@ internal static class BenchmarkCommand
         Rate = result.GetValue(Case) == "budgets" && result.GetResult(Rate) is { Implicit: true }
             ? Budgets.RateUnlessSaid
             : result.GetValue(Rate),
+        Kilobits = result.GetValue(Kilobits),
+        RoundTrip = TimeSpan.FromMilliseconds(result.GetValue(RoundTrip)),
         Count = result.GetValue(Count),
         Concurrency = result.GetValue(Concurrency),
         IsOneByOne = result.GetValue(OneByOne),

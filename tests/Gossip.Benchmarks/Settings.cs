@@ -24,6 +24,12 @@ internal sealed record Settings
     /// <summary>Payloads a second, where a case has a rate.</summary>
     public required int Rate { get; init; }
 
+    /// <summary>The rate of a shaped link in each direction, in kbit/s.</summary>
+    public required int Kilobits { get; init; }
+
+    /// <summary>The round trip of a shaped link.</summary>
+    public required TimeSpan RoundTrip { get; init; }
+
     /// <summary>Payloads or entries; null leaves it to the case.</summary>
     public required int? Count { get; init; }
 

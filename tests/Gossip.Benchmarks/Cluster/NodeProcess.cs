@@ -22,6 +22,9 @@ internal sealed class NodeProcess : IDisposable
 
     public string Address { get; private set; } = "";
 
+    /// <summary>The <see cref="ShapingProxy"/> in front of the node; null for none.</summary>
+    public string? ProxyAddress { get; set; }
+
     /// <summary>From the launch of the process to a node that is ready.</summary>
     public double ReadySeconds { get; private set; }
 
@@ -55,6 +58,7 @@ internal sealed class NodeProcess : IDisposable
             ["phase"] = phase,
             ["after"] = after,
             ["overlay"] = isOverlay,
+            ["proxy"] = ProxyAddress,
         });
         Address = ready["address"]!.GetValue<string>();
         ReadySeconds = TimeProvider.System.GetElapsedTime(_launched).TotalSeconds;

@@ -22,6 +22,7 @@ internal sealed class NodeWorker : WorkerLoop
     private CancellationTokenSource _stop = new();
     private GossipNode? _node;
     private HopCounter? _hops;
+    private LinkObserver? _observer;
     private Task<JsonObject>? _repair;
 
     protected override async Task<JsonObject> AnswerAsync(string what, JsonObject question) =>
@@ -33,6 +34,8 @@ internal sealed class NodeWorker : WorkerLoop
                     [.. (await _hops!.CountAsync(_stop.Token)).Select(h => (JsonNode)h)]),
             },
             "status" => Status(),
+            "publish-other" => await _observer!.PublishAsync(_stop.Token),
+            "observed" => _observer!.Report(),
             "topic" => await TopicAsync(),
             "verify" => await VerifyAsync(),
             "repair" => _repair is { IsCompleted: true } ? await _repair : [],
@@ -64,12 +67,19 @@ internal sealed class NodeWorker : WorkerLoop
             };
         }
 
+        var proxy = question["proxy"]?.GetValue<string>();
+        if (proxy is not null)
+        {
+            options = options with { Advertise = proxy, Topics = [Topic, LinkObserver.Topic] };
+        }
+
         StartupProfile.Begin(options.DataDirectory);
         _node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, _stop.Token);
         _hops = new(_node);
+        _observer = proxy is null ? null : new(_node, _stop.Token);
         _repair = RepairAsync(_node.WatchAsync(_stop.Token));
-        var topic = (await _node.TopicsAsync(_stop.Token)).Single();
+        var topic = (await _node.TopicsAsync(_stop.Token)).Single(t => t.Name == Topic);
         // A node that was away may have caught up by now: then the caller says where to begin.
         var after = question["after"]?.GetValue<long>() ?? topic.Position;
         Receiver.Arm(question["phase"]!.GetValue<int>());
@@ -108,7 +118,7 @@ internal sealed class NodeWorker : WorkerLoop
 
     private async Task<JsonObject> TopicAsync()
     {
-        var topic = (await _node!.TopicsAsync(_stop.Token)).Single();
+        var topic = (await _node!.TopicsAsync(_stop.Token)).Single(t => t.Name == Topic);
         return new()
         {
             ["entries"] = topic.Statistics.Entries,

@@ -1,0 +1,55 @@
+using System.Text.Json.Nodes;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Benchmarks.Worker;
+
+/// <summary>
+/// Observes what a catch-up does to the rest of a node: it counts lost peers, and times a message
+/// on a second topic.
+/// </summary>
+internal sealed class LinkObserver
+{
+    public static readonly TopicName Topic = new("other");
+
+    private readonly GossipNode _node;
+    private readonly Receiver _receiver = new();
+    private int _disconnects;
+
+    public LinkObserver(GossipNode node, CancellationToken stop)
+    {
+        _node = node;
+        _ = CountAsync(node.WatchAsync(stop));
+        _ = FollowAsync(stop);
+    }
+
+    public async Task<JsonObject> PublishAsync(CancellationToken stop)
+    {
+        var sample = new Sample(0, 0, 0, TimeProvider.System.GetTimestamp());
+        await _node.PublishAsync(Topic, sample.ToBytes(Sample.BytesMin), stop);
+        return [];
+    }
+
+    public JsonObject Report()
+    {
+        var report = _receiver.Latencies();
+        report["disconnects"] = Volatile.Read(ref _disconnects);
+        return report;
+    }
+
+    private async Task CountAsync(IAsyncEnumerable<NodeEvent> events)
+    {
+        await foreach (var happened in events)
+        {
+            Interlocked.Add(ref _disconnects, happened is NodeEvent.PeerRemoved ? 1 : 0);
+        }
+    }
+
+    private async Task FollowAsync(CancellationToken stop)
+    {
+        await foreach (var delivered in _node.SubscribeAsync(Topic, 0, stop))
+        {
+            _receiver.Take(delivered.Entry.Payloads.AsSpan(), payload => payload.Data);
+        }
+    }
+}
