@@ -218,6 +218,9 @@ public abstract record Signal
     /// <summary>From a session: a pull is waiting for a link that is slow but moving.</summary>
     internal sealed record PullDelayed(TopicId Topic, Link Link, long Request) : Signal;
 
+    /// <summary>From a session: an erasure request is waiting for such a link.</summary>
+    internal sealed record ErasurePullDelayed(TopicId Topic, Link Link) : Signal;
+
     /// <summary>From a session: the round that this node began is waiting for data.</summary>
     internal sealed record RoundDelayed(Link Link) : Signal;
 

@@ -37,6 +37,27 @@ public sealed class ErasureRepairTests
     }
 
     [Fact]
+    [Row("G19")]
+    public void Erasures_cross_a_link_of_32_kbits_once()
+    {
+        Relay.Crash();
+        var secrets = EraseWhileAway(200);
+        Away.Options = Away.Options with { Times = new() };
+        Author.Options = Author.Options with { Times = new() };
+        Author.Crash();
+        _cluster.Faults = Faults.None with { BytesPerSecond = 4000 };
+        var sent = 0;
+        _cluster.Watch.Said += (_, _, said) =>
+            sent += (said as GossipMessage.ErasureResponse)?.Tombstones.Length ?? 0;
+
+        Author.Start();
+        Away.Start();
+
+        Assert.True(_cluster.RunUntil(5 * Patience, () => Away.Find(secrets[^1].Id)!.IsErased));
+        Assert.Equal(200, sent);
+    }
+
+    [Fact]
     public void A_node_that_never_held_the_entry_passes_its_erasure_on()
     {
         Relay.Crash();

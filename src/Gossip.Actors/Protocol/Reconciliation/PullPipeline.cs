@@ -16,7 +16,7 @@ internal sealed class PullPipeline(GossipOptions options, bool ignoresPageLimit)
     /// Pull timeouts after which a request expires although the link keeps moving. By default that
     /// is an hour, in which the largest frame arrives at the <see cref="RateFloor"/>.
     /// </summary>
-    private const int TimeoutsMax = 720;
+    public const int TimeoutsMax = 720;
 
     /// <summary>
     /// Pull timeouts for which a slow peer is the only one asked for its slots. By default that is

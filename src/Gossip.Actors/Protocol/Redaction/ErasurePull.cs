@@ -19,6 +19,7 @@ internal sealed class ErasurePull(
     private GossipMessage.ErasureRequest? _asked;
     private PendingCommit? _awaited;
     private long _loading;
+    private TimeSpan _askedAt;
     private TimeSpan _due;
     private int _tries;
 
@@ -101,6 +102,17 @@ internal sealed class ErasurePull(
         }
     }
 
+    /// <summary>Restarts the deadline of a request that a slow link has delayed.</summary>
+    public void Delay(ClockReading now, Outbox outbox)
+    {
+        if (_asked is not null && now.Elapsed + timeout > _due
+            && now.Elapsed - _askedAt < PullPipeline.TimeoutsMax * timeout)
+        {
+            _due = now.Elapsed + timeout;
+            outbox.After(timeout, new Signal.PullDue(topic.Id));
+        }
+    }
+
     private void TakeLogs(ImmutableArray<ErasedLog> logs, bool hasMore, LogId? after)
     {
         _listedUpTo = hasMore && logs is [.., var last] && last.Log.CompareTo(after) > 0
@@ -176,7 +188,7 @@ internal sealed class ErasurePull(
 
     private void Ask(GossipMessage.ErasureRequest request, ClockReading now, Outbox outbox)
     {
-        (_asked, _tries) = (request, 0);
+        (_asked, _askedAt, _tries) = (request, now.Elapsed, 0);
         Send(now, outbox);
     }
 

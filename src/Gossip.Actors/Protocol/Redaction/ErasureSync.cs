@@ -64,6 +64,10 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
         }
     }
 
+    /// <summary>Called while a slow link delays the answer to an erasure request.</summary>
+    public void Delay(Link link, ClockReading now, Outbox outbox) =>
+        _peers.GetValueOrDefault(link)?.Pull?.Delay(now, outbox);
+
     /// <summary>Called when all entries that the peer showed in a round are held.</summary>
     public void Finish(Link link, RoundId round, Outbox outbox)
     {

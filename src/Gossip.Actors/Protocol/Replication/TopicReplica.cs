@@ -247,6 +247,9 @@ public sealed class TopicReplica : IStateMachine
             case Signal.PullDelayed(_, var link, var request):
                 _sync.Pulls.Delay(link, request, now);
                 break;
+            case Signal.ErasurePullDelayed(_, var link):
+                _erasures.Delay(link, now, outbox);
+                break;
             case Signal.QuotaChecked(_, var isExceeded):
                 _policy.FollowQuota(isExceeded, outbox);
                 break;

@@ -9,11 +9,12 @@ internal sealed class LinkMonitor(
 {
     private readonly LinkProgress _progress = new(link, options.Times, send);
     private readonly PullPacer _pulls = new(link, options, send);
+    private readonly AwaitedErasures _erasures = new(link, options.Times);
 
     /// <summary>When this node began a round that the peer has not ended; otherwise null.</summary>
     private TimeSpan? _roundBegan;
 
-    /// <summary>When entries were last pulled in either direction.</summary>
+    /// <summary>When entries or erasures were last pulled in either direction.</summary>
     private TimeSpan? _lastPage;
     private TimeSpan? _checkDue;
 
@@ -35,7 +36,12 @@ internal sealed class LinkMonitor(
             case GossipMessage.AntiEntropy { IsInitiator: true, Step: RoundStep.Summary }:
                 _roundBegan = now.Elapsed;
                 break;
-            case GossipMessage.PullResponse { Entries.IsEmpty: false }:
+            case GossipMessage.ErasureRequest request:
+                _erasures.Add(request.Topic, now.Elapsed);
+                CheckIn(_progress.CheckInterval, now, outbox);
+                break;
+            case GossipMessage.PullResponse { Entries.IsEmpty: false }
+                or GossipMessage.ErasureResponse { Tombstones.IsEmpty: false }:
                 _lastPage = now.Elapsed;
                 break;
         }
@@ -66,6 +72,10 @@ internal sealed class LinkMonitor(
                 _lastPage = answer.Entries.IsEmpty ? _lastPage : now.Elapsed;
                 _pulls.TakeAnswer(answer, now, outbox);
                 break;
+            case GossipMessage.ErasureResponse answer:
+                _lastPage = answer.Tombstones.IsEmpty ? _lastPage : now.Elapsed;
+                _erasures.Remove(answer.Topic);
+                break;
             case GossipMessage.Pong(LinkProgress.ReceiptToken):
                 _progress.TakeReceipt(now.Elapsed, outbox);
                 break;
@@ -94,19 +104,22 @@ internal sealed class LinkMonitor(
         var isMoving = _progress.IsMoving(now.Elapsed);
         var isRoundWaiting = _roundBegan <= earlier;
         var isRepairing = _lastPage > now.Elapsed - 2 * _progress.CheckInterval;
-        if (isRoundWaiting && isMoving && (isRepairing || _progress.IsBackedUp(now.Elapsed)))
+        var isSlow = isMoving && _progress.IsBackedUp(now.Elapsed);
+        if (isRoundWaiting && (isSlow || (isMoving && isRepairing)))
         {
             outbox.Tell(new Signal.RoundDelayed(link));
         }
 
         _pulls.Check(_progress, now, outbox);
-        if ((isMoving || _pulls.HasQueued)
-            && ((isRoundWaiting && !isRepairing) || _pulls.HasWaitedSince(earlier)))
+        _erasures.Check(isSlow, now.Elapsed, outbox);
+        var isWaiting = (isRoundWaiting && !isRepairing)
+            || _pulls.HasWaitedSince(earlier) || _erasures.HasWaitedSince(earlier);
+        if (isWaiting && (isMoving || _pulls.HasQueued))
         {
             _progress.Probe(now, outbox);
         }
 
-        if (_pulls.HasSent)
+        if (_pulls.HasSent || !_erasures.IsEmpty)
         {
             CheckIn(_progress.CheckInterval, now, outbox);
         }
