@@ -4,8 +4,8 @@ namespace Gossip.Actors;
 public sealed record GossipEntityOptions
 {
     /// <summary>
-    /// Whether commands wait after a start until a round has found the topic equal with a peer's.
-    /// Off: a node that starts alone takes commands too, on the state that it has.
+    /// Whether commands and watchers wait after a start until a round has found the topic equal
+    /// with a peer's. Off: a node that starts alone takes commands too, on the state that it has.
     /// </summary>
     public bool WaitForPeers { get; init; }
 
@@ -20,6 +20,13 @@ public sealed record GossipEntityOptions
     /// never, so that its id stays refused.
     /// </summary>
     public TimeSpan ForgetDeleted { get; init; }
+
+    /// <summary>
+    /// Whether a command that two nodes store with the same id and the same events counts once. It
+    /// applies to events that both nodes write from now on. It is off because release 50a6274
+    /// counts both and would compute other states: upgrade all nodes before you turn it on.
+    /// </summary>
+    public bool CountCommandsOnce { get; init; }
 
     internal IEnumerable<string> Refusals() => GossipLimitOptions.OutOfRange(
         ("forget-deleted", ForgetDeleted, TimeSpan.Zero, TimeSpan.FromDays(36_500),

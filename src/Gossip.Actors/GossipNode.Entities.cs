@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Entities.Checkpoints;
+using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
@@ -10,6 +13,17 @@ public sealed partial class GossipNode
     /// <summary>The last fault of an entity's class since the start; health is degraded then.
     /// </summary>
     public string? EntityFault { get; internal set; }
+
+    internal CheckpointKeeper Checkpoints { get; }
+
+    internal IEntryStore Store => _node.Store;
+
+    internal IEnumerable<TopicName> OwnedTopics =>
+        _node.Topics.Carried.Select(topic => topic.Name).Where(name => !name.IsPublic);
+
+    /// <summary>A class is named like the topic actor that runs it.</summary>
+    /// <exception cref="GossipException">actor-name.</exception>
+    internal static void CheckEntityType(string type) => TopicActors.CheckName(type);
 
     /// <summary>A topic with an owner is not found by its name: it must be carried.</summary>
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
@@ -33,11 +47,28 @@ public sealed partial class GossipNode
         (await HistoryAsync(topic, stop).ConfigureAwait(false)).Forgotten > 0
         || RowsOf(topic).Any(row => row.Holdings.Floor > 1);
 
-    internal IEnumerable<LogId> RevokedLogsOf(TopicName topic) =>
-        from row in RowsOf(topic)
-        where row.ClosedAt is not null && row.Log.Invitation != InvitationId.OfOwner(IdOf(topic))
-            && PolicyOf(topic)?.Invitations.Contains(row.Log.Invitation) is false
-        select row.Log;
+    internal CheckpointView CheckpointViewOf(TopicName topic) => new(
+        IdOf(topic), PolicyOf(topic), DeliveryOf(topic),
+        _node.Outputs.Status.Latest<StatusView.Topic>(IdOf(topic)));
+
+    internal StatusView.Delivery? DeliveryOf(TopicName topic) =>
+        _node.Outputs.Status.Latest<StatusView.Delivery>(IdOf(topic));
+
+    /// <summary>Runs work that uses <see cref="Store"/>; its errors become a code and advice.
+    /// </summary>
+    internal Task<T> AskStoreAsync<T>(Func<Task<T>> ask) => _node.AskAsync(_ => ask());
+
+    /// <inheritdoc cref="RemovalMarks.LacksNoEventsAsync"/>
+    internal Task<bool> LacksNoEventsAsync(TopicName topic, string type, CancellationToken stop) =>
+        _node.AskAsync(store => RemovalMarks.LacksNoEventsAsync(IdOf(topic), type, store, stop));
+
+    internal Task GovernAsync(TopicName topic, PolicyCommand wish, CancellationToken stop) =>
+        _node.GovernAsync(topic, wish, stop);
+
+    /// <summary>Publishes payloads of a stored entry, whatever this node's size limits.</summary>
+    internal Task RepublishAsync(
+        TopicName topic, ImmutableArray<Payload> payloads, CancellationToken stop) =>
+        _node.Publisher.PublishAsync(IdOf(topic), payloads, new(), stop);
 
     /// <summary>Whether others are invited to a topic, and none of them is connected.</summary>
     internal bool IsCutOff(TopicName topic) => PolicyOf(topic) is { Invitations.IsEmpty: false }
@@ -56,16 +87,17 @@ public sealed partial class GossipNode
     internal Task PolicyReachesAsync(TopicName topic, long position, CancellationToken stop) =>
         _node.Outputs.Watermarks.WaitBeyondAsync(IdOf(topic), position - 1, stop);
 
-    /// <summary>Whether a log is of this node's key, or was ended by a rotation that led to it.
+    /// <summary>
+    /// Whether a log is of this node's key, or of a key that was rotated to it. A rotation does not
+    /// end the logs of earlier incarnations, so the author decides, not the log.
     /// </summary>
     internal bool HasWritten(TopicName topic, LogId log)
     {
         var closures = _node.Outputs.Closures.GetValueOrDefault(IdOf(topic), []);
-        return log.Author.Equals(Did) || Successors(ended => ended == log).Any(next => KeySuccession
-            .Follow(next, key => Successors(ended => ended.Author.Equals(key))).Contains(Did));
+        return log.Author.Equals(Did) || KeySuccession.Follow(log.Author, Successors).Contains(Did);
 
-        IEnumerable<Did> Successors(Func<LogId, bool> isEnded) => closures
-            .Where(closure => isEnded(closure.Log))
+        IEnumerable<Did> Successors(Did key) => closures
+            .Where(closure => closure.Log.Author.Equals(key))
             .Select(closure => closure.Proof.Statement?.Successor).OfType<Did>();
     }
 

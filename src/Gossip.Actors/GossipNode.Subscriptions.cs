@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
 
@@ -47,6 +48,11 @@ public sealed partial class GossipNode
             .ConfigureAwait(false))
         {
             var (name, position) = offset;
+            if (RemovalMarks.IsMark(name))
+            {
+                continue;
+            }
+
             var lag = await CountAsync(topic, position, stop).ConfigureAwait(false);
             all.Add(new(topic, name, position, lag, _node.Outputs.Readers.Of((id, name)))
             {
@@ -62,6 +68,6 @@ public sealed partial class GossipNode
     public Task UnsubscribeAsync(TopicName topic, string name, CancellationToken stop)
     {
         var id = IdOf(topic);
-        return _node.DoAsync(store => store.RemoveReaderAsync(id, name, stop));
+        return _node.DoAsync(store => _node.Outputs.Holds.RemoveAsync(id, name, store, stop));
     }
 }

@@ -31,6 +31,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     {
         _node = node;
         _meter = new(this, node);
+        Checkpoints = new(this);
     }
 
     /// <summary>
@@ -125,6 +126,7 @@ public sealed partial class GossipNode : IAsyncDisposable
             }
 
             setup.Complete(node);
+            _ = node.Checkpoints.RunAsync(running.Stopping);
             return node;
         }
         catch (Exception e)

@@ -22,8 +22,18 @@ public sealed class EventContext
 
     public EventId Id => Use(_id);
 
-    /// <summary>The node that wrote the event, proven by its signature.</summary>
-    public Did Author => _placed.Change.Author;
+    /// <summary>
+    /// The node that wrote the event, proven by its signature. If <c>Apply</c> reads it, equal
+    /// events of two nodes are different commands, even with one command id.
+    /// </summary>
+    public Did Author
+    {
+        get
+        {
+            WasAuthorUsed = true;
+            return RecordedAuthor;
+        }
+    }
 
     /// <summary>
     /// The writer's clock, or the time of the newest event that it had applied if that is later.
@@ -36,6 +46,11 @@ public sealed class EventContext
     /// concurrent events the second is marked.
     /// </summary>
     public bool IsConcurrent { get; }
+
+    /// <summary>The author, for data types that record it but decide nothing by it.</summary>
+    internal Did RecordedAuthor => _placed.Change.Author;
+
+    internal bool WasAuthorUsed { get; private set; }
 
     /// <summary>Whether id or time were read, which an event has only once it is signed.</summary>
     internal bool WasPlaceUsed { get; private set; }

@@ -11,8 +11,9 @@ public interface IReplicatedEntities<T>
     /// needed.
     /// </summary>
     /// <exception cref="GossipException">
-    /// command-refused: the entity's class refused it. command-known: a command with this id was
-    /// stored before. entity-behind, entity-busy, entity-deleted, entity-id, entity-incomplete,
+    /// command-refused: the entity's class refused it. command-known: this command was stored
+    /// before, and its reply cannot be repeated. command-conflict: a different command has this id.
+    /// entity-behind, entity-busy, entity-deleted, entity-id, entity-incomplete,
     /// entity-newer, actor-parked; store-…, stopped,
     /// entity-restarted: nothing was stored, or it is unknown: retry with the same command id.
     /// </exception>
@@ -31,7 +32,9 @@ public interface IReplicatedEntities<T>
     /// <summary>
     /// Returns the state of an entity, then each new one; a slow reader gets the newest alone.
     /// </summary>
-    /// <exception cref="GossipException">actor-parked, entity-restarted.</exception>
+    /// <exception cref="GossipException">
+    /// actor-parked, entity-behind, entity-restarted.
+    /// </exception>
     IAsyncEnumerable<TState> WatchAsync<TState>(string id, CancellationToken stop);
 
     /// <summary>Returns an entity's state and newest events, for people.</summary>

@@ -15,7 +15,7 @@ public sealed record LastWriterWinsMap<TKey, TValue>(
 {
     /// <summary>Writes a value, in the name of the event that is applied.</summary>
     public LastWriterWinsMap<TKey, TValue> Set(TKey key, TValue value, EventContext context) =>
-        new(Entries.SetItem(key, new(value, context.Author, context.Time)));
+        new(Entries.SetItem(key, new(value, context.RecordedAuthor, context.Time)));
 
     public LastWriterWinsMap<TKey, TValue> Remove(TKey key) => new(Entries.Remove(key));
 }

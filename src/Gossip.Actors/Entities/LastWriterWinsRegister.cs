@@ -15,5 +15,5 @@ public sealed record LastWriterWinsRegister<T>(
 {
     /// <summary>Writes a value, in the name of the event that is applied.</summary>
     public LastWriterWinsRegister<T> Set(T value, EventContext context) =>
-        new(value, context.Author, context.Time);
+        new(value, context.RecordedAuthor, context.Time);
 }

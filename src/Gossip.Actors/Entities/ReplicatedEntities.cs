@@ -122,7 +122,8 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
 
     public bool TryRead<TState>(string id, [MaybeNullWhen(false)] out TState state)
     {
-        if (host.States.TryGetValue(id, out var found))
+        // An inspection wakes an entity even before the node has caught up.
+        if (host.IsCaughtUp && host.States.TryGetValue(id, out var found))
         {
             state = (TState)found;
             return true;

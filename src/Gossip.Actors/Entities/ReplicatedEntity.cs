@@ -97,7 +97,7 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
 
     /// <summary>Stores events, all or none, and replies when they are durable.</summary>
     protected static Decision Store(params ImmutableArray<TEvent> events) =>
-        new(events, state => state, null);
+        new(events, state => state, null) { RepliesWithState = true };
 
     /// <summary>Replies without a change.</summary>
     protected static Decision Reply(object answer) => new([], _ => answer, null);
@@ -125,6 +125,8 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
         internal Func<TState, object> Answer { get; }
 
         internal string? Refusal { get; }
+
+        internal bool RepliesWithState { get; init; }
 
         /// <summary>
         /// Sets the reply, computed from the state that has the new events, and none of a later

@@ -97,6 +97,15 @@ public sealed record PolicyView(
     /// <inheritdoc cref="Permissions.CheckpointGrants"/>
     internal ImmutableArray<InvitationId> CheckpointGrants { get; init; } = [];
 
+    /// <summary>Whether checkpoints count in the log that this node writes.</summary>
+    internal bool MayCheckpoint { get; init; }
+
+    internal CheckpointAcknowledgements Acknowledgements { get; init; } =
+        CheckpointAcknowledgements.None;
+
+    /// <summary>Whether the terms limit the age or size of the topic.</summary>
+    internal bool IsBounded => Terms is { Keep.Ticks: > 0 } or { KeepBytes: > 0 };
+
     /// <inheritdoc cref="TopicState.IsOverQuota"/>
     internal bool IsOverQuota { get; init; }
 
@@ -109,6 +118,8 @@ public sealed record PolicyView(
             IsCheckpointer = permissions.Checkpointer?.Equals(self)
                 ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
             CheckpointGrants = [.. permissions.CheckpointGrants],
+            MayCheckpoint = permissions.WritesUnder(self) is { } under
+                && permissions.CheckpointGrants.Contains(under),
             Invitations = [.. permissions.Admitted.Select(invitation => invitation.Under)],
         };
 

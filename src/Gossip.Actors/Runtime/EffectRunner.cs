@@ -141,10 +141,15 @@ internal sealed partial class EffectRunner
 
     private async Task PersistAsync(MachineActor actor, TopicCommit commit)
     {
-        await _outputs.Faults
-            .NoteAsync(commit.Topic, _store.CommitAsync(commit, actor.Generation, default))
-            .ConfigureAwait(false);
+        await _outputs.Faults.NoteAsync(commit.Topic, CommitAsync()).ConfigureAwait(false);
         actor.Answer(new Signal.Stored(commit.Topic, commit.Number));
+
+        async Task CommitAsync()
+        {
+            var generation = actor.Generation;
+            await _outputs.Holds.NoteAsync(commit, _store, default).ConfigureAwait(false);
+            await _store.CommitAsync(commit, generation, default).ConfigureAwait(false);
+        }
     }
 
     private async Task TrimAsync(Signal.Trim trim)

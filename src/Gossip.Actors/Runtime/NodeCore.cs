@@ -113,6 +113,9 @@ internal sealed partial class NodeCore : IAsyncDisposable
 
     public CarriedTopics Topics { get; } = new();
 
+    /// <summary>Is cancelled when the node stops.</summary>
+    public CancellationToken Stopping => _effectRunner.Stopping;
+
     private TopicLabelSettings Labels => new(Options, Topics, _logger);
 
     private bool IsStopping => Volatile.Read(ref _isStopping) != 0;

@@ -7,13 +7,51 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// Keeps retention from entries that entities need. A hold is the named subscription
 /// <c>entities/TYPE</c>: it is in every backup, people see it, and can remove it with the class.
+/// It exists from the first stored event of the class on, whether the class runs here or not.
 /// Nothing goes but what each holder has released since this node started.
 /// </summary>
 internal sealed class RetentionHolds
 {
     public const string Prefix = "entities/";
 
+    /// <summary>The hold of classes beyond the limit. Only an operator can remove it.</summary>
+    public const string AnyClass = Prefix + "*";
+
+    /// <summary>Most holds that events create in one topic: any writer can invent classes.
+    /// </summary>
+    private const int ClassesMax = 256;
+
     private readonly ConcurrentDictionary<(TopicId, string), Func<LogId, long>> _released = new();
+    private readonly ConcurrentDictionary<(TopicId, string), bool> _known = new();
+
+    /// <summary>Creates the holds that a commit needs. Call it before the commit.</summary>
+    public async Task NoteAsync(TopicCommit commit, IEntryStore store, CancellationToken stop)
+    {
+        var topic = commit.Topic;
+        await HoldAsync(topic, commit.Entries.SelectMany(EntityClasses.In), store, stop)
+            .ConfigureAwait(false);
+        if (commit.Logs.Any(log => !log.Lost.IsEmpty && IsOwned(log.Log)))
+        {
+            await MarkAsync(topic, RemovalMarks.AnyClass, store, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Removes a subscription. If it is a hold, a new event creates it again.</summary>
+    public async Task RemoveAsync(
+        TopicId topic, string name, IEntryStore store, CancellationToken stop)
+    {
+        if (IsHold(name)
+            && await store.FindReaderAsync(topic, name, stop).ConfigureAwait(false) is not null)
+        {
+            await MarkAsync(topic, RemovalMarks.Of(name), store, stop).ConfigureAwait(false);
+        }
+
+        if (!RemovalMarks.IsMark(name))
+        {
+            await store.RemoveReaderAsync(topic, name, stop).ConfigureAwait(false);
+            _known.TryRemove((topic, name), out _);
+        }
+    }
 
     /// <summary>Sets the last slot of each log that a class does not need.</summary>
     public void Release(TopicId topic, string type, Func<LogId, long> headOf) =>
@@ -24,9 +62,18 @@ internal sealed class RetentionHolds
         Signal.StorageMeasured measured, IEntryStore store, CancellationToken stop)
     {
         var (topic, segments) = measured;
-        var holds = segments.Any(segment => segment.CanGo)
-            ? await HoldsAsync(topic, store, stop).ConfigureAwait(false)
-            : [];
+        (string Name, Func<LogId, long> HeadOf)[] holds = [];
+        if (segments.Any(segment => segment.CanGo))
+        {
+            await SearchOnceAsync(measured, store, stop).ConfigureAwait(false);
+            holds = await HoldsAsync(topic, store, stop).ConfigureAwait(false);
+        }
+
+        foreach (var (name, _) in segments.Any(s => s.CanGo && !IsHeld(s)) ? holds : [])
+        {
+            await MarkAsync(topic, RemovalMarks.Of(name), store, stop).ConfigureAwait(false);
+        }
+
         return new Signal.StorageMeasured(
             topic, [.. segments.Select(s => IsHeld(s) ? s with { CanGo = false } : s)])
         {
@@ -34,7 +81,7 @@ internal sealed class RetentionHolds
         };
 
         bool IsHeld(Segment segment) =>
-            segment.CanGo && holds.Any(headOf => segment.FloorAbove > headOf(segment.Log));
+            segment.CanGo && holds.Any(hold => segment.FloorAbove > hold.HeadOf(segment.Log));
     }
 
     /// <summary>
@@ -48,14 +95,81 @@ internal sealed class RetentionHolds
         return policy?.CheckpointGrants.Contains(log.Invitation) is not false
             && entry.Payloads.Any(p => p.Headers.Any(h => h.Key == Payload.CheckpointHeader))
             && (await HoldsAsync(topic, store, stop).ConfigureAwait(false))
-                .Any(headOf => headOf(log) < seq);
+                .Any(hold => hold.HeadOf(log) < seq);
     }
 
-    private async Task<Func<LogId, long>[]> HoldsAsync(
+    private static bool IsHold(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
+
+    private static bool IsOwned(LogId log) => log.Invitation != InvitationId.None;
+
+    /// <summary>
+    /// Creates holds for the events that an earlier release stored without one. It is done only
+    /// once, so that a hold that an operator removes stays removed.
+    /// </summary>
+    private async Task SearchOnceAsync(
+        Signal.StorageMeasured measured, IEntryStore store, CancellationToken stop)
+    {
+        var (topic, segments) = measured;
+        var logs = segments.Select(segment => segment.Log).Where(IsOwned).Distinct().ToArray();
+        if (logs.Length == 0 || await store.FindReaderAsync(topic, RemovalMarks.Searched, stop)
+            .ConfigureAwait(false) is not null)
+        {
+            return;
+        }
+
+        foreach (var log in logs)
+        {
+            var next = 1L;
+            await foreach (var entry in
+                store.ScanAsync(topic, log, next, Dot.SeqMax, stop).ConfigureAwait(false))
+            {
+                await HoldAsync(topic, EntityClasses.In(entry), store, stop).ConfigureAwait(false);
+                var seq = entry.Header.Seq;
+                if (seq != next && seq == Segment.FloorAt(seq))
+                {
+                    await MarkAsync(topic, RemovalMarks.AnyClass, store, stop)
+                        .ConfigureAwait(false);
+                }
+
+                next = seq + 1;
+            }
+        }
+
+        await MarkAsync(topic, RemovalMarks.Searched, store, stop).ConfigureAwait(false);
+    }
+
+    private async Task HoldAsync(
+        TopicId topic, IEnumerable<string> types, IEntryStore store, CancellationToken stop)
+    {
+        foreach (var type in types.Where(type => !_known.ContainsKey((topic, Prefix + type))))
+        {
+            var holds = (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
+                .Select(reader => reader.Name).Where(IsHold).ToArray();
+            var name = holds.Length < ClassesMax || holds.Contains(Prefix + type)
+                ? Prefix + type
+                : AnyClass;
+            await MarkAsync(topic, name, store, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Creates a subscription at position 0, unless it exists.</summary>
+    private async Task MarkAsync(
+        TopicId topic, string name, IEntryStore store, CancellationToken stop)
+    {
+        if (!_known.ContainsKey((topic, name))
+            && await store.FindReaderAsync(topic, name, stop).ConfigureAwait(false) is null)
+        {
+            await store.WriteReaderAsync(topic, new(name, 0), stop).ConfigureAwait(false);
+        }
+
+        _known[(topic, name)] = true;
+    }
+
+    private async Task<(string Name, Func<LogId, long> HeadOf)[]> HoldsAsync(
         TopicId topic, IEntryStore store, CancellationToken stop) =>
     [
         .. from reader in await store.ReadersAsync(topic, stop).ConfigureAwait(false)
-           where reader.Name.StartsWith(Prefix, StringComparison.Ordinal)
-           select _released.GetValueOrDefault((topic, reader.Name), _ => 0),
+           where IsHold(reader.Name)
+           select (reader.Name, _released.GetValueOrDefault((topic, reader.Name), _ => 0)),
     ];
 }

@@ -26,20 +26,27 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
             .ThenBy(s => s.Name, StringComparer.Ordinal),
     ];
 
-    /// <exception cref="GossipException">actor-name, actor-exists, store-…, stopped.</exception>
-    public async Task<IActorRef> AttachAsync(
-        TopicActorRegistration registration, CancellationToken stop)
+    public static bool IsName(string name) => name.Length is >= 1 and <= NameLengthMax
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
+
+    /// <exception cref="GossipException">actor-name.</exception>
+    public static void CheckName(string name)
     {
-        var (topicName, name, _) = registration;
-        if (name.Length is < 1 or > NameLengthMax
-            || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+        if (!IsName(name))
         {
             throw new GossipException(
                 "actor-name",
                 $"A topic actor's name is 1 to {NameLengthMax} of a-z, A-Z, 0-9, '-', '_', '.', "
                 + $"not '{name}'.");
         }
+    }
 
+    /// <exception cref="GossipException">actor-name, actor-exists, store-…, stopped.</exception>
+    public async Task<IActorRef> AttachAsync(
+        TopicActorRegistration registration, CancellationToken stop)
+    {
+        var (topicName, name, _) = registration;
+        CheckName(name);
         var topic = node.Topics.IdOf(topicName);
         var history = await node.AskAsync(store => store.HistoryAsync(topic, stop))
             .ConfigureAwait(false);

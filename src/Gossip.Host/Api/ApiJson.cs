@@ -60,6 +60,8 @@ namespace Gossip.Host.Api;
 [JsonSerializable(typeof(InviteShape))]
 [JsonSerializable(typeof(AppointShape))]
 [JsonSerializable(typeof(RevokeShape))]
+[JsonSerializable(typeof(CheckpointsShape))]
+[JsonSerializable(typeof(AcceptCheckpointsShape))]
 [JsonSerializable(typeof(ReadyShape))]
 [JsonSerializable(typeof(PublishSummary))]
 [JsonSerializable(typeof(DemoReport))]

@@ -118,7 +118,7 @@ internal sealed class ApiServer : IAsyncDisposable
         var histograms = _histograms = new(node);
         var pump = new ServerSentEventWriter(time, _stopping.Token);
         var entities = new BuiltInEntities(node);
-        _ = Task.Run(() => entities.ResumeAsync(_stopping.Token));
+        _ = Task.Run(() => entities.KeepResumingAsync(options, time, _stopping.Token));
         var app = new ApplicationBuilder(_app.Services);
         app.UseRouting();
         app.Use(next => context => _authorization.Guard(context, next));
@@ -130,6 +130,7 @@ internal sealed class ApiServer : IAsyncDisposable
         {
             new TopicRoutes(node, options, IsStopping).Map(routes);
             new PolicyRoutes(node).Map(routes);
+            new CheckpointRoutes(node).Map(routes);
             new StreamRoute(node, pump, time).Map(routes);
             new EventRoute(node, pump, time).Map(routes);
             new VerifyRoute(node, pump).Map(routes);

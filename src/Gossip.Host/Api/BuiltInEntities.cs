@@ -8,6 +8,9 @@ namespace Gossip.Host.Api;
 /// <summary>Runs the classes of <c>gossip kv</c> in a topic from the first request on.</summary>
 internal sealed class BuiltInEntities(GossipNode node)
 {
+    /// <summary>Longest wait before new holds are noticed; events settle for days.</summary>
+    private static readonly TimeSpan ResumeInterval = TimeSpan.FromMinutes(10);
+
     private readonly ConcurrentDictionary<(TopicName, Type), Lazy<Task>> _started = new();
 
     /// <summary>
@@ -53,6 +56,19 @@ internal sealed class BuiltInEntities(GossipNode node)
                         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
             }
+        }
+    }
+
+    /// <summary>Repeats <see cref="ResumeAsync"/>, since events from peers create holds too.
+    /// </summary>
+    public async Task KeepResumingAsync(
+        GossipOptions options, TimeProvider time, CancellationToken stop)
+    {
+        var settle = options.Retention.EntitySettle;
+        while (true)
+        {
+            await ResumeAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(settle < ResumeInterval ? settle : ResumeInterval, time, stop);
         }
     }
 

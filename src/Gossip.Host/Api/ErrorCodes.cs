@@ -28,6 +28,7 @@ internal static class ErrorCodes
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
+                + "command-conflict "
                 + "entity-newer entity-topic "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "
                 + "position-ahead store-named subscription-taken topic-exists topic-public "

@@ -145,7 +145,7 @@ internal sealed class PolicyRoutes(GossipNode node)
         },
     };
 
-    private static Did DidOf(string? text) =>
+    internal static Did DidOf(string? text) =>
         Did.TryParse(text ?? "", out var did, out var reason)
             ? did
             : throw ApiException.Invalid("did-invalid", $"did: {reason}");

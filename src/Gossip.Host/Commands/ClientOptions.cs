@@ -52,15 +52,20 @@ internal sealed class ClientOptions
 
     public NodeClient Connect(ParseResult result, Terminal terminal, string? api = null)
     {
-        var file = result.GetValue(_token) ?? Variable(TokenFileVariable);
+        var file = result.GetValue(_token);
         return new(new ApiEndpoint(
             Address(result, api ?? result.GetValue(_api)),
-            file is null ? Variable(TokenVariable) : ApiEndpoint.ReadToken(file),
+            file is null ? TokenOfEnvironment() : ApiEndpoint.ReadToken(file),
             result.GetValue(_authority) ?? Variable(AuthorityVariable)))
         {
             Warn = terminal.Warn,
         };
     }
+
+    /// <summary>Returns the token that the environment gives; null if there is none.</summary>
+    public static string? TokenOfEnvironment() => Variable(TokenFileVariable) is { } file
+        ? ApiEndpoint.ReadToken(file)
+        : Variable(TokenVariable);
 
     private string Address(ParseResult result, string? api)
     {

@@ -16,8 +16,8 @@ internal static class DoctorCommand
         var role = ConfigCommand.Role();
         var flags = new NodeFlags(NodeRole.Seed);
         var command = new Command("doctor",
-            "Checks what a node needs: its configuration, disk, clock, ports and peers. Give it "
-            + "the flags that the node gets.\n\n" + ExitCode.Explanation)
+            "Checks what a node needs: its configuration, disk, clock, ports, peers and "
+            + "checkpoints. Give it the flags that the node gets.\n\n" + ExitCode.Explanation)
         {
             role,
         };
@@ -53,6 +53,7 @@ internal static class DoctorCommand
             .. ClockCheck.Run(time),
             .. await PeerClockCheck.RunAsync(settings.Options.DataDirectory, stop),
             .. node is null ? NetworkCheck.OwnPorts(settings) : [node],
+            .. await CheckpointCheck.RunAsync(settings.Options.DataDirectory, stop),
             .. await NetworkCheck.BootstrapAsync(settings, time, stop),
         ];
     }

@@ -56,6 +56,7 @@ internal static class TopicPolicyCommand
             .Asks(HttpMethod.Post, "revoke",
                 result => ApiJson.Content(new RevokeShape(result.GetValue(Who)))),
         Appoint(),
+        AcceptCheckpoints(),
         new Command("take-over",
             "This node was appointed successor: from the last policy entry that it holds on, it "
             + "owns the topic instead of the owner, and may write. There is no way back.") { Name }
@@ -118,6 +119,35 @@ internal static class TopicPolicyCommand
         return new Command("appoint", "Lets someone write policy.") { Name, Who, role }
             .Asks(HttpMethod.Post, "appoint", result => ApiJson.Content(
                 new AppointShape(result.GetValue(Who), result.GetValue(role))));
+    }
+
+    private static Command AcceptCheckpoints()
+    {
+        var from = Option<string?>(
+            "--from", "DID", "The node whose checkpoints you trust, if there are different ones.");
+        var empty = Option<string?>(
+            "--empty", "TYPE",
+            "Starts a class that has no checkpoint from the entries that this node still has. "
+            + "Events in older entries then count on no node.");
+        return new Command("accept-checkpoints",
+            "Restores checkpoints of entities that a fork or a revocation has cut off. Run it on "
+            + "the owner or the checkpointer. A checkpoint can set any state, so first see in "
+            + "`gossip doctor` who wrote or offered it.")
+        {
+            Name, from, empty,
+        }.Asks<CheckpointsShape>(
+            result => new(
+                HttpMethod.Post, NodeClient.Path(result.GetValue(Name)!, "/accept-checkpoints"))
+            {
+                Content = ApiJson.Content(
+                    new AcceptCheckpointsShape(result.GetValue(from), result.GetValue(empty))),
+            },
+            answer => string.Join('\n', answer.Checkpoints
+                .Select(one => $"accepted checkpoint {one.Id} of {one.Type} with {one.Entities} "
+                    + $"entities from {one.Author}")
+                .DefaultIfEmpty(
+                    "No checkpoint is waiting here. A member that needs one offers it within a "
+                    + "minute after it connects.")));
     }
 
     private static ByteArrayContent Terms(ParseResult result, string? label) =>

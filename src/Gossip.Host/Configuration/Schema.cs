@@ -124,6 +124,7 @@ internal static class Schema
         new("retention.sweep-interval", Duration("100 ms", "1 h")),
         new("retention.entity-settle", Duration("100 ms", "365 d")),
         new("entities.wait-for-peers", Switch),
+        new("entities.count-commands-once", Switch),
         new("entities.verify", Switch),
         new("entities.forget-deleted", Duration("0", "36500 d")),
         new("http.certificate", FileName.OrNull("no TLS")),

@@ -11,10 +11,14 @@ internal static class NodeCheck
 {
     private const string Name = "node";
 
-    /// <summary>Returns a client for the node's API; null when no node has left its address.
+    /// <summary>
+    /// Returns a client for the node's API, with the token of the environment; null when no node
+    /// has left its address.
     /// </summary>
     public static async Task<NodeClient?> ConnectAsync(string? directory, CancellationToken stop) =>
-        await AddressAsync(directory, stop) is { } address ? ClientOf(address) : null;
+        await AddressAsync(directory, stop) is { } address
+            ? ClientOf(address, ClientOptions.TokenOfEnvironment())
+            : null;
 
     /// <summary>Null when no node runs there.</summary>
     public static async Task<Finding?> RunAsync(string? directory, CancellationToken stop)
@@ -24,7 +28,7 @@ internal static class NodeCheck
             return null;
         }
 
-        using var node = ClientOf(address);
+        using var node = ClientOf(address, token: null);
         try
         {
             using var response = await node.OpenAsync(new(HttpMethod.Get, "/readyz"), stop);
@@ -53,6 +57,6 @@ internal static class NodeCheck
             : null;
     }
 
-    private static NodeClient ClientOf(string address) => new(new ApiEndpoint(
-        address, null, Environment.GetEnvironmentVariable(ClientOptions.AuthorityVariable)));
+    private static NodeClient ClientOf(string address, string? token) => new(new ApiEndpoint(
+        address, token, Environment.GetEnvironmentVariable(ClientOptions.AuthorityVariable)));
 }

@@ -16,9 +16,9 @@ internal static class PeerClockCheck
     public static async Task<IEnumerable<Finding>> RunAsync(
         string? directory, CancellationToken stop)
     {
-        using var node = await NodeCheck.ConnectAsync(directory, stop);
         try
         {
+            using var node = await NodeCheck.ConnectAsync(directory, stop);
             return node is null
                 ? []
                 : Judge((await node.GetAsync("/peers", ApiJson.Shared.PeersShape, stop)).Peers);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
+using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Protocol;
 using Gossip.Simulation.Scenarios;
 using Model = Gossip.Actors.Entities.Testing.ModelNode<
@@ -97,9 +98,10 @@ public sealed class CheckpointTests : IDisposable
     public void A_log_that_begins_at_a_floor_needs_a_checkpoint_that_reaches_it()
     {
         var none = _late.Entities.Replica.Settled;
-        var read = none.Add(7, Header.FullClockEvery);
-        Assert.Single(read.TrimmedBeyond(none.Add(7, 1022)));
-        Assert.Empty(read.TrimmedBeyond(none.Add(7, 1023)));
+        var choice = new CheckpointChoice(
+            [], none.Add(7, Header.FullClockEvery), CheckpointStanding.Unknown);
+        Assert.True(choice.IsIncomplete(Checkpoint.None with { Frontier = none.Add(7, 1022) }));
+        Assert.False(choice.IsIncomplete(Checkpoint.None with { Frontier = none.Add(7, 1023) }));
     }
 
     [Fact]

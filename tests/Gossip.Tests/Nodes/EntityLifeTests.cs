@@ -31,10 +31,10 @@ public sealed class EntityLifeTests
         await TrimmedAsync(owner, plain);
         Assert.False(await owner.HasForgottenAsync(topic.Name, default));
 
-        // What was trimmed before any class ran there is not begun from half its past.
-        var halves = await AttachAsync(owner, plain);
-        var refusal = await Assert.ThrowsAsync<GossipException>(() => WriteAsync(halves, "a"));
-        Assert.Equal("entity-incomplete", refusal.Code);
+        // What was trimmed there had no events, so a class can still start, and says so at once.
+        await WriteAsync(await AttachAsync(owner, plain), "a");
+        await Cluster.UntilAsync(
+            async () => await owner.CheckpointsAsync(plain.Name, default) is [_], () => "none");
 
         await AttachAsync(owner, topic);
         await TrimmedAsync(owner, topic);
@@ -45,7 +45,7 @@ public sealed class EntityLifeTests
         Assert.Equal("ab", ((Notes)written.Value).Order);
 
         var part = (await owner.ReadAsync(topic.Name, 0, 100, default))[^2].Entry;
-        refusal = await Assert.ThrowsAsync<GossipException>(
+        var refusal = await Assert.ThrowsAsync<GossipException>(
             () => owner.EraseAsync(part.Id, default));
         Assert.Equal("erase-refused", refusal.Code);
 
@@ -102,14 +102,26 @@ public sealed class EntityLifeTests
         Assert.Equal("c", (await bens.NextAsync()).Event.Word);
     }
 
-    [Fact]
-    public async Task An_effect_that_is_due_outlasts_a_rotation_of_the_key()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_effect_that_is_due_outlasts_a_rotation_of_the_key(bool isRestored)
     {
         await using var nodes = new Cluster(null) { Tune = Patient };
         var (before, after) = (new Mailing { Failing = "a" }, new Mailing());
         var node = await nodes.StartAsync("ann", null);
         await WriteAsync(await AttachAsync(node, Cluster.Topic, before), "a");
         var due = await before.NextAsync();
+        if (isRestored)
+        {
+            var (data, backup) = (nodes.DirectoryOf("ann"), nodes.DirectoryOf("backup.zip"));
+            await nodes.StopAsync(node);
+            GossipBackup.Write(data, backup, null, default);
+            Directory.Delete(data, recursive: true);
+            GossipBackup.Restore(backup, data, null, default);
+            node = await nodes.StartAsync("ann", null);
+        }
+
         await node.RotateKeyAsync(default);
         await nodes.StopAsync(node);
         await AttachAsync(await nodes.StartAsync("ann", null), Cluster.Topic, after);
@@ -162,10 +174,96 @@ public sealed class EntityLifeTests
         var ann = await nodes.StartAsync("ann", null);
         var ben = await nodes.StartAsync(
             "ben", o => o with { Entities = new() { WaitForPeers = true } }, ann);
-        var waiting = WriteAsync(await AttachAsync(ben, Cluster.Topic), "b");
+        var bens = await AttachAsync(ben, Cluster.Topic);
+        await using var watcher = bens.WatchAsync<Notes>("17", default).GetAsyncEnumerator();
+        var (watching, waiting) = (watcher.MoveNextAsync().AsTask(), WriteAsync(bens, "b"));
+        await bens.InspectAsync("17", default);
+        var isReadEarly = bens.TryRead<Notes>("17", out _);
         await WriteAsync(await AttachAsync(ann, Cluster.Topic), "a");
         network.Heal("ann", "ben");
+        Assert.True(await watching);
         Assert.Equal("ab", ((Notes)(await waiting).Value).Order);
+        Assert.StartsWith("a", watcher.Current.Order, StringComparison.Ordinal);
+        Assert.False(isReadEarly);
+    }
+
+    [Fact]
+    public async Task The_owner_and_a_successor_hold_and_acknowledge_without_running_the_class()
+    {
+        var network = new MemoryNetwork();
+        await using var nodes = new Cluster(network, onDisk: false) { Tune = Patient };
+        var owner = await nodes.StartAsync("owner", Sweeping(Moment));
+        var topic = await owner.Policies.CreateAsync("notes", new() { KeepBytes = 1 }, default);
+        Array.ForEach(["owner", "member"], name => network.Cut(name, "heir"));
+        var (member, heir) = (await JoinAsync("member"), await JoinAsync("heir"));
+        await owner.Policies.AppointAsync(topic.Name, heir.Did, PolicyRole.Successor, default);
+        await owner.Policies.InviteAsync(
+            topic.Name, member.Did, new() { Checkpoints = true }, default);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(member.PolicyOf(topic.Name)!.MayWrite), () => "no member");
+        await WriteAsync(await AttachAsync(member, topic), "a");
+        await FillAsync(member, topic);
+
+        await Cluster.UntilAsync(
+            async () => await member.CheckpointsAsync(topic.Name, default)
+                is [{ Missing: [var missing] }] && missing.Equals(heir.Did),
+            () => "the owner has not acknowledged");
+        Assert.False(await member.HasForgottenAsync(topic.Name, default));
+
+        network.Heal("owner", "heir");
+        await TrimmedAsync(member, topic);
+        Assert.False(await owner.HasForgottenAsync(topic.Name, default));
+        var hold = Assert.Single(await owner.SubscriptionsAsync(topic.Name, default));
+        Assert.Equal("entities/Notebook", hold.Name);
+
+        Task<GossipNode> JoinAsync(string name) =>
+            nodes.StartAsync(name, o => Sweeping(Moment)(o) with { Topics = [topic] }, owner);
+    }
+
+    [Fact]
+    public async Task The_owner_accepts_the_checkpoint_of_a_take_over_that_became_void()
+    {
+        var network = new MemoryNetwork();
+        await using var nodes = new Cluster(network, onDisk: false) { Tune = Patient };
+        var owner = await nodes.StartAsync("owner", Sweeping(Moment));
+        var topic = await owner.Policies.CreateAsync("notes", new() { KeepBytes = 1 }, default);
+        var heir = await JoinAsync("heir", owner);
+        var member = await JoinAsync("member", owner, heir);
+        await owner.Policies.AppointAsync(topic.Name, heir.Did, PolicyRole.Successor, default);
+        await owner.Policies.InviteAsync(topic.Name, member.Did, new(), default);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(
+                new[] { heir, member }.All(node => node.PolicyOf(topic.Name)!.Members.Length == 2)),
+            () => "the policy has not arrived");
+
+        Array.ForEach(["heir", "member"], name => network.Cut("owner", name));
+        await heir.Policies.TakeOverAsync(topic.Name, default);
+        await heir.Policies.InviteAsync(
+            topic.Name, heir.Did, new() { Checkpoints = true }, default);
+        var (_, members) = (await AttachAsync(heir, topic), await AttachAsync(member, topic));
+        await WriteAsync(members, "a");
+        await FillAsync(member, topic);
+        await TrimmedAsync(member, topic);
+        await nodes.StopAsync(heir);
+
+        await owner.Policies.RevokeAsync(topic.Name, heir.Did, default);
+        network.Heal("owner", "member");
+        await Cluster.UntilAsync(
+            async () => await owner.CheckpointsAsync(topic.Name, default)
+                is [{ State: CheckpointState.Offered }],
+            () => "the member has offered nothing");
+        await Cluster.UntilAsync(
+            async () => await Record.ExceptionAsync(() => members.InspectAsync("17", default))
+                is GossipException { Code: "entity-incomplete" },
+            () => "the member uses a void checkpoint");
+
+        Assert.Single(await owner.AcceptCheckpointsAsync(topic.Name, null, default));
+        var written = await WriteAsync(await AttachAsync(owner, topic), "b");
+        written = await WriteAsync(members, "c", written.Position);
+        Assert.Equal("abc", ((Notes)written.Value).Order);
+
+        Task<GossipNode> JoinAsync(string name, params GossipNode[] peers) =>
+            nodes.StartAsync(name, o => Sweeping(Moment)(o) with { Topics = [topic] }, peers);
     }
 
     private static Cluster NewCluster(MemoryNetwork? network = null) =>

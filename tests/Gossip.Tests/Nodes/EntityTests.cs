@@ -2,6 +2,7 @@ using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Samples;
+using Payload = Gossip.Actors.Protocol.Payload;
 
 namespace Gossip.Tests.Nodes;
 
@@ -55,6 +56,8 @@ public sealed class EntityTests
         Assert.Same(first, await carts.AskAsync<CartState>(command, default));
         Assert.True(carts.TryRead<CartState>("17", out var read));
         Assert.Same(first, read);
+        var other = command with { Command = new Add("tea", 50) };
+        await RefusedAsync("command-conflict", carts, other);
 
         // The index of the entities is made anew from the topic.
         await nodes.StopAsync(node);
@@ -67,7 +70,11 @@ public sealed class EntityTests
         node = await nodes.StartAsync("ann", null);
         carts = await AttachAsync(node);
         Assert.False(carts.TryRead<CartState>("17", out _));
-        await RefusedAsync("command-known", carts, command);
+        await RefusedAsync("command-conflict", carts, other);
+        await RefusedAsync("command-known", carts, command with { Acks = Acks.Peers(1) });
+        var retried = await carts
+            .AskAsync<EntityReply>(command with { WithPosition = true }, default);
+        Assert.Equal(("1 tea", 1), ($"{retried.Value}", retried.Position!.Value.Seq));
         Assert.Equal("1 tea", await AskAsync(carts, new Show()));
 
         // What is erased leaves the state, too.
@@ -75,6 +82,24 @@ public sealed class EntityTests
         await AskAsync(carts, new Add("milk", 1));
         await node.EraseAsync(entry.Id, default);
         await UntilAsync(carts, "1 milk");
+    }
+
+    [Fact]
+    public async Task An_id_that_was_stored_without_a_hash_is_known_whatever_the_command()
+    {
+        await using var nodes = new Cluster(onDisk: false);
+        var node = await nodes.StartAsync("ann", null);
+        var stored = new Payload(
+            """[["added",{"Number":1}]]"""u8.ToArray(),
+            [new("entity", $"{KeyCounter.Name}/c"), new("command-id", "x")]);
+        await node.PublishAsync(Cluster.Topic, [stored], default);
+        var counters = await node.AttachEntitiesAsync(Cluster.Topic, new KeyCounter(), default);
+        foreach (var number in new[] { 1L, 50L })
+        {
+            var refusal = await Assert.ThrowsAsync<GossipException>(
+                () => counters.AskAsync<Counter>(new("c", number) { CommandId = "x" }, default));
+            Assert.Equal("command-known", refusal.Code);
+        }
     }
 
     [Fact]

@@ -25,4 +25,26 @@ public sealed class CheckpointerTests
         bobs.Announce(owner.Say(invitation, seat));
         Assert.True(bobs.Policy.IsCheckpointer);
     }
+
+    [Fact]
+    public void A_successor_acknowledges_without_the_right_to_write_and_changes_no_right()
+    {
+        var (keys, heir) = (new SimulatedKeys(1), new SimulatedKeys(2));
+        var (owner, founding) = PolicyWriter.Found(keys);
+        var seat = owner.Say(
+            new PolicyChange.Appointment(heir.Self, PolicyRole.Successor), founding);
+        var log = new LogId(keys.Self, 7, InvitationId.OfOwner(owner.Topic.Id));
+        var heirs = new ReplicaRig(owner.Topic, heir);
+        heirs.Announce(founding, seat);
+        heirs.Govern(new PolicyCommand.Acknowledge([new(log, 9)]));
+        heirs.Restart();
+
+        var policy = heirs.Policy!;
+        Assert.Equal([new(heir.Self, log, 9)], policy.Acknowledgements.Given.ToArray());
+        Assert.Equal(new[] { keys.Self, heir.Self }.Order(), policy.Acknowledgements.Required);
+        Assert.Equal(
+            (keys.Self, "successor", false),
+            (policy.Owner, policy.Members.Single().Right, policy.MayWrite));
+        Assert.Empty(heirs.Delivered);
+    }
 }

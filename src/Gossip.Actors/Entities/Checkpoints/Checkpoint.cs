@@ -23,7 +23,7 @@ internal sealed record Checkpoint(
     public const string Header = Protocol.Payload.CheckpointHeader;
 
     /// <summary>Header that a part has beside that one: the entity's id.</summary>
-    public const string PartHeader = "checkpoint-of";
+    public const string PartHeader = Protocol.Payload.CheckpointPartHeader;
 
     public static readonly Checkpoint None = new(0, 0, Frontier.Empty, 0, 0, 0);
 
@@ -31,11 +31,21 @@ internal sealed record Checkpoint(
     public bool Forgets { get; init; }
 
     /// <summary>
+    /// Whether it was read from past the cut of its log. The index stores such a checkpoint under
+    /// its negated id, so that a copy that counts can arrive beside it.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsWithdrawn => Id < 0;
+
+    /// <summary>Orders checkpoints as <see cref="Outranks"/> does.</summary>
+    [JsonIgnore]
+    public (Int128 Entries, long Id) Rank => (Frontier.CountEntries(), Id);
+
+    /// <summary>
     /// Whether this one counts rather than the other. The one that contains more does, not the
     /// later one: the owner may run from an old backup.
     /// </summary>
-    public bool Outranks(Checkpoint other) =>
-        (Frontier.CountEntries(), Id).CompareTo((other.Frontier.CountEntries(), other.Id)) > 0;
+    public bool Outranks(Checkpoint other) => Rank.CompareTo(other.Rank) > 0;
 }
 
 /// <summary>One entity in a checkpoint; see <see cref="FoldSnapshot{TState}"/>.</summary>

@@ -6,8 +6,8 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Entities.Checkpoints;
 
 /// <summary>
-/// The tables of an <see cref="EntityIndex"/> with the checkpoint that counts, and those that are
-/// still arriving.
+/// The tables of an <see cref="EntityIndex"/> with the checkpoint that counts, those that are
+/// still arriving, and those that it does not replace.
 /// </summary>
 internal sealed class CheckpointIndex
 {
@@ -36,6 +36,9 @@ internal sealed class CheckpointIndex
 
     public Checkpoint Current => _progress.Current;
 
+    /// <summary>Call <see cref="Review"/> after it has changed.</summary>
+    public CheckpointStanding Standing { get; set; } = CheckpointStanding.Unknown;
+
     /// <summary>The slots whose events the index has.</summary>
     public Frontier Read
     {
@@ -61,12 +64,40 @@ internal sealed class CheckpointIndex
     /// <summary>What retention may remove now.</summary>
     public Frontier Released => IsErased || Disputed is not null
         ? Frontier.Empty
-        : Period.Released.Intersect(Current.Frontier);
+        : Choice.Release(Current, Period.Released);
+
+    /// <inheritdoc cref="CheckpointChoice.IsIncomplete"/>
+    public bool IsIncomplete => Choice.IsIncomplete(Current);
+
+    /// <inheritdoc cref="CheckpointChoice.ToMerge"/>
+    public Frontier? ToMerge => Choice.ToMerge(Current);
+
+    /// <summary>
+    /// Slots that new nodes get neither as entries nor in a checkpoint, although this node knows
+    /// them; null if there are none.
+    /// </summary>
+    public Frontier? ToVouchFor =>
+        IsErased || !Current.Frontier.Contains(_progress.Vouched) ? _progress.Vouched : null;
+
+    private CheckpointChoice Choice => new(_progress.Complete.Values, Read, Standing);
 
     public void NoteRead(UInt128 log, Entry entry)
     {
         Read = Read.Add(log, entry.Header.Seq);
         _progress.BytesSince += entry.Size;
+    }
+
+    /// <summary>Whether this entry lies at a floor, with a slot before it that was not read.
+    /// </summary>
+    public bool FollowsGap(Entry entry) => entry.Dot is var (log, seq)
+        && seq == Segment.FloorAt(seq) && !Read.Contains(EventId.LogOf(log), seq - 1);
+
+    /// <summary>Notes that the removed entries before this one had no events of the class.
+    /// </summary>
+    public void NoteEmptyBefore(Entry entry)
+    {
+        var empty = Frontier.UpTo([new(EventId.LogOf(entry.Header.Log), entry.Header.Seq - 1)]);
+        (Read, _progress.Vouched) = (Read.Union(empty), _progress.Vouched.Union(empty));
     }
 
     /// <summary>Whether a checkpoint would let retention remove twice what it takes.</summary>
@@ -79,15 +110,53 @@ internal sealed class CheckpointIndex
 
     public Checkpoint? FindManifest(long id) => _progress.Manifests.GetValueOrDefault(id);
 
-    public void AddManifest(Checkpoint manifest, EntryId entry)
+    /// <summary>Adds a manifest or a part. Call <see cref="Review"/> afterwards.</summary>
+    public void Add(CheckpointPayload payload, Entry entry, bool isWithdrawn)
     {
-        _progress.Manifests.TryAdd(manifest.Id, manifest);
-        Arrive(manifest.Id, 0, entry);
+        var id = isWithdrawn ? -payload.Id : payload.Id;
+        var parts = 0;
+        if (payload.Entity is { } entity)
+        {
+            parts = _session.Change(
+                "INSERT OR IGNORE INTO part VALUES (?1, ?2, ?3)", id, entity, payload.Payload.Data);
+        }
+        else if (payload.ReadManifest() is { } manifest)
+        {
+            _progress.Manifests.TryAdd(id, manifest with { Id = id });
+        }
+
+        _session.Run("INSERT OR IGNORE INTO source VALUES (?1, ?2)", entry.Id.Hash.ToArray(), id);
+        var arrived = _progress.Arrived[id] = _progress.Arrived.GetValueOrDefault(id) + parts;
+        if (FindManifest(id) is { } whole && whole.Parts == arrived)
+        {
+            _progress.Complete.TryAdd(id, new(whole, CheckpointSource.Of(entry.Dot)));
+        }
     }
 
-    public void AddPart(long id, string entity, ReadOnlyMemory<byte> data, EntryId entry) => Arrive(
-        id, _session.Change("INSERT OR IGNORE INTO part VALUES (?1, ?2, ?3)", id, entity, data),
-        entry);
+    /// <summary>Chooses the current checkpoint; returns true if it has changed.</summary>
+    public bool Review()
+    {
+        if (!Current.IsWithdrawn && _progress.Complete.Count == (Current.Id == 0 ? 0 : 1))
+        {
+            return false;
+        }
+
+        var chosen = Choice.Choose();
+        var isNew = chosen.Id != Current.Id;
+        if (isNew)
+        {
+            Disputed = chosen.StateVersion > Disputed?.StateVersion ? null : Disputed;
+            (_progress.Current, _progress.BytesSince) = (chosen, 0);
+        }
+
+        // A withdrawn checkpoint replaces none: entries that are still to be read may end its use.
+        _progress.Arrived.Keys
+            .Where(id => chosen.Id > 0 && (FindManifest(id) is { } other
+                ? Standing.Replaces(chosen, other)
+                : id < chosen.Id))
+            .ToList().ForEach(Remove);
+        return isNew;
+    }
 
     /// <summary>The part of an entity in the current one; null when it had no events.</summary>
     public byte[]? FindPart(string entity) => Current.Parts == 0 ? null : (byte[]?)_session.Scalar(
@@ -101,24 +170,11 @@ internal sealed class CheckpointIndex
     public void Save() =>
         _session.Run("INSERT OR REPLACE INTO progress VALUES (1, ?1)", EntityJson.Write(_progress));
 
-    private void Arrive(long id, int parts, EntryId entry)
-    {
-        _session.Run("INSERT OR IGNORE INTO source VALUES (?1, ?2)", entry.Hash.ToArray(), id);
-        var arrived = _progress.Arrived[id] = _progress.Arrived.GetValueOrDefault(id) + parts;
-        if (FindManifest(id) is { } whole && whole.Parts == arrived && whole.Outranks(Current))
-        {
-            Disputed = whole.StateVersion > Disputed?.StateVersion ? null : Disputed;
-            (_progress.Current, _progress.BytesSince) = (whole, 0);
-            _progress.Arrived.Keys
-                .Where(old => FindManifest(old) is { } known ? whole.Outranks(known) : old < id)
-                .ToList().ForEach(Remove);
-        }
-    }
-
     private void Remove(long id)
     {
         _progress.Manifests.Remove(id);
         _progress.Arrived.Remove(id);
+        _progress.Complete.Remove(id);
         _progress.Erased.Remove(id);
         _session.Run("DELETE FROM part WHERE checkpoint = ?1", id);
         _session.Run("DELETE FROM source WHERE checkpoint = ?1", id);
@@ -134,6 +190,8 @@ internal sealed class CheckpointIndex
         /// <summary>Number of parts of each checkpoint that are here.</summary>
         public Dictionary<long, long> Arrived { get; init; } = [];
 
+        public Dictionary<long, CompleteCheckpoint> Complete { get; init; } = [];
+
         public HashSet<long> Erased { get; init; } = [];
 
         /// <summary>Of the entries that came after the current checkpoint.</summary>
@@ -142,6 +200,9 @@ internal sealed class CheckpointIndex
         public SettlingPeriod Period { get; set; } = SettlingPeriod.None;
 
         public Dispute? Disputed { get; set; }
+
+        /// <summary>Beginnings of logs that were removed before the class had events.</summary>
+        public Frontier Vouched { get; set; } = Frontier.Empty;
 
         public Frontier Read { get; set; } = Frontier.Empty;
     }

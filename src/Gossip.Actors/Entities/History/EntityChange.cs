@@ -42,6 +42,8 @@ internal sealed record EntityChange
     /// <summary>Identifies the command, so that it counts once; null: none was given.</summary>
     public string? CommandId { get; init; }
 
+    public CommandMark Mark { get; init; }
+
     /// <summary>
     /// The encoded events; null when they are longer than <see cref="EventsKeptMax"/>, and read
     /// when they are applied.

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Entities.History;
 
@@ -82,8 +83,9 @@ internal sealed class EntityFold<TEvent, TState>
     public bool IsConcurrent(PlacedChange next) => _newest.Values.Any(
         other => other.Log != next.Change.Log && other.Seq > next.SeenOf(other.Log));
 
-    /// <summary>Whether any node stored events of this command.</summary>
-    public bool Knows(string commandId) => _commandIds.Any(known => known.Id == commandId);
+    /// <summary>The commands with this id that any node has stored.</summary>
+    public AuthorCommand[] Find(string commandId) =>
+        [.. _commandIds.Where(known => known.Id == commandId)];
 
     /// <summary>Applies the next change in the order: all of its events, or none.</summary>
     public void Apply(PlacedChange placed)
@@ -96,6 +98,7 @@ internal sealed class EntityFold<TEvent, TState>
         }
 
         var bytes = _rules.EventsOf(change);
+        UInt128 sharedEvents = 0;
         try
         {
             var events = placed.Decoded as ImmutableArray<TEvent>?;
@@ -106,11 +109,13 @@ internal sealed class EntityFold<TEvent, TState>
             }
 
             placed.Decoded ??= change.Events is null ? null : events;
-
-            // Ids count for each author: nobody can annul what another one stored.
-            if (change.CommandId is not { } id || !_commandIds.Contains(new(change.Author, id)))
+            var hash = change.Mark.CountsOnce
+                ? Hash.Of("gossip/command-events/1", bytes.Span).Prefix
+                : 0;
+            if (!IsRepeat(change, hash))
             {
-                State = Apply(placed, events.Value);
+                (State, var usesAuthor) = Apply(placed, events.Value);
+                sharedEvents = usesAuthor ? 0 : hash;
             }
         }
 #pragma warning disable CA1031 // Not swallowed: it is reported, and fails on every node alike.
@@ -120,22 +125,34 @@ internal sealed class EntityFold<TEvent, TState>
             Failed = new(change with { Events = null }, $"{e.GetType().Name}: {e.Message}");
         }
 
-        Remember(placed);
+        Remember(placed, sharedEvents);
     }
 
-    private TState Apply(PlacedChange placed, ImmutableArray<TEvent> events)
+    /// <summary>
+    /// An author's own id always counts once. No writer may annul a different command of another,
+    /// so across authors the events must be equal too, and the first must have been applied without
+    /// regard to who wrote them. Readers compute the hash; a writer's claim would prove nothing.
+    /// </summary>
+    private bool IsRepeat(EntityChange change, UInt128 events) =>
+        change.CommandId is { } id && _commandIds.Any(known => known.Id == id
+            && (known.Author.Equals(change.Author) || (events != 0 && known.Events == events)));
+
+    private (TState State, bool UsesAuthor) Apply(
+        PlacedChange placed, ImmutableArray<TEvent> events)
     {
         var isConcurrent = IsConcurrent(placed);
-        var state = State;
+        var (state, usesAuthor) = (State, false);
         for (var i = 0; i < events.Length; i++)
         {
-            state = _rules.Apply(state, events[i], new(placed, i, isConcurrent));
+            var context = new EventContext(placed, i, isConcurrent);
+            state = _rules.Apply(state, events[i], context);
+            usesAuthor |= context.WasAuthorUsed;
         }
 
-        return state;
+        return (state, usesAuthor);
     }
 
-    private void Remember(PlacedChange placed)
+    private void Remember(PlacedChange placed, UInt128 sharedEvents)
     {
         var change = placed.Change;
 
@@ -145,9 +162,14 @@ internal sealed class EntityFold<TEvent, TState>
             : new(change.Entry, change.Log, change.Seq, placed.Place.Stamp);
         Count++;
         Digest += placed.Digest;
-        if (change.CommandId is { } id && !_commandIds.Contains(new(change.Author, id)))
+        if (change.CommandId is { } id && !IsRepeat(change, events: 0))
         {
-            _commandIds.Enqueue(new(change.Author, id));
+            _commandIds.Enqueue(new(change.Author, id)
+            {
+                Content = change.Mark.Content,
+                RepliesWithState = change.Mark.RepliesWithState,
+                Events = sharedEvents,
+            });
             if (_commandIds.Count > CommandIdsMax)
             {
                 _commandIds.Dequeue();

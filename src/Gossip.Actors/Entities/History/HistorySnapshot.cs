@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Entities.History;
@@ -25,7 +26,21 @@ internal sealed record FoldSnapshot<TState>(
 internal readonly record struct NewestChange(UInt128 Entry, UInt128 Log, long Seq, ulong Stamp);
 
 /// <summary>Id of a command, and the node that stored its events.</summary>
-internal readonly record struct AuthorCommand(Did Author, string Id);
+internal readonly record struct AuthorCommand(Did Author, string Id)
+{
+    /// <inheritdoc cref="CommandMark.Content"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong Content { get; init; }
+
+    /// <inheritdoc cref="CommandMark.RepliesWithState"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RepliesWithState { get; init; }
+
+    /// <summary>Hash of its events, if the same events of another node are skipped; else 0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public UInt128 Events { get; init; }
+}
 
 /// <summary>A change that could not be applied, and why.</summary>
 internal sealed record FailedChange(EntityChange Change, string Reason);

@@ -17,7 +17,7 @@ namespace Gossip.Actors.Entities.Runtime;
 /// </summary>
 internal sealed class EntityIndex : IDisposable
 {
-    private const int Version = 2;
+    private const int Version = 3;
 
     /// <summary>
     /// A change's number is its entry's position, then 12 bits for the payload: rows are appended,
@@ -30,7 +30,8 @@ internal sealed class EntityIndex : IDisposable
         CREATE TABLE change(
           entity TEXT NOT NULL, number INTEGER PRIMARY KEY,
           entry BLOB NOT NULL, log INTEGER NOT NULL, seq INTEGER NOT NULL, time INTEGER NOT NULL,
-          seen BLOB NOT NULL, command TEXT, seen_at BLOB NOT NULL, events BLOB NOT NULL);
+          seen BLOB NOT NULL, command TEXT, seen_at BLOB NOT NULL, mark TEXT,
+          events BLOB NOT NULL);
         CREATE INDEX change_entity ON change(entity);
         CREATE TABLE entry(id BLOB PRIMARY KEY, first INTEGER NOT NULL) WITHOUT ROWID;
         CREATE TABLE missing(
@@ -139,10 +140,12 @@ internal sealed class EntityIndex : IDisposable
         var entry = Bytes(change.Entry);
         _session.Run("INSERT OR IGNORE INTO entry VALUES (?1, ?2 << 12)", entry, position);
         _session.Run(
-            "INSERT INTO change VALUES (?1, (?2 << 12) + ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)",
+            "INSERT INTO change "
+            + "VALUES (?1, (?2 << 12) + ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12)",
             entity, position, change.Payload, entry, NumberOf(change), change.Seq,
             change.Time, MemoryMarshal.AsBytes(change.Seen.AsSpan()).ToArray(), change.CommandId,
-            MemoryMarshal.AsBytes(change.SeenAt.AsSpan()).ToArray(), change.Events!.Value);
+            MemoryMarshal.AsBytes(change.SeenAt.AsSpan()).ToArray(), change.Mark.ToText(),
+            change.Events!.Value);
         foreach (var seen in change.Seen)
         {
             _session.Run(
@@ -193,10 +196,12 @@ internal sealed class EntityIndex : IDisposable
     /// <summary>Removes the changes that retention may remove from the topic.</summary>
     public void Trim(Frontier released)
     {
+        var isAnyNew = false;
         foreach (var log in released.Logs.Keys)
         {
             var floor = Math.Max(1, Segment.FloorAt(released.HeadOf(log)));
             var isNew = Checkpoints.Read.Contains(log, floor - 1);
+            isAnyNew |= isNew;
             Checkpoints.Read = Checkpoints.Read.From(log, floor);
             if (isNew && _numbers.TryGetValue(log, out var number))
             {
@@ -205,10 +210,13 @@ internal sealed class EntityIndex : IDisposable
             }
         }
 
-        _session.Run(
-            "DELETE FROM entry WHERE NOT EXISTS "
-            + "(SELECT 1 FROM change WHERE number BETWEEN first AND first + 4095)");
-        _session.Run("DELETE FROM missing WHERE entity NOT IN (SELECT entity FROM change)");
+        if (isAnyNew)
+        {
+            _session.Run(
+                "DELETE FROM entry WHERE NOT EXISTS "
+                + "(SELECT 1 FROM change WHERE number BETWEEN first AND first + 4095)");
+            _session.Run("DELETE FROM missing WHERE entity NOT IN (SELECT entity FROM change)");
+        }
     }
 
     /// <summary>
@@ -219,7 +227,7 @@ internal sealed class EntityIndex : IDisposable
         .. _session.Rows(
             "SELECT number & 4095, entry, log, seq, time, seen, command, "
             + $"CASE WHEN length(events) <= {EntityChange.EventsKeptMax} THEN events END, "
-            + "seen_at FROM change "
+            + "seen_at, mark FROM change "
             + "WHERE entity = ?1 AND number >= (?2 + 1) << 12 ORDER BY number",
             entity, after).Select(row => new EntityChange
             {
@@ -235,11 +243,22 @@ internal sealed class EntityIndex : IDisposable
                 ],
                 SeenAt = [.. MemoryMarshal.Cast<byte, SeenLog>(row.GetFieldValue<byte[]>(8))],
                 CommandId = row.IsDBNull(6) ? null : row.GetString(6),
+                Mark = CommandMark.Parse(row.IsDBNull(9) ? null : row.GetString(9)),
                 Events = row.IsDBNull(7)
                     ? default(ReadOnlyMemory<byte>?)
                     : row.GetFieldValue<byte[]>(7),
             }),
     ];
+
+    /// <summary>Where the events of a command are; null if only a checkpoint has them.</summary>
+    public EventId? FindCommand(string entity, string commandId) => _session
+        .Rows(
+            "SELECT log, seq, number & 4095 FROM change WHERE entity = ?1 AND command = ?2 "
+            + "ORDER BY number DESC LIMIT 1",
+            entity, commandId)
+        .Select(row => (EventId?)new EventId(
+            _logs[row.GetInt64(0)].Digest, row.GetInt64(1), row.GetInt32(2), 0))
+        .FirstOrDefault();
 
     /// <summary>The events of a change that is not erased.</summary>
     public byte[] ReadEvents(EntityChange change) => (byte[])_session.Scalar(

@@ -14,7 +14,7 @@ namespace Gossip.Actors.Entities.Runtime;
 internal static class EntityPayload
 {
     /// <summary>Header with the class's name, a slash, and the entity's id.</summary>
-    public const string Entity = "entity";
+    public const string Entity = Payload.EntityHeader;
 
     /// <summary>Header of events with side effects: the store whose node performs them.</summary>
     public const string Origin = "origin";
@@ -22,6 +22,7 @@ internal static class EntityPayload
     private const string Seen = "seen";
     private const string SeenAt = "seen-at";
     private const string CommandId = "command-id";
+    private const string Mark = "command-mark";
 
     /// <summary>
     /// Most logs whose newest entry a change names; of more, the oldest count as not applied.
@@ -50,7 +51,7 @@ internal static class EntityPayload
     /// <summary>Slots are named only where there may be checkpoints.</summary>
     public static Payload Write(
         string type, string id, string? commandId, IEnumerable<NewestChange> newest, byte[] events,
-        bool namesSlots)
+        bool namesSlots, CommandMark mark = default)
     {
         var headers = ImmutableArray.CreateBuilder<KeyValuePair<string, string>>(4);
         headers.Add(new(Entity, $"{type}/{id}"));
@@ -76,6 +77,11 @@ internal static class EntityPayload
         if (commandId is not null)
         {
             headers.Add(new(CommandId, commandId));
+        }
+
+        if (mark.ToText() is { } text)
+        {
+            headers.Add(new(Mark, text));
         }
 
         return new(events, headers.DrainToImmutable());
@@ -106,6 +112,7 @@ internal static class EntityPayload
                 Seen = [.. entries.Select(item => BinaryPrimitives.ReadUInt128BigEndian(item))],
                 SeenAt = [.. slots.Select(ReadSlot)],
                 CommandId = commandId,
+                Mark = commandId is null ? default : CommandMark.Parse(HeaderOf(payload, Mark)),
                 Events = payload.Data,
             });
     }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Entities.History;
 using Gossip.Actors.Protocol;
 
@@ -14,21 +15,44 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private long? _heldAt;
     private Task _holding = Task.CompletedTask;
 
-    /// <summary>
-    /// Whether events were removed that no checkpoint here contains. A revoked log does not count:
-    /// so the owner can end a gap that a member made up.
-    /// </summary>
-    private bool IsIncomplete => !_host.Topic.IsPublic
-        && _index.Checkpoints.Read.TrimmedBeyond(_replica.Settled)
-            .Any(log => !_host.Node.RevokedLogsOf(_host.Topic).Select(EventId.LogOf).Contains(log));
+    /// <summary>Whether events were removed that no valid checkpoint here contains.</summary>
+    private bool IsIncomplete
+    {
+        get
+        {
+            FollowStanding();
+            return !_host.Topic.IsPublic && _index.Checkpoints.IsIncomplete;
+        }
+    }
 
-    /// <summary>
-    /// Not while this node is cut off: it may run from a backup, and lack its last checkpoint.
-    /// </summary>
-    private bool IsCheckpointer =>
-        _host.Node.PolicyOf(_host.Topic) is { IsCheckpointer: true, Terms: { } terms }
-        && (terms.Keep > TimeSpan.Zero || terms.KeepBytes > 0)
-        && !_host.Node.IsCutOff(_host.Topic);
+    /// <summary>Applies the topic's policy and closed logs, if they have changed.</summary>
+    private void FollowStanding()
+    {
+        var (node, topic) = (_host.Node, _host.Topic);
+        if (topic.IsPublic
+            || _index.Checkpoints.Standing.IsOf(node.PolicyOf(topic), node.DeliveryOf(topic)))
+        {
+            return;
+        }
+
+        var settled = _replica.Settled;
+        _replica.Follow(node.CheckpointViewOf(topic).Standing);
+        if (!ReferenceEquals(settled, _replica.Settled))
+        {
+            _live.Values.ToList().ForEach(Forget);
+        }
+    }
+
+    /// <summary>Gives a new index the checkpoints that are no longer delivered.</summary>
+    private async Task KeepWithdrawnAsync(CancellationToken stop)
+    {
+        var view = _host.Node.CheckpointViewOf(_host.Topic);
+        await foreach (var (payload, entry) in new CheckpointCatalog(_host.Node.Store)
+            .ReadWithdrawnAsync(view, _host.Type, stop).ConfigureAwait(true))
+        {
+            _index.Checkpoints.Add(payload, entry, isWithdrawn: true);
+        }
+    }
 
     private void ThrowIfIncomplete()
     {
@@ -41,8 +65,10 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         {
             throw new GossipException(
                 "entity-incomplete",
-                $"Old entries of '{_host.Topic}' were removed, and no checkpoint of {_host.Type} "
-                + "has come in their place: try again, with a peer that runs these entities.");
+                $"Old entries of '{_host.Topic}' were removed, and no valid checkpoint of "
+                + $"{_host.Type} replaces them. Try again when a peer that runs these entities is "
+                + "connected. If a fork or a revocation has cut off the checkpoint, the owner can "
+                + "restore it with: gossip topic accept-checkpoints");
         }
     }
 
@@ -54,23 +80,17 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             return;
         }
 
-        var (checkpoints, period) = (_index.Checkpoints, _index.Checkpoints.Period);
+        FollowStanding();
         var now = _host.Node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var settle = _host.Node.Options.Retention.EntitySettle.TotalMilliseconds;
-        var isOver = Math.Abs(now - period.Began) >= settle
-            && !(_effects?.Position < period.Position);
-        if (isOver)
-        {
-            checkpoints.BeginPeriod(now, _index.Position);
-            _index.Trim(checkpoints.Released);
-        }
-
+        var (released, due) = CheckpointCycle.Sweep(
+            _index, now, _host.Node.Options.Retention.EntitySettle, _effects?.Position,
+            _host.Node.IsCutOff(_host.Topic));
         if (NeedsHold())
         {
             Hold();
         }
 
-        Release(checkpoints.Released);
+        Release(released);
         WarnOfDispute();
         if (_host.Node.PolicyOf(_host.Topic) is { IsOverQuota: true, Problem: var problem })
         {
@@ -78,12 +98,10 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             _live.Values.ToList().ForEach(Forget);
         }
 
-        var isDue = isOver && checkpoints.IsWorthwhile(period.Held);
-        if ((isDue || checkpoints.IsErased) && _writing is null && IsCheckpointer && !IsIncomplete)
+        if (due is not null && _writing is null)
         {
             var bytesMax = _host.Node.Options.Sizes.PayloadBytesMax;
-            _writing = _replica.WriteCheckpoint(isDue ? period.Held : Frontier.Empty, now, bytesMax)
-                .GetEnumerator();
+            _writing = _replica.WriteCheckpoint(due, now, bytesMax).GetEnumerator();
             WriteCheckpoint(fault: null);
         }
     }

@@ -26,6 +26,12 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     private void Take(AskedCommand asked)
     {
         var (id, command) = asked.Command;
+        if (command is EntityMessage.Watch watch)
+        {
+            Watch(watch, asked);
+            return;
+        }
+
         if (!EntityPayload.IsId(id)
             || asked.Command.CommandId is { } commandId && !EntityPayload.IsId(commandId))
         {
@@ -51,9 +57,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         }
         else if (live is null)
         {
-            _behind.Add(asked);
-            Timers.StartSingleTimer(
-                asked, new EntityMessage.WaitOver(asked), _host.Node.Options.Times.AcksTimeout);
+            Wait(asked);
         }
         else if (command is EntityMessage.ReadState)
         {
@@ -66,12 +70,29 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         }
     }
 
-    private void Watch(EntityMessage.Watch watch)
+    private void Watch(EntityMessage.Watch watch, AskedCommand asked)
     {
+        if (IsBehind(asked))
+        {
+            Wait(asked);
+            return;
+        }
+
         var live = Wake(watch.Id);
         live.Watchers.Add(watch.Reader);
         watch.Reader.TryWrite(Now(live).State);
-        Sender.Tell(watch);
+        asked.Sender.Tell(watch);
+    }
+
+    private void Unwatch(EntityMessage.Unwatch ended)
+    {
+        _live.GetValueOrDefault(ended.Id)?.Watchers.Remove(ended.Reader);
+        if (_behind.Find(asked => asked.Command.Command is EntityMessage.Watch watch
+            && watch.Reader == ended.Reader) is { } waiting)
+        {
+            _behind.Remove(waiting);
+            Timers.Cancel(waiting);
+        }
     }
 
     private EntityReport Report(string id)

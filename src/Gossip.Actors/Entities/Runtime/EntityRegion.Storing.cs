@@ -50,9 +50,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         CommandBatch<TState> batch, AskedCommand asked, LiveEntity<TEvent, TState> live,
         EntityFold<TEvent, TState> now)
     {
-        if (live.TryRepeat(asked.Command.CommandId, out var reply))
+        if (asked.Command.CommandId is { } commandId && TryRepeat(asked, commandId, live, now))
         {
-            asked.Reply(reply!);
             return;
         }
 
@@ -76,15 +75,48 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             asked, answer, batch.State, batch.Payloads.Count - 1, batch.Payloads.Count > before));
     }
 
+    /// <summary>Answers a command whose id was stored before; false if the id is new.</summary>
+    private bool TryRepeat(
+        AskedCommand asked, string commandId, LiveEntity<TEvent, TState> live,
+        EntityFold<TEvent, TState> now)
+    {
+        var (replied, stored) = (live.FindReply(commandId), now.Find(commandId));
+        if (replied is null && stored.Length == 0)
+        {
+            return false;
+        }
+
+        var content = CommandContent.HashOf(asked.Command);
+        var same = Array.FindAll(stored, known => !CommandMark.Differ(known.Content, content));
+        var name = $"{_host.Type}/{live.Id}";
+        if (replied is var (reply, first) && !CommandMark.Differ(first, content))
+        {
+            asked.Reply(reply);
+        }
+        else if (same.Length == 0)
+        {
+            asked.Fail(new GossipException(
+                "command-conflict",
+                $"{name} has stored a different command with the id '{commandId}'. Nothing was "
+                + "stored: use a new id for a new command."));
+        }
+        else if (same.Any(known => known.RepliesWithState) && asked.Command.Acks.PeerCount == 0)
+        {
+            // Only a publish can wait for peers, and only Decide can compute another reply.
+            asked.Reply(new(now.State, _index.FindCommand(live.Id, commandId)));
+        }
+        else
+        {
+            asked.Fail(
+                new GossipException("command-known", $"{name} has the events of '{commandId}'."));
+        }
+
+        return true;
+    }
+
     private Func<TState, object> Decide(
         CommandBatch<TState> batch, EntityCommand command, EntityFold<TEvent, TState> now)
     {
-        if (command.CommandId is { } known && now.Knows(known))
-        {
-            throw new GossipException(
-                "command-known", $"{_host.Type}/{command.Id} has the events of '{known}'.");
-        }
-
         if (_entity.IsDeleted(batch.State))
         {
             throw new GossipException("entity-deleted", $"{_host.Type}/{command.Id} is deleted.");
@@ -105,7 +137,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
                 $"A newer program wrote {_host.Type}/{command.Id} on this node: upgrade it again.");
         }
 
-        var payload = _replica.Write(command, now, decision.Events);
+        var payload = _replica.Write(command, now, decision.Events, decision.RepliesWithState);
         payload = _effects is null
             ? payload
             : new(payload.Data, [.. payload.Headers, new(EntityPayload.Origin, _host.Origin)]);
@@ -211,7 +243,11 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         try
         {
             var reply = new EntityReply(answer(isLast ? Now(live).State : after), position);
-            live.Remember(stores ? asked.Command.CommandId : null, reply);
+            if (stores)
+            {
+                live.Remember(asked.Command, reply);
+            }
+
             asked.Reply(reply);
         }
         catch (Exception e)

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace Gossip.Actors.Entities.Runtime;
 
-/// <summary>Commands that wait until this node has caught up.</summary>
+/// <summary>Commands and watchers that wait until this node has caught up.</summary>
 internal sealed partial class EntityRegion<TCommand, TEvent, TState>
 {
     private readonly List<AskedCommand> _behind = [];
@@ -15,6 +15,13 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
 
     private bool Has(EventId id) => _index.Checkpoints.Read.Contains(id.Log, id.Seq)
         || _replica.Settled.Contains(id.Log, id.Seq);
+
+    private void Wait(AskedCommand asked)
+    {
+        _behind.Add(asked);
+        Timers.StartSingleTimer(
+            asked, new EntityMessage.WaitOver(asked), _host.Node.Options.Times.AcksTimeout);
+    }
 
     private void TakeCaughtUp()
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Entities.History;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -40,9 +41,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         (_entity, _host, _index) = (entity, host, EntityIndex.Open(host.IndexFile));
         _replica = new(entity, host.Node.Find(host.Topic)!.Value, _index)
         {
-            MayCheckpoint = under =>
-                host.Node.PolicyOf(host.Topic)?.CheckpointGrants.Contains(under) is true,
             ForgetDeleted = host.Node.Options.Entities.ForgetDeleted,
+            CountsCommandsOnce = host.Node.Options.Entities.CountCommandsOnce,
             Rules = { OnImpure = host.Node.Options.Entities.Verify ? Alarm : null },
         };
         _effects = entity.HasSideEffects ? new(entity, host, StableSelf) : null;
@@ -57,9 +57,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         Receive<EntityMessage.CatchUpChecked>(FollowCatchUp);
         Receive<EntityMessage.PagePublished>(page => WriteCheckpoint(page.Fault));
         Receive<EntityMessage.Stored>(Finish);
-        Receive<EntityMessage.Watch>(watch => Guard(Sender, () => Watch(watch)));
-        Receive<EntityMessage.Unwatch>(watch =>
-            _live.GetValueOrDefault(watch.Id)?.Watchers.Remove(watch.Reader));
+        Receive<EntityMessage.Watch>(
+            watch => Guard(Sender, () => Take(new(new(watch.Id, watch), Sender))));
+        Receive<EntityMessage.Unwatch>(Unwatch);
         Receive<EntityMessage.Inspect>(asked => Guard(Sender, () => Sender.Tell(Report(asked.Id))));
         Receive<EntityMessage.SweepDue>(_ => Sweep());
         Receive<EntityMessage.ShowDue>(_ => _live.Values
@@ -144,6 +144,18 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         }
 
         await _host.Node.PolicyReachesAsync(_host.Topic, entry.Position, stop).ConfigureAwait(true);
+        if (_index.Position == 0 && !_host.Topic.IsPublic)
+        {
+            await KeepWithdrawnAsync(stop).ConfigureAwait(true);
+        }
+
+        if (_index.Checkpoints.FollowsGap(entry.Entry) && await _host.Node
+            .LacksNoEventsAsync(_host.Topic, _host.Type, stop).ConfigureAwait(true))
+        {
+            _index.Checkpoints.NoteEmptyBefore(entry.Entry);
+        }
+
+        FollowStanding();
         var settled = _replica.Settled;
         var changed = _replica.Add(entry);
         if (!ReferenceEquals(settled, _replica.Settled))
@@ -214,7 +226,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         }
 
         _isIndexed = true;
-        Release(_index.Checkpoints.Released);
+        FollowStanding();
+        Release(CheckpointCycle.Release(_index));
     }
 
     /// <summary>Without a saved position the topic is read from its beginning.</summary>

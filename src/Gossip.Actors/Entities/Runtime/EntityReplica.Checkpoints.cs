@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text.Json;
 using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Entities.History;
@@ -15,12 +14,15 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
 
     private long _erasures;
 
-    /// <summary>Whether checkpoints count that are written under an invitation.</summary>
-    public Func<InvitationId, bool> MayCheckpoint { get; init; } =
-        InvitationId.OfOwner(topic.Id).Equals;
-
     /// <inheritdoc cref="GossipEntityOptions.ForgetDeleted"/>
     public TimeSpan ForgetDeleted { get; set; }
+
+    /// <summary>Applies a changed policy or closure; <see cref="Settled"/> may change.</summary>
+    public void Follow(CheckpointStanding standing)
+    {
+        index.Checkpoints.Standing = standing;
+        ReviewCheckpoints();
+    }
 
     /// <summary>
     /// Returns the payloads of a checkpoint, a few at a time; entries may be added between two
@@ -35,13 +37,13 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
     {
         var (last, erasures) = (index.Checkpoints.Current, _erasures);
         var next = new Checkpoint(
-            Math.Max(now, last.Id + 1), last.Id, frontier.Union(Settled), entity.StateVersion,
-            Parts: 0, Bytes: 0)
+            Math.Max(now, Math.Abs(last.Id) + 1), last.Id, frontier.Union(Settled),
+            entity.StateVersion, Parts: 0, Bytes: 0)
         {
             Forgets = last.Forgets || ForgetDeleted > TimeSpan.Zero,
         };
         var position = index.Position;
-        var name = KeyValuePair.Create(Checkpoint.Header, $"{_type}/{next.Id}");
+        var name = CheckpointPayload.HeaderOf(_type, next);
         foreach (var page in Pages())
         {
             var bytes = page.Sum(part => (long)part.Data.Length);
@@ -49,7 +51,7 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
             yield return [];
         }
 
-        yield return [new(EntityJson.Write(next), [name])];
+        yield return [CheckpointPayload.Write(_type, next)];
         using var pages = Pages().GetEnumerator();
         for (var left = next.Parts; left > 0 && pages.MoveNext(); left -= pages.Current.Length)
         {
@@ -135,26 +137,26 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
     /// <summary>The header says whether a log's checkpoints count, so all nodes agree.</summary>
     private void TakeCheckpoint(Entry entry, Payload payload)
     {
-        if (!MayCheckpoint(entry.Header.Log.Invitation) || !long.TryParse(
-            EntityPayload.NameIn(payload, Checkpoint.Header, _type), NumberStyles.None,
-            CultureInfo.InvariantCulture, out var id))
+        var checkpoints = index.Checkpoints;
+        if (CheckpointPayload.Of(payload) is not { } taken || taken.Type != _type
+            || !checkpoints.Standing.IsGranted(entry.Header.Log))
         {
             return;
         }
 
-        var (checkpoints, before) = (index.Checkpoints, Settled);
-        if (EntityPayload.HeaderOf(payload, Checkpoint.PartHeader) is { } of)
+        if (taken.Entity is { } of)
         {
             checkpoints.Disputed ??=
-                Contradicts(id, of, payload) ? new(of, entity.StateVersion) : null;
-            checkpoints.AddPart(id, of, payload.Data, entry.Id);
-        }
-        else if (EntityJson.Read<Checkpoint>(payload.Data.ToArray()) is { } manifest)
-        {
-            checkpoints.AddManifest(manifest, entry.Id);
+                Contradicts(taken.Id, of, payload) ? new(of, entity.StateVersion) : null;
         }
 
-        if (!ReferenceEquals(before, Settled))
+        checkpoints.Add(taken, entry, isWithdrawn: false);
+        ReviewCheckpoints();
+    }
+
+    private void ReviewCheckpoints()
+    {
+        if (index.Checkpoints.Review())
         {
             index.RemoveSnapshots();
         }

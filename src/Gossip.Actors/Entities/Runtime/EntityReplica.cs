@@ -19,6 +19,9 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
 
     public EntityRules<TCommand, TEvent, TState> Rules { get; } = new(entity, index);
 
+    /// <inheritdoc cref="GossipEntityOptions.CountCommandsOnce"/>
+    public bool CountsCommandsOnce { get; set; }
+
     /// <summary>What the newest checkpoint contains. When it changes, all histories do.</summary>
     public Frontier Settled => index.Checkpoints.Current.Frontier;
 
@@ -30,6 +33,7 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
     {
         var (entry, log) = (delivered.Entry, EventId.LogOf(delivered.Entry.Header.Log));
         index.Checkpoints.NoteRead(log, entry);
+        ReviewCheckpoints(); // The entry may show that older ones are gone.
 
         // The erasure may have overtaken a copy of the entry that was read before it.
         var isErased = entry.IsErased || index.FindErased(entry.Id.Hash.Prefix) is not null;
@@ -102,8 +106,12 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
 
     /// <summary>The payload of events that were decided on this state.</summary>
     public Payload Write(
-        EntityCommand command, EntityFold<TEvent, TState> now, ImmutableArray<TEvent> events) =>
+        EntityCommand command, EntityFold<TEvent, TState> now, ImmutableArray<TEvent> events,
+        bool repliesWithState = false) =>
         EntityPayload.Write(
             _type, command.Id, command.CommandId, now.Newest, Rules.Write(events),
-            namesSlots: !topic.Name.IsPublic);
+            namesSlots: !topic.Name.IsPublic,
+            command.CommandId is null
+                ? default
+                : new(CommandContent.HashOf(command), repliesWithState, CountsCommandsOnce));
 }

@@ -10,7 +10,7 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
     /// <summary>Replies that are kept for callers that ask again.</summary>
     private const int RepliesMax = 256;
 
-    private readonly Dictionary<string, EntityReply> _replies = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, SentReply> _replies = new(StringComparer.Ordinal);
     private readonly Queue<string> _replied = [];
 
     public string Id => id;
@@ -38,15 +38,12 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
 
     public bool IsIdle => Storing is null && Waiting.Count == 0 && Watchers.Count == 0;
 
-    public bool TryRepeat(string? commandId, out EntityReply? reply)
-    {
-        reply = null;
-        return commandId is not null && _replies.TryGetValue(commandId, out reply);
-    }
+    public SentReply? FindReply(string commandId) => _replies.GetValueOrDefault(commandId);
 
-    public void Remember(string? commandId, EntityReply reply)
+    public void Remember(EntityCommand command, EntityReply reply)
     {
-        if (commandId is not null && _replies.TryAdd(commandId, reply))
+        if (command.CommandId is { } commandId
+            && _replies.TryAdd(commandId, new(reply, CommandContent.HashOf(command))))
         {
             _replied.Enqueue(commandId);
             if (_replied.Count > RepliesMax)
@@ -56,6 +53,9 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
         }
     }
 }
+
+/// <summary>A reply, and the hash of the command that it answered.</summary>
+internal sealed record SentReply(EntityReply Reply, ulong Content);
 
 /// <summary>A command, and who asked it.</summary>
 internal sealed class AskedCommand(EntityCommand command, IActorRef sender)

@@ -1,4 +1,5 @@
 using System.Text;
+using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Entities.History;
 using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
@@ -15,8 +16,11 @@ internal sealed class ModelEntities<TCommand, TEvent, TState> : IDisposable
     private readonly ReplicatedEntity<TCommand, TEvent, TState> _entity;
     private readonly Dictionary<string, EntityHistory<TEvent, TState>> _live = [];
 
-    public ModelEntities(ReplicatedEntity<TCommand, TEvent, TState> entity, TopicRef topic) =>
+    public ModelEntities(ReplicatedEntity<TCommand, TEvent, TState> entity, TopicRef topic)
+    {
         (_entity, Replica) = (entity, new(entity, topic, Index));
+        Follow(CheckpointStanding.OfFounder(topic));
+    }
 
     public EntityIndex Index { get; } = EntityIndex.Open(":memory:");
 
@@ -33,6 +37,29 @@ internal sealed class ModelEntities<TCommand, TEvent, TState> : IDisposable
         {
             _live.Clear();
         }
+    }
+
+    /// <summary>Applies the topic's policy and closed logs.</summary>
+    public void Follow(CheckpointStanding standing)
+    {
+        var settled = Replica.Settled;
+        Replica.Follow(standing);
+        if (!ReferenceEquals(settled, Replica.Settled))
+        {
+            _live.Clear();
+        }
+    }
+
+    /// <summary>Reads the withdrawn checkpoints; call it before the first entry.</summary>
+    public async Task KeepWithdrawnAsync(IEntryStore store, CheckpointView view)
+    {
+        await foreach (var (payload, entry) in new CheckpointCatalog(store)
+            .ReadWithdrawnAsync(view, _entity.TypeName, default).ConfigureAwait(false))
+        {
+            Index.Checkpoints.Add(payload, entry, isWithdrawn: true);
+        }
+
+        Follow(view.Standing);
     }
 
     public void Erase(Entry entry) => Update(Replica.Erase(entry));

@@ -153,4 +153,7 @@ public abstract record PolicyCommand
     public sealed record TakeOver : PolicyCommand;
 
     public sealed record SetTerms(PolicyTerms Terms) : PolicyCommand;
+
+    /// <summary>See <see cref="CheckpointAcknowledgements"/>.</summary>
+    internal sealed record Acknowledge(ImmutableArray<LastSlot> Slots) : PolicyCommand;
 }

@@ -35,6 +35,11 @@ internal static class PolicyCommands
             return Refusal($"No peer would hear of it. {PolicyEnforcement.OverQuota}");
         }
 
+        if (wish is PolicyCommand.Acknowledge(var slots))
+        {
+            return CheckpointAcknowledgements.Answer(slots, self, topic.Policy);
+        }
+
         if (wish is PolicyCommand.TakeOver)
         {
             return TakeOver(self, delegation, topic);

@@ -110,6 +110,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         if (!topic.Permissions.IsPublic)
         {
             var view = PolicyView.Of(topic.Permissions, self.Did);
+            view = view with { Acknowledgements = CheckpointAcknowledgements.Of(topic.Policy) };
             view = topic.IsOverQuota ? view with { IsOverQuota = true, Problem = OverQuota } : view;
             outbox.Add(new Effect.Show(new StatusView.Policy(topic.Id, view)));
         }

@@ -36,6 +36,9 @@ internal sealed class TopicPolicyLog
 
     public IEnumerable<Entry> All => _held.Values.Select(e => e.Entry).Concat(_keySuccession.All);
 
+    /// <summary>The entries of policy logs, disputed or not, in no order.</summary>
+    public IEnumerable<PolicyEntry> Changes => _held.Values;
+
     public bool Holds(EntryId id) => _held.ContainsKey(id) || _keySuccession.Holds(id);
 
     /// <summary>

@@ -12,6 +12,12 @@ public sealed record Payload(
     /// <summary>Marks the manifest or a part of a checkpoint of entities.</summary>
     internal const string CheckpointHeader = "checkpoint";
 
+    /// <summary>Names the entity whose state is in a part of a checkpoint.</summary>
+    internal const string CheckpointPartHeader = "checkpoint-of";
+
+    /// <summary>Marks the events of an entity.</summary>
+    internal const string EntityHeader = "entity";
+
     /// <summary>The first header of the W3C Trace Context.</summary>
     internal const string TraceParent = "traceparent";
 

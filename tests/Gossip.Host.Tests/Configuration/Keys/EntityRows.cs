@@ -2,8 +2,10 @@ using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
+using Counter = Gossip.Actors.Entities.Counter;
 using Settings = Gossip.Host.Configuration.Settings;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
@@ -40,6 +42,7 @@ internal static class EntityRows
         new("retention.entity-settle", "100 ms", "a checkpoint", SettleAsync),
         new("entities.forget-deleted", "1 ms", "forgotten", ForgetAsync),
         new("entities.wait-for-peers", "on", "entity-behind", WaitAsync),
+        new("entities.count-commands-once", "on", "counted to 1", CountAsync),
         new("entities.verify", "on", "found", async s =>
         {
             await using var node = await StartAsync(s.Options);
@@ -65,6 +68,30 @@ internal static class EntityRows
         var fault = await Record.ExceptionAsync(() => actor.Ask<MultiValueRegister<string>>(
             new EntityCommand("a", new KeyValueCommand.Get()), TimeSpan.FromMinutes(2)));
         return (fault as GossipException)?.Code ?? "answered";
+    }
+
+    /// <summary>Two nodes take one command before they are connected.</summary>
+    private static async Task<string> CountAsync(Settings s)
+    {
+        var network = new MemoryNetwork();
+        await using var nodes = new Cluster(network, onDisk: false)
+        {
+            Tune = (_, options) => options with { Entities = s.Options.Entities },
+        };
+        network.Cut("ann", "ben");
+        var ann = await nodes.StartAsync("ann", null);
+        var (_, written) = await AddAsync(ann);
+        var (counters, _) = await AddAsync(await nodes.StartAsync("ben", null, ann));
+        network.Heal("ann", "ben");
+        var read = await counters.AskAsync<Counter>(new("c", 0L) { After = written }, default);
+        return $"counted to {read.Sum}";
+
+        static async Task<(IReplicatedEntities<KeyCounter>, EventId?)> AddAsync(GossipNode node)
+        {
+            var counters = await node.AttachEntitiesAsync(Cluster.Topic, new KeyCounter(), default);
+            var add = new EntityCommand("c", 1L) { CommandId = "x", WithPosition = true };
+            return (counters, (await counters.AskAsync<EntityReply>(add, default)).Position);
+        }
     }
 
     private static async Task<string> ForgetAsync(Settings s)

@@ -1,0 +1,247 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Entities.History;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Entities.Checkpoints;
+
+/// <summary>
+/// The checkpoints of all classes in one topic, and what this node has to do about them, whether it
+/// runs the classes or not.
+/// </summary>
+/// <remarks>
+/// Entries past a cut stay in the store but are not replicated, so a withdrawn checkpoint is saved
+/// by publishing its payloads again. A copy in a log with the right to write checkpoints counts on
+/// every node. A copy in another member's log is an offer: it counts nowhere, but brings the
+/// checkpoint to an owner that never received it.
+/// </remarks>
+internal sealed class CheckpointCatalog(IEntryStore store)
+{
+    /// <summary>Sweeps that a member waits for the owner's copy before it offers its own.</summary>
+    private const int SweepsBeforeOffer = 2;
+
+    private readonly SortedDictionary<LogId, CheckpointScan> _scans = [];
+    private CheckpointView _view = new(default, null, null, null);
+    private int _sweepsInNeed;
+
+    private CheckpointStanding Standing => _view.Standing;
+
+    private IEnumerable<StoredCheckpoint> All => _scans.Values.SelectMany(scan => scan.Found);
+
+    private IEnumerable<StoredCheckpoint> Counting =>
+        All.Where(one => Standing.IsGranted(one.Log) && !Standing.IsWithdrawn(one.Source));
+
+    private IEnumerable<StoredCheckpoint> Withdrawn => All.Where(one =>
+        Standing.WasGranted(one.Log) && Standing.IsWithdrawn(one.Source) && !IsReplaced(one));
+
+    private IEnumerable<StoredCheckpoint> Offered => All.Where(one =>
+        !Standing.IsGranted(one.Log) && Standing.IsOfMember(one.Log)
+        && !Standing.IsWithdrawn(one.Source) && !IsReplaced(one));
+
+    /// <summary>Returns the acknowledgement to sign, and the checkpoints to copy.</summary>
+    public async Task<(PolicyCommand? Acknowledge, StoredCheckpoint[] Copies)> DutiesAsync(
+        CheckpointView view, Did self, CancellationToken stop)
+    {
+        var acknowledges = view.Standing.IsRequired(self)
+            && view.Standing.Policy is { IsBounded: true };
+        await ScanCutLogsAsync(view, stop).ConfigureAwait(false);
+        await ScanAsync(
+            log => Withdrawn.Any()
+                || (acknowledges && Standing.IsGranted(log) && !log.Author.Equals(self)),
+            stop).ConfigureAwait(false);
+        ImmutableArray<LastSlot> slots =
+        [
+            .. Counting.Where(one => Standing.MissingFor(one.Source).Contains(self))
+                .GroupBy(one => one.Log, (log, all) => new LastSlot(log, all.Max(one => one.Last)))
+                .Take(PolicyChange.Revocation.LogsMax),
+        ];
+        return (slots.IsEmpty ? null : new PolicyCommand.Acknowledge(slots), [.. Copies()]);
+    }
+
+    /// <summary>Returns the withdrawn or offered checkpoint of each class that has one.</summary>
+    /// <param name="view">The topic as it is now.</param>
+    /// <param name="from">Whose log it must be in; null: any, if there is only one.</param>
+    /// <param name="stop">Cancels the reads.</param>
+    /// <exception cref="GossipException">entity-checkpoint: there are several.</exception>
+    public async Task<StoredCheckpoint[]> ToAcceptAsync(
+        CheckpointView view, Did? from, CancellationToken stop)
+    {
+        await ScanCutLogsAsync(view, stop).ConfigureAwait(false);
+        await ScanAsync(_ => true, stop).ConfigureAwait(false);
+        var classes = Withdrawn.Concat(Offered)
+            .Where(one => from is null || one.Log.Author.Equals(from))
+            .GroupBy(one => one.Log.Author).SelectMany(BestOfEachClass)
+            .GroupBy(one => one.Type).ToArray();
+        return classes.FirstOrDefault(all => all.DistinctBy(one => one.Digest).Count() > 1)
+            is { } several
+            ? throw new GossipException(
+                "entity-checkpoint",
+                $"There are different checkpoints of {several.Key}. Name the member whose "
+                + $"checkpoint you trust: {string.Join(", ", several.Select(c => c.Log.Author))}.")
+            : [.. classes.Select(all => all.First())];
+    }
+
+    /// <summary>
+    /// Returns a checkpoint without entities that covers the entries that this node lacks. With it
+    /// a class starts from the events that are left.
+    /// </summary>
+    /// <exception cref="GossipException">entity-checkpoint: it would discard states.</exception>
+    public async Task<Checkpoint> EmptyAsync(
+        CheckpointView view, string type, long now, CancellationToken stop)
+    {
+        await ScanCutLogsAsync(view, stop).ConfigureAwait(false);
+        await ScanAsync(Standing.IsGranted, stop).ConfigureAwait(false);
+        var earlier = Counting.Where(one => one.Type == type).Select(one => one.Manifest).ToArray();
+        return earlier.Any(one => one.Parts > 0)
+            ? throw new GossipException(
+                "entity-checkpoint",
+                $"{type} has a checkpoint with states, which an empty one would discard.")
+            : Checkpoint.None with
+            {
+                Id = earlier.Select(one => one.Id + 1).Append(now).Max(),
+                Frontier = earlier.Aggregate(
+                    Frontier.UpTo(view.Removed), (all, one) => all.Union(one.Frontier)),
+            };
+    }
+
+    /// <summary>Returns the newest checkpoint of each class, and those that wait for the owner.
+    /// </summary>
+    public async Task<ImmutableArray<CheckpointStatus>> StatusAsync(
+        CheckpointView view, CancellationToken stop)
+    {
+        await ScanCutLogsAsync(view, stop).ConfigureAwait(false);
+        var mayHaveOffers = Standing.MayHaveWithdrawn;
+        await ScanAsync(log => mayHaveOffers || Standing.IsGranted(log), stop)
+            .ConfigureAwait(false);
+        return
+        [
+            .. BestOfEachClass(Counting).Select(one => StatusOf(one, CheckpointState.Current) with
+            {
+                Missing = [.. Standing.MissingFor(one.Source)],
+            }),
+            .. BestOfEachClass(Withdrawn.Where(IsNeeded))
+                .Select(one => StatusOf(one, CheckpointState.Withdrawn)),
+            .. Offered.Select(one => StatusOf(one, CheckpointState.Offered)),
+        ];
+    }
+
+    /// <summary>Returns the payloads of the withdrawn checkpoints of a class, for a new index.
+    /// </summary>
+    public async IAsyncEnumerable<(CheckpointPayload Payload, Entry Entry)> ReadWithdrawnAsync(
+        CheckpointView view, string type, [EnumeratorCancellation] CancellationToken stop)
+    {
+        await ScanCutLogsAsync(view, stop).ConfigureAwait(false);
+        foreach (var checkpoint in Withdrawn.Where(one => one.Type == type).ToArray())
+        {
+            await foreach (var entry in EntriesOf(checkpoint, stop).ConfigureAwait(false))
+            {
+                foreach (var payload in PayloadsOf(checkpoint, entry))
+                {
+                    yield return (payload, entry);
+                }
+            }
+        }
+    }
+
+    /// <summary>Returns the payloads of a checkpoint, in pages that each fit an entry.</summary>
+    public async IAsyncEnumerable<ImmutableArray<Payload>> ReadAsync(
+        StoredCheckpoint checkpoint, [EnumeratorCancellation] CancellationToken stop)
+    {
+        var count = 0L;
+        await foreach (var entry in EntriesOf(checkpoint, stop).ConfigureAwait(false))
+        {
+            ImmutableArray<Payload> page =
+                [.. PayloadsOf(checkpoint, entry).Select(payload => payload.Payload)];
+            count += page.Length;
+            if (!page.IsEmpty)
+            {
+                yield return page;
+            }
+        }
+
+        if (count <= checkpoint.Manifest.Parts)
+        {
+            _scans.GetValueOrDefault(checkpoint.Log)?.Remove(checkpoint);
+            throw new GossipException(
+                "entity-checkpoint",
+                $"Checkpoint {checkpoint.Manifest.Id} of {checkpoint.Type} cannot be copied, "
+                + "because some of its entries were erased or removed.");
+        }
+    }
+
+    public static CheckpointStatus StatusOf(StoredCheckpoint one, CheckpointState state) =>
+        new(one.Type, one.Manifest.Id, one.Log.Author, one.Manifest.Parts, state);
+
+    private static IEnumerable<CheckpointPayload> PayloadsOf(StoredCheckpoint one, Entry entry) =>
+        CheckpointPayload.In(entry)
+            .Where(payload => (payload.Type, payload.Id) == (one.Type, one.Manifest.Id));
+
+    private IAsyncEnumerable<Entry> EntriesOf(StoredCheckpoint one, CancellationToken stop) =>
+        store.ScanAsync(_view.Topic, one.Log, one.First, one.Last, stop);
+
+    /// <summary>
+    /// A node that may write checkpoints copies the valid ones. Another member offers those that
+    /// it cannot do without.
+    /// </summary>
+    private IEnumerable<StoredCheckpoint> Copies()
+    {
+        if (Standing.Policy is { MayCheckpoint: true })
+        {
+            return BestOfEachClass(Withdrawn.Where(one => Standing.IsValid(one.Source)));
+        }
+
+        var needed = BestOfEachClass(Withdrawn.Where(IsNeeded))
+            .Where(one => !Offered.Any(offer => offer.Digest == one.Digest)).ToArray();
+        _sweepsInNeed = needed.Length == 0 ? 0 : _sweepsInNeed + 1;
+        return _sweepsInNeed > SweepsBeforeOffer && Standing.Policy is { MayWrite: true }
+            ? needed
+            : [];
+    }
+
+    private IEnumerable<StoredCheckpoint> BestOfEachClass(IEnumerable<StoredCheckpoint> some) =>
+        some.GroupBy(
+            one => one.Type,
+            (_, all) => all.MaxBy(one => (Standing.IsValid(one.Source), one.Manifest.Rank))!);
+
+    private bool IsReplaced(StoredCheckpoint one) => Counting.Any(other => other.Type == one.Type
+        && (other.Manifest.Id == one.Manifest.Id
+            || Standing.Replaces(other.Manifest, one.Manifest)));
+
+    /// <summary>Whether it has events that are gone here, and in no checkpoint that counts.
+    /// </summary>
+    private bool IsNeeded(StoredCheckpoint one) => _view.Removed.Any(slot =>
+        one.Manifest.Frontier.Contains(slot)
+        && !Counting.Any(other =>
+            other.Type == one.Type && other.Manifest.Frontier.Contains(slot)));
+
+    private async Task ScanCutLogsAsync(CheckpointView view, CancellationToken stop)
+    {
+        if (!view.Standing.Cuts.Values.SequenceEqual(Standing.Cuts.Values))
+        {
+            _scans.Clear();
+        }
+
+        _view = view;
+        foreach (var (log, end) in Standing.Cuts.Values.Where(cut => Standing.WasGranted(cut.Log)))
+        {
+            if (await store.CountAsync(view.Topic, log, new(end, Dot.SeqMax), stop)
+                .ConfigureAwait(false) > 0)
+            {
+                await ScanOf(log).ReadAsync(Dot.SeqMax, stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task ScanAsync(Func<LogId, bool> isWanted, CancellationToken stop)
+    {
+        foreach (var (log, last) in _view.Delivered.Components.Where(log => isWanted(log.Key)))
+        {
+            await ScanOf(log).ReadAsync(last, stop).ConfigureAwait(false);
+        }
+    }
+
+    private CheckpointScan ScanOf(LogId log) => _scans.TryGetValue(log, out var scan)
+        ? scan
+        : _scans[log] = new(store, _view.Topic, log);
+}

@@ -1,0 +1,161 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Akka.Event;
+using Gossip.Actors.Entities.Checkpoints;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Entities.Runtime;
+
+/// <summary>
+/// Performs what the <see cref="CheckpointCatalog"/> of each topic asks for. It runs on every
+/// node, because an owner or a successor need not run any entity class.
+/// </summary>
+internal sealed class CheckpointKeeper(GossipNode node)
+{
+    private readonly ConcurrentDictionary<TopicName, KeptTopic> _topics = new();
+
+    /// <summary>Looks at all topics with an owner at each sweep, until the node stops.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            await Task.Delay(node.Options.Retention.SweepInterval, node.Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // A node that was rolled back would fork its policy log if it signed before it has
+            // compared the topic with a peer.
+            foreach (var topic in node.OwnedTopics.Where(
+                topic => !stop.IsCancellationRequested && node.PositionIfCompared(topic) != null))
+            {
+                await TryKeepAsync(topic, stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    public Task<ImmutableArray<CheckpointStatus>> StatusAsync(
+        TopicName topic, CancellationToken stop) =>
+        UseAsync(topic, (catalog, view) => catalog.StatusAsync(view, stop), stop);
+
+    public Task<ImmutableArray<CheckpointStatus>> AcceptAsync(
+        TopicName topic, Did? from, CancellationToken stop) =>
+        UseAsync<ImmutableArray<CheckpointStatus>>(topic, async (catalog, view) =>
+        {
+            ThrowUnlessTrusted(topic, view);
+            var accepted = await catalog.ToAcceptAsync(view, from, stop).ConfigureAwait(false);
+            if (accepted.Length > 0)
+            {
+                await GrantAsync(topic, view, stop).ConfigureAwait(false);
+            }
+
+            await CopyAsync(topic, catalog, accepted, stop).ConfigureAwait(false);
+            return
+            [
+                .. accepted.Select(one => CheckpointCatalog.StatusOf(one, CheckpointState.Current)),
+            ];
+        }, stop);
+
+    public Task<CheckpointStatus> AcceptEmptyAsync(
+        TopicName topic, string type, CancellationToken stop) =>
+        UseAsync<CheckpointStatus>(topic, async (catalog, view) =>
+        {
+            ThrowUnlessTrusted(topic, view);
+            GossipNode.CheckEntityType(type);
+            var now = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            var empty = await catalog.EmptyAsync(view, type, now, stop).ConfigureAwait(false);
+            await GrantAsync(topic, view, stop).ConfigureAwait(false);
+            await node.RepublishAsync(topic, [CheckpointPayload.Write(type, empty)], stop)
+                .ConfigureAwait(false);
+            return new(type, empty.Id, node.Did, 0, CheckpointState.Current);
+        }, stop);
+
+    private void ThrowUnlessTrusted(TopicName topic, CheckpointView view)
+    {
+        if (view.Standing.Policy is not { } policy
+            || !(policy.MayCheckpoint || node.Did.Equals(policy.Owner)))
+        {
+            throw new GossipException(
+                topic.IsPublic ? "topic-public" : "policy-refused",
+                "Only the owner or the checkpointer of a topic can accept a checkpoint.");
+        }
+    }
+
+    /// <summary>An owner by succession has no log in which checkpoints count.</summary>
+    private Task GrantAsync(TopicName topic, CheckpointView view, CancellationToken stop) =>
+        view.Standing.Policy is { MayCheckpoint: true }
+            ? Task.CompletedTask
+            : node.Policies.InviteAsync(topic, node.Did, new() { Checkpoints = true }, stop);
+
+    private async Task TryKeepAsync(TopicName topic, CancellationToken stop)
+    {
+        string? fault = null;
+        try
+        {
+            await UseAsync(topic, (catalog, view) => KeepAsync(topic, catalog, view, stop), stop)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GossipException or OperationCanceledException)
+        {
+            fault = e is GossipException { Code: not "stopped" } ? e.Message : null;
+        }
+
+        if (_topics.TryGetValue(topic, out var kept) && kept.Fault != fault
+            && (kept.Fault = fault) is not null)
+        {
+            node.System.Log.Warning(
+                "Checkpoints of '{0}' cannot be acknowledged or copied now: {1}", topic, fault);
+        }
+    }
+
+    private async Task<bool> KeepAsync(
+        TopicName topic, CheckpointCatalog catalog, CheckpointView view, CancellationToken stop)
+    {
+        var (acknowledge, copies) =
+            await catalog.DutiesAsync(view, node.Did, stop).ConfigureAwait(false);
+        if (acknowledge is not null)
+        {
+            await node.GovernAsync(topic, acknowledge, stop).ConfigureAwait(false);
+        }
+
+        await CopyAsync(topic, catalog, copies, stop).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task CopyAsync(
+        TopicName topic, CheckpointCatalog catalog, StoredCheckpoint[] checkpoints,
+        CancellationToken stop)
+    {
+        foreach (var checkpoint in checkpoints)
+        {
+            await foreach (var page in catalog.ReadAsync(checkpoint, stop).ConfigureAwait(false))
+            {
+                await node.RepublishAsync(topic, page, stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<T> UseAsync<T>(
+        TopicName topic, Func<CheckpointCatalog, CheckpointView, Task<T>> use,
+        CancellationToken stop)
+    {
+        _ = node.CheckpointViewOf(topic); // Refuses an unknown topic.
+        var kept = _topics.GetOrAdd(topic, _ => new(new(node.Store), new(1, 1)));
+        await kept.Turn.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            return await node.AskStoreAsync(() => use(kept.Catalog, node.CheckpointViewOf(topic)))
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            kept.Turn.Release();
+        }
+    }
+
+    /// <summary>The catalog of one topic, which one caller uses at a time.</summary>
+    private sealed record KeptTopic(CheckpointCatalog Catalog, SemaphoreSlim Turn)
+    {
+        /// <summary>The last fault that was logged, so that it is not logged at each sweep.
+        /// </summary>
+        public string? Fault { get; set; }
+    }
+}

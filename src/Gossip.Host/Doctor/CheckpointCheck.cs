@@ -1,0 +1,56 @@
+using Gossip.Actors.Diagnostics;
+using Gossip.Host.Api;
+using Gossip.Host.Commands;
+
+namespace Gossip.Host.Doctor;
+
+/// <summary>Finds checkpoints of entities that wait for the owner or a successor.</summary>
+internal static class CheckpointCheck
+{
+    private const string Name = "checkpoints";
+
+    /// <summary>Returns nothing when no node runs on the data directory.</summary>
+    public static async Task<Finding[]> RunAsync(string? directory, CancellationToken stop)
+    {
+        try
+        {
+            using var node = await NodeCheck.ConnectAsync(directory, stop);
+            return node is null
+                ? []
+                : [.. (await node.GetAsync("/checkpoints", ApiJson.Shared.CheckpointsShape, stop))
+                    .Checkpoints.Select(Judge)];
+        }
+        catch (CommandException e) when (e.ExitCode == ExitCode.Unreachable)
+        {
+            return [];
+        }
+        catch (CommandException e)
+        {
+            return [new(Name, FindingLevel.Warning, $"They were not checked: {e.Message}")];
+        }
+    }
+
+    private static Finding Judge(CheckpointShape checkpoint)
+    {
+        var name = $"checkpoint {checkpoint.Id} of {checkpoint.Type} in '{checkpoint.Topic}'";
+        var accept = ShellCommand.Format("gossip topic accept-checkpoints", [checkpoint.Topic]);
+        return checkpoint switch
+        {
+            { State: "withdrawn" } => new(
+                Name, FindingLevel.Warning,
+                $"A fork or a revocation has cut off {name}, and this node has deleted events that "
+                + $"it contains. If you trust {checkpoint.Author}, run on the owner: {accept}"),
+            { State: "offered" } => new(
+                Name, FindingLevel.Warning,
+                $"{checkpoint.Author} has deleted events that only {name} contains, which was cut "
+                + $"off. If you trust that node, run on the owner: {accept}"),
+            { Missing: [] } => new(
+                Name, FindingLevel.Ok, $"The owner and all successors hold {name}."),
+            _ => new(
+                Name, FindingLevel.Warning,
+                $"Events are kept until {name} is acknowledged by "
+                + $"{string.Join(", ", checkpoint.Missing)}. Start, connect or upgrade these "
+                + "nodes, or revoke a successor that is gone."),
+        };
+    }
+}

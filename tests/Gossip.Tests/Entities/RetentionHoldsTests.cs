@@ -1,0 +1,117 @@
+using Gossip.Actors.Entities;
+using Gossip.Actors.Entities.Testing;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+using Counter = Gossip.Actors.Entities.Counter;
+
+namespace Gossip.Tests.Entities;
+
+/// <summary>Which entries create a hold on retention, without any class that runs.</summary>
+[Row("G16")]
+public sealed class RetentionHoldsTests : IAsyncLifetime
+{
+    private readonly MemoryStore _store = new();
+    private readonly RetentionHolds _holds = new();
+    private readonly ModelNode<long, KeyCounter.Added, Counter> _writer =
+        new(0, _ => new KeyCounter());
+
+    public async Task InitializeAsync()
+    {
+        var topic = new TopicRef(default, TopicName.Of("model", _writer.Log.Author));
+        await _store.JoinAsync(topic, null, default);
+        await _store.LoadAsync(topic, 1, default);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _writer.Dispose();
+        await _store.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Events_that_an_earlier_release_stored_are_held_until_the_hold_is_removed()
+    {
+        await _store.CommitAsync(CommitOf([[new("entity", "cart/17")]]), 1, default);
+        Assert.False(await CanGoAsync());
+        Assert.True(await LacksNoEventsAsync("cart"));
+
+        await _holds.RemoveAsync(default, "entities/cart", _store, default);
+        Assert.True(await CanGoAsync());
+        Assert.Equal(
+            (false, true), (await LacksNoEventsAsync("cart"), await LacksNoEventsAsync("post")));
+    }
+
+    [Fact]
+    public async Task A_class_may_lack_events_once_it_has_released_some()
+    {
+        await _store.CommitAsync(CommitOf([[new("entity", "cart/17")]]), 1, default);
+        _holds.Release(default, "cart", _ => Dot.SeqMax);
+        Assert.True(await CanGoAsync(_holds));
+        Assert.False(await LacksNoEventsAsync("cart"));
+    }
+
+    [Fact]
+    public async Task Any_class_may_lack_events_that_an_earlier_release_removed()
+    {
+        var commit = CommitOf([.. Enumerable.Repeat<KeyValuePair<string, string>[]>([], 1024)]);
+        await _store.CommitAsync(commit with { Entries = [commit.Entries[^1]] }, 1, default);
+        await CanGoAsync();
+        Assert.False(await LacksNoEventsAsync("cart"));
+    }
+
+    [Fact]
+    public async Task Any_class_may_lack_events_that_no_peer_could_serve()
+    {
+        await CanGoAsync();
+        var lost = new LogRecord { Log = _writer.Log, Lost = IntervalSet.UpTo(1023) };
+        await _holds.NoteAsync(CommitOf() with { Logs = [lost] }, _store, default);
+        Assert.False(await LacksNoEventsAsync("cart"));
+    }
+
+    [Fact]
+    public async Task Events_and_states_create_a_hold_and_other_headers_do_not()
+    {
+        var commit = CommitOf(
+            [new("entity", "cart/17")], [new("checkpoint", "post/5"), new("checkpoint-of", "17")],
+            [new("checkpoint", "empty/5")], [new("entity", "no class/17")],
+            [new("entity", "user")]);
+        await _holds.NoteAsync(commit, _store, default);
+        Assert.Equal(["entities/cart", "entities/post"], await NamesAsync());
+
+        await _holds.RemoveAsync(default, "entities/cart", _store, default);
+        await _holds.NoteAsync(commit, _store, default);
+        Assert.Contains("entities/cart", await NamesAsync());
+    }
+
+    [Fact]
+    public async Task Classes_beyond_the_limit_share_one_hold()
+    {
+        var headers = Enumerable.Range(0, 300)
+            .Select(n => new[] { KeyValuePair.Create("entity", $"c{n}/1") }).ToArray();
+        await _holds.NoteAsync(CommitOf(headers), _store, default);
+        var names = await NamesAsync();
+        Assert.Equal((257, true), (names.Length, names.Contains("entities/*")));
+    }
+
+    private TopicCommit CommitOf(params KeyValuePair<string, string>[][] headers)
+    {
+        Array.ForEach(headers, some => _writer.Publish(new(new byte[1], [.. some]), time: 1));
+        return new() { Topic = default, Number = 1, Entries = [.. _writer.Delivered] };
+    }
+
+    private async Task<string[]> NamesAsync() =>
+        [.. (await _store.ReadersAsync(default, default)).Select(reader => reader.Name)];
+
+    private Task<bool> LacksNoEventsAsync(string type) =>
+        RemovalMarks.LacksNoEventsAsync(default, type, _store, default);
+
+    /// <summary>Without holds, asks as a node that has just started.</summary>
+    private async Task<bool> CanGoAsync(RetentionHolds? holds = null)
+    {
+        var measured = new Signal.StorageMeasured(
+            default, [new(_writer.Log, 0, 1, 1, 1) { CanGo = true }]);
+        var applied = await (holds ?? new()).ApplyAsync(measured, _store, default);
+        return ((Signal.StorageMeasured)applied).Segments[0].CanGo;
+    }
+}
