@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Reflection;
 using System.Reflection.Metadata;
 using System.Text;
 using Hyperion;
@@ -25,6 +26,34 @@ internal static class HyperionManifest
         using var stream = new MemoryStream();
         new ObjectSerializer(type).WriteManifest(stream, Writer.GetSerializerSession());
         return FieldsIn(stream.ToArray(), type) ?? [];
+    }
+
+    /// <summary>
+    /// Returns the type of the elements if Hyperion writes them in place of the type's fields, and
+    /// otherwise null. It does so for a collection that it can count and fill again.
+    /// </summary>
+    public static Type? ElementOf(Type type)
+    {
+        const BindingFlags All =
+            BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+        var sequence = type.GetInterfaces().FirstOrDefault(
+            face => face.IsGenericType && face.GetGenericTypeDefinition() == typeof(IEnumerable<>));
+        if (sequence is null
+            || !type.GetProperties().Any(p => p.Name == "Count" && p.PropertyType == typeof(int)))
+        {
+            return null;
+        }
+
+        var canAdd = type.GetMethods(All).Any(method => method.Name == "Add"
+            && method.GetParameters().Length == 1
+            && (method.ReturnType == typeof(void) || method.ReturnType == typeof(bool)));
+        var canFill = type.GetConstructors(All).Any(made => made.GetParameters() switch
+        {
+            [] => canAdd,
+            [var only] => only.ParameterType == sequence,
+            _ => false,
+        });
+        return canFill ? sequence.GenericTypeArguments[0] : null;
     }
 
     /// <summary>

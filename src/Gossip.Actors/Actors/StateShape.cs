@@ -37,6 +37,7 @@ internal sealed class StateShape(Type root, IReadOnlyList<Type> types)
     /// </summary>
     public string? DifferenceFrom(byte[] state) =>
         (from type in types
+         where HyperionManifest.ElementOf(type) is null
          let saved = HyperionManifest.FieldsIn(state, type)
          where saved is not null
          let current = HyperionManifest.FieldsOf(type)
@@ -63,7 +64,13 @@ internal sealed class StateShape(Type root, IReadOnlyList<Type> types)
                     FormattableString.Invariant($"{member.GetRawConstantValue()}")));
         }
 
-        // The private fields of a base class such as List<T> depend on the version of .NET.
+        // The fields of a collection are not saved, so a library may change them.
+        if (HyperionManifest.ElementOf(type) is { } element)
+        {
+            return [(type.FullName!, $"a collection of {element}")];
+        }
+
+        // The private fields of a base class such as Stack<T> depend on the version of .NET.
         var fields = DeclaredTypes.FieldsOf(type)
             .Where(field => !DeclaredTypes.IsOfNet(field.DeclaringType!))
             .ToLookup(field => field.Name);

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Immutable;
 using System.Text;
 using Akka.Actor;
@@ -76,6 +77,25 @@ public sealed class StateShapeTests : IDisposable
         Assert.Contains(reason ?? "restored", refusal ?? "restored");
     }
 
+    [Fact]
+    public void The_fields_of_a_collection_do_not_count_but_its_elements_do()
+    {
+        var saved = Of(typeof(V1.Bag<int>), new V1.Bag<int>([3, 300]));
+        var next = typeof(V2.Bag<int>);
+        foreach (var shape in new[] { As(next, saved.Shape.Parts), NoShape })
+        {
+            _restored = null;
+            Assert.Null(Of(next).Restore(As(next, saved.Save()), shape));
+            Assert.Equal([3, 300], Assert.IsType<V2.Bag<int>>(_restored));
+        }
+
+        saved = Of(typeof(V1.Amounts), new V1.Amounts { 3 });
+        next = typeof(V2.Amounts);
+        Assert.Contains(
+            "was a collection of System.Int32",
+            Of(next).Restore(As(next, saved.Save()), As(next, saved.Shape.Parts)));
+    }
+
     private static object[] StatesWith(V1.Totals totals) =>
     [
         totals,
@@ -113,6 +133,19 @@ public sealed class StateShapeTests : IDisposable
         public sealed record Totals(int Orders, int Refunds);
 
         public sealed record Order(Status Status, (int Net, int Tax) Price);
+
+        public sealed class Amounts : List<int>;
+
+        public sealed class Bag<T>(IEnumerable<T> items) : IReadOnlyCollection<T>
+        {
+            private readonly List<T> _items = [.. items];
+
+            public int Count => _items.Count;
+
+            public IEnumerator<T> GetEnumerator() => _items.GetEnumerator();
+
+            IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+        }
     }
 
     private static class V2
@@ -122,6 +155,19 @@ public sealed class StateShapeTests : IDisposable
         public sealed record Totals(int Sales, int Refunds);
 
         public sealed record Order(Status Status, (int Net, int Tax) Price);
+
+        public sealed class Amounts : List<Status>;
+
+        public sealed class Bag<T>(IEnumerable<T> items) : IReadOnlyCollection<T>
+        {
+            private readonly Queue<T> _queue = new(items);
+
+            public int Count => _queue.Count;
+
+            public IEnumerator<T> GetEnumerator() => _queue.GetEnumerator();
+
+            IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+        }
     }
 
     private static class V3
