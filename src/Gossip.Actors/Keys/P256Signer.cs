@@ -22,6 +22,7 @@ public sealed class P256Signer : ISigner, IDisposable
     private const string P256Oid = "1.2.840.10045.3.1.7";
 
     private readonly ECDsa _key;
+    private readonly Hash _secret;
     private readonly int _authorsMax;
     private readonly Lock _signing = new();
     private readonly ConcurrentDictionary<Did, AuthorKey> _authors = new();
@@ -38,6 +39,7 @@ public sealed class P256Signer : ISigner, IDisposable
         _authorsMax = authorsMax;
         var open = Open(key);
         Self = Did.FromKey(P256.Compress(open.Q));
+        _secret = Hash.Of("gossip/node-secret/1", open.D);
         _key = key;
     }
 
@@ -71,6 +73,8 @@ public sealed class P256Signer : ISigner, IDisposable
     /// <summary>Uses the cores that are free: signatures are most of a catch-up.</summary>
     public void VerifyEach<T>(T[] items, Action<T> verify) => Parallel.ForEach(
         items, new() { TaskScheduler = TaskScheduler.Default }, verify);
+
+    Hash ISigner.DeriveSecret() => _secret;
 
     public void Dispose() => _key.Dispose();
 

@@ -69,6 +69,9 @@ public abstract record Signal
 
         /// <summary>The hash that is stored with the key; the topic computes it.</summary>
         internal Hash? Content { get; init; }
+
+        /// <summary>The hash that stands for the key in the entry; the topic computes it.</summary>
+        internal UInt128 KeyHash { get; init; }
     }
 
     /// <summary>Erases the payloads of an entry.</summary>

@@ -351,7 +351,7 @@ internal sealed partial class NodeCore : IAsyncDisposable
     {
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
         await _keyRecovery
-            .BeginAsync(remembered.IsEmpty && !_ground.HasNewKey, _effectRunner.Stopping)
+            .BeginAsync(_ground.HasNewKey, remembered.IsEmpty, _effectRunner.Stopping)
             .ConfigureAwait(false);
         var known = remembered.ToHashSet();
         var configured = Labels.ToJoin(remembered);

@@ -8,7 +8,8 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// Delays publishes with an unknown key while the node's own entries, and their keys with them, may
 /// still come back from its peers. That is the case in a restored store, and in a new store of an
-/// identity that existed before. Each topic waits once.
+/// identity that existed before. Each topic waits once. Where the store merely cannot rule out a
+/// restore, the wait ends shortly after the start.
 /// </summary>
 internal sealed class PublishKeyRecovery(NodeCore node)
 {
@@ -20,30 +21,51 @@ internal sealed class PublishKeyRecovery(NodeCore node)
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>
+    /// The longest wait, from the start, without evidence of a restore. A peer that is up connects
+    /// and compares in less, and an ordinary restart is not delayed noticeably.
+    /// </summary>
+    private static readonly TimeSpan DoubtWait = TimeSpan.FromSeconds(2);
+
     private readonly ConcurrentDictionary<TopicId, Lazy<Task>> _waits = new();
     private readonly TimeSpan _timeout = node.Options.Times.KeyRecoveryTimeout;
     private bool _mayLackEntries;
+
+    /// <summary>The time at which all waits end silently; null: there is no such time.</summary>
+    private TimeSpan? _endsAt;
 
     /// <summary>The time until which a topic waits for its first peer.</summary>
     private TimeSpan? _peersExpectedUntil;
 
     /// <summary>Call this method before the first publish.</summary>
-    /// <param name="isReplaced">Whether the store is new while the identity is not.</param>
+    /// <param name="hasNewKey">Whether the identity is new, and so has written nothing.</param>
+    /// <param name="isEmpty">Whether the store is new.</param>
     /// <param name="stopping">Cancelled when the node stops.</param>
-    public async Task BeginAsync(bool isReplaced, CancellationToken stopping)
+    public async Task BeginAsync(bool hasNewKey, bool isEmpty, CancellationToken stopping)
     {
+        if (hasNewKey)
+        {
+            return;
+        }
+
         var isRestored = node.Store is SqlStore store
             && await IsRestoredAsync(store, stopping).ConfigureAwait(false);
 
+        var isInDoubt = !isRestored && node.Store is SqlStore { MovedReason: not null };
+
         // A first start with a prepared identity looks like a replaced store, and must not be slow.
+        var dials = node.Options.Bootstrap.Count > 0;
         var expectsPeers = isRestored
-            && (node.Options.Listen is not null || node.Options.Bootstrap.Count > 0);
-        _mayLackEntries = isRestored || isReplaced;
-        _peersExpectedUntil = expectsPeers ? node.Now.Elapsed + _timeout : null;
+            ? dials || node.Options.Listen is not null
+            : dials && isInDoubt;
+        var now = node.Now.Elapsed;
+        _mayLackEntries = isRestored || isInDoubt || isEmpty;
+        _peersExpectedUntil = expectsPeers ? now + _timeout : null;
+        _endsAt = isInDoubt ? now + (DoubtWait < _timeout ? DoubtWait : _timeout) : null;
     }
 
     /// <summary>Whether publishes in this topic need not wait.</summary>
-    public bool IsDone(TopicId topic) => !_mayLackEntries
+    public bool IsDone(TopicId topic) => !_mayLackEntries || node.Now.Elapsed >= _endsAt
         || (_waits.TryGetValue(topic, out var wait) && wait.Value.IsCompletedSuccessfully);
 
     /// <summary>Completes when the key is known, or is not expected to come back.</summary>
@@ -64,7 +86,7 @@ internal sealed class PublishKeyRecovery(NodeCore node)
     /// </summary>
     private async Task<bool> IsRestoredAsync(SqlStore store, CancellationToken stopping)
     {
-        if (store.MovedReason is not null)
+        if (store.ShowsLoss)
         {
             // A node on a full disk must still start.
             await store.SetRecoveringKeysAsync(true)
@@ -94,7 +116,8 @@ internal sealed class PublishKeyRecovery(NodeCore node)
         if (_peersExpectedUntil is null)
         {
             // A peer that has just connected may not be listed for the topic yet.
-            using var deadline = new CancellationTokenSource(_timeout, node.Time);
+            var limit = _endsAt is { } end ? (end > began ? end - began : TimeSpan.Zero) : _timeout;
+            using var deadline = new CancellationTokenSource(limit, node.Time);
             Task round = node.SyncAsync(null, null, deadline.Token);
             await round.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -104,12 +127,13 @@ internal sealed class PublishKeyRecovery(NodeCore node)
             node.Publisher.ThrowIfClosed();
             var peers = node.Outputs.Comparisons.GetValueOrDefault(topic, []);
             string[] open = [.. peers.Where(peer => peer.ComparedAt == 0).Select(peer => peer.Did)];
-            if (open.Length == 0 && (!peers.IsEmpty || _peersExpectedUntil is null))
+            var (now, reached) = (node.Now.Elapsed, node.Outputs.Watermarks.Of(topic));
+            if (now >= _endsAt
+                || (open.Length == 0 && (!peers.IsEmpty || _peersExpectedUntil is null)))
             {
                 return;
             }
 
-            var (now, reached) = (node.Now.Elapsed, node.Outputs.Watermarks.Of(topic));
             (position, movedAt) = (reached, reached == position ? movedAt : now);
             if (peers.IsEmpty
                 ? now >= _peersExpectedUntil

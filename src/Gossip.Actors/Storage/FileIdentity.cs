@@ -37,8 +37,11 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     public string? DiffersFrom(FileIdentity recorded) =>
         Differs(Machine, recorded.Machine) ? "it was copied from another machine"
         : Differs(Device, recorded.Device) ? "it was copied from another device"
-        : Differs(Inode, recorded.Inode) ? "it was copied from another place, or restored"
+        : HasOtherInodeThan(recorded) ? "it was copied from another place, or restored"
         : null;
+
+    /// <summary>Unlike the device and the machine, the inode stays when a volume moves.</summary>
+    public bool HasOtherInodeThan(FileIdentity recorded) => Differs(Inode, recorded.Inode);
 
     private static bool Differs(string now, string recorded) =>
         now.Length > 0 && recorded.Length > 0 && now != recorded;

@@ -37,9 +37,10 @@ internal static class StoreEffects
                 return new Signal.StorageMeasured(
                     topic, await store.SurveyAsync(topic, stop).ConfigureAwait(false));
             case Effect.LookUpPublishKey(var publish, var key):
-                var published = await store.FindKeyAsync(publish.Topic, key, stop)
-                    .ConfigureAwait(false);
-                return new Signal.PublishKeyLookedUp(publish, published);
+                var found = store is IRecoveredKeyStore recovering
+                    ? recovering.FindKeyAsync(publish.Topic, key, publish.KeyHash, stop)
+                    : store.FindKeyAsync(publish.Topic, key, stop);
+                return new Signal.PublishKeyLookedUp(publish, await found.ConfigureAwait(false));
             case Effect.ExpirePublishKeys(var before):
                 await store.ExpireKeysAsync(before, stop).ConfigureAwait(false);
                 return null;

@@ -104,6 +104,45 @@ public sealed class KeyRecoveryTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_start_without_evidence_of_a_restore_does_not_wait_for_the_timeout()
+    {
+        var node = await _cluster.StartAsync("a", null);
+        string[] unreachable = ["peer:99"];
+        foreach (var bootstrap in new[] { [], unreachable })
+        {
+            await _cluster.StopAsync(node);
+
+            // As on a system that does not report when a file changed.
+            var epochs = new EpochFile(_cluster.DirectoryOf("a"));
+            epochs.Write(epochs.Read()!);
+            node = await _cluster.StartAsync("a", o => o with { Bootstrap = bootstrap });
+
+            await PublishAsync(node, $"order-{bootstrap.Length}", "one");
+        }
+
+        Assert.Equal(2, _warnings.With("may lack recent writes").Length);
+        Assert.Empty(_warnings.With("has not caught up"));
+    }
+
+    [Fact]
+    public async Task The_hash_of_a_key_in_an_entry_depends_on_a_secret_of_its_author()
+    {
+        var hashes = new List<UInt128>
+        {
+            PublishKeyMarks.HashOf(default, TopicId.OfPublic(Cluster.Topic), new("order-17")),
+        };
+        for (var i = 0; i < 2; i++)
+        {
+            var node = await _cluster.StartAsync($"n{i}", o => o with { DataDirectory = null });
+            await PublishAsync(node, "order-17", "one");
+            var entry = Assert.Single(await node.ReadAsync(Cluster.Topic, 0, 10, Go)).Entry;
+            hashes.Add(Assert.Single(PublishKeyMarks.KeysIn(entry)).KeyHash);
+        }
+
+        Assert.Distinct(hashes);
+    }
+
+    [Fact]
     public async Task The_mark_of_a_restore_is_removed_after_the_longest_wait()
     {
         await using var store = await SqliteStore.OpenAsync(

@@ -43,8 +43,12 @@ public sealed class PublishKeyMarksTests : IDisposable
         var marks = PublishKeyMarks.Encode(
         [
             new(Topic, default, [Order]),
-            new(Topic, default, [Order, Order], new PublishKey("client")),
-            new(Topic, default, [Order], new PublishKey("actor")) { AllowsAnyContent = true },
+            new(Topic, default, [Order, Order], new PublishKey("client")) { KeyHash = 11 },
+            new(Topic, default, [Order], new PublishKey("actor"))
+            {
+                KeyHash = 12,
+                AllowsAnyContent = true,
+            },
             new(Topic, default, [Order], new PublishKey("beyond the entry")),
         ]);
         var list = EntryFormat.EncodePayloads(Enumerable.Repeat(Order, 4));
@@ -54,8 +58,8 @@ public sealed class PublishKeyMarksTests : IDisposable
 
         Assert.Equal(
             [
-                (HashOf("client"), 1, 2, PublishKeyMarks.ContentOf([Order, Order])),
-                (HashOf("actor"), 3, 1, (Hash?)null),
+                ((UInt128)11, 1, 2, PublishKeyMarks.ContentOf([Order, Order])),
+                ((UInt128)12, 3, 1, (Hash?)null),
             ],
             PublishKeyMarks.KeysIn(entry)
                 .Select(k => (k.KeyHash, k.Publish.First, k.Publish.Count, k.Publish.Content)));
@@ -77,7 +81,13 @@ public sealed class PublishKeyMarksTests : IDisposable
         Assert.Equal(header with { Clock = [] }, read with { Clock = [] });
     }
 
-    private static UInt128 HashOf(string key) => PublishKeyMarks.HashOf(Topic, new(key));
+    [Fact]
+    public void The_secret_is_the_same_when_the_private_key_is_loaded_again()
+    {
+        using var again = new P256Signer(_signer.CopyKey());
+
+        Assert.Equal(((ISigner)_signer).DeriveSecret(), ((ISigner)again).DeriveSecret());
+    }
 
     private Header Largest(ImmutableArray<CausalDependency> clock) => new()
     {

@@ -145,6 +145,32 @@ public sealed class PostgresFaultTests(PostgresServer server)
     }
 
     [StoreFact]
+    [Row("G12")]
+    public async Task A_database_from_a_backup_shows_a_loss_and_a_crash_does_not()
+    {
+        const string Epochs = "SELECT value FROM gossip.meta WHERE key = 'last_epochs'";
+        const string Unseal = "DELETE FROM gossip.meta WHERE key = 'epoch'";
+        await using (var store = await OpenAsync())
+        {
+            await CommitAsync(store, 1);
+        }
+
+        await QueryAsync(Unseal);
+        object? backup;
+        await using (var crashed = await OpenAsync())
+        {
+            Assert.NotNull(crashed.MovedReason);
+            Assert.False(crashed.ShowsLoss);
+            backup = await QueryAsync(Epochs);
+        }
+
+        await QueryAsync(Unseal);
+        await QueryAsync($"UPDATE gossip.meta SET value = '{backup}' WHERE key = 'last_epochs'");
+        await using var restored = await OpenAsync();
+        Assert.True(restored.ShowsLoss);
+    }
+
+    [StoreFact]
     public async Task A_node_does_not_change_its_store_in_silence()
     {
         await using var cluster = new Cluster(new MemoryNetwork());

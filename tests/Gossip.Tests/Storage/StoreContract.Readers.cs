@@ -42,7 +42,7 @@ public abstract partial class StoreContract
     public async Task A_recovered_key_is_found_with_the_position_that_its_entry_gets()
     {
         var key = new PublishKey("order-1");
-        var hash = PublishKeyMarks.HashOf(Id, key);
+        var hash = UInt128.MaxValue;
         var earlier = new StoredPublish(_log[1].Id, _log[1].Dot, 0, 1, 0);
         var place = new StoredPublish(_log[2].Id, _log[2].Dot, 0, 1, 0) { Content = Id.Hash };
 
@@ -52,8 +52,12 @@ public abstract partial class StoreContract
         });
         Store = await ReopenAsync(Store);
 
-        Assert.Equal(place with { Position = 2 }, await Store.FindKeyAsync(Id, key, Go));
+        Assert.Equal(place with { Position = 2 }, await FindKeyAsync(key, hash));
+        Assert.Null(await FindKeyAsync(key, hash - 1));
     }
+
+    private Task<StoredPublish?> FindKeyAsync(PublishKey key, UInt128 hash) =>
+        ((IRecoveredKeyStore)Store).FindKeyAsync(Id, key, hash, Go);
 
     [StoreFact]
     [Row("G12")]
@@ -67,17 +71,17 @@ public abstract partial class StoreContract
         {
             Arrived = 100,
             Keys = [new(own, place), new(ofActor, place with { Content = null })],
-            RecoveredKeys = [new(PublishKeyMarks.HashOf(Id, recovered), place)],
+            RecoveredKeys = [new(UInt128.One, place)],
         });
         await Store.FollowClockAsync(100 + Leap, TimeSpan.FromSeconds(1), Go);
 
         await Store.ExpireKeysAsync(100 + Leap, Go);
         Assert.Equal(place, await Store.FindKeyAsync(Id, own, Go));
-        Assert.Equal(place, await Store.FindKeyAsync(Id, recovered, Go));
+        Assert.Equal(place, await FindKeyAsync(recovered, UInt128.One));
 
         await Store.ExpireKeysAsync(101 + Leap, Go);
         Assert.Null(await Store.FindKeyAsync(Id, own, Go));
-        Assert.Null(await Store.FindKeyAsync(Id, recovered, Go));
+        Assert.Null(await FindKeyAsync(recovered, UInt128.One));
         Assert.NotNull(await Store.FindKeyAsync(Id, ofActor, Go));
     }
 

@@ -27,9 +27,14 @@ internal static class PublishKeyMarks
     /// <summary>The flag of a key that may be repeated with any content.</summary>
     private const byte AnyContent = 1;
 
-    /// <summary>Returns the hash that stands for a key. It differs for each topic.</summary>
-    public static UInt128 HashOf(TopicId topic, PublishKey key) => Hash
-        .Of("gossip/publish-key/1", [.. topic.Hash.ToArray(), .. Encoding.UTF8.GetBytes(key.Value)])
+    /// <summary>
+    /// Returns the hash that stands for a key. Keys are often order numbers or e-mail addresses,
+    /// and a header outlasts an erasure, so the hash includes the author's secret: no reader can
+    /// test a guess. Half of the hash is withheld, which rules out a length extension.
+    /// </summary>
+    public static UInt128 HashOf(Hash secret, TopicId topic, PublishKey key) => Hash.Of(
+        "gossip/publish-key/1",
+        [.. secret.ToArray(), .. topic.Hash.ToArray(), .. Encoding.UTF8.GetBytes(key.Value)])
         .Prefix;
 
     /// <summary>
@@ -67,9 +72,9 @@ internal static class PublishKeyMarks
         var first = 0;
         foreach (var publish in publishes)
         {
-            if (publish.Key is { } key)
+            if (publish.Key is not null)
             {
-                BinaryPrimitives.WriteUInt128BigEndian(mark, HashOf(publish.Topic, key));
+                BinaryPrimitives.WriteUInt128BigEndian(mark, publish.KeyHash);
                 BinaryPrimitives.WriteUInt16BigEndian(mark[FirstAt..], (ushort)first);
                 BinaryPrimitives.WriteUInt16BigEndian(
                     mark[CountAt..], (ushort)publish.Payloads.Length);

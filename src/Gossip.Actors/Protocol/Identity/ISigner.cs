@@ -18,4 +18,11 @@ public interface ISigner
     /// signer that is safe for threads may use several.
     /// </summary>
     void VerifyEach<T>(T[] items, Action<T> verify) => Array.ForEach(items, verify);
+
+    /// <summary>
+    /// Returns a secret that is always the same for this identity and does not reveal its private
+    /// key. It hides the publish keys in the headers of entries. The default implementation returns
+    /// zero, with which a reader of a topic can test a guessed key.
+    /// </summary>
+    Hash DeriveSecret() => default;
 }

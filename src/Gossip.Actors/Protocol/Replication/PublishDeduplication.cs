@@ -5,7 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// class what is on its way: the first is written, and all calls with its content get its receipts.
 /// A call with other content is declined.
 /// </summary>
-internal sealed class PublishDeduplication
+/// <param name="secret">See <see cref="ISigner.DeriveSecret"/>.</param>
+internal sealed class PublishDeduplication(Hash secret)
 {
     /// <summary>Keys on their way, with the later calls that wait for the same receipts.</summary>
     private readonly Dictionary<PublishKey, List<Signal.Publish>> _followers = [];
@@ -15,13 +16,13 @@ internal sealed class PublishDeduplication
     /// </summary>
     public void Ask(Signal.Publish publish, PublishKey key, Outbox outbox)
     {
-        if (!publish.AllowsAnyContent)
+        publish = publish with
         {
-            publish = publish with
-            {
-                Content = PublishKeyMarks.ContentOf(publish.Payloads.AsSpan()),
-            };
-        }
+            KeyHash = PublishKeyMarks.HashOf(secret, publish.Topic, key),
+            Content = publish.AllowsAnyContent
+                ? null
+                : PublishKeyMarks.ContentOf(publish.Payloads.AsSpan()),
+        };
 
         if (_followers.TryGetValue(key, out var followers))
         {

@@ -10,7 +10,7 @@ public sealed class TopicReplica : IStateMachine
 {
     private readonly GossipOptions _options;
     private readonly TopicState _topic;
-    private readonly PublishDeduplication _deduplication = new();
+    private readonly PublishDeduplication _deduplication;
     private readonly ulong? _storedIncarnation;
     private readonly LocalLogs _own;
     private readonly KeyRotationWriter _rotation;
@@ -39,6 +39,7 @@ public sealed class TopicReplica : IStateMachine
         var rules = new EntryValidator(self.Network, record.Topic, signer);
         (_options, _storedIncarnation) = (options, record.OwnIncarnation);
         _topic = new(record) { PublicScope = options.ScopeOf(record.Name) };
+        _deduplication = new(signer.DeriveSecret());
         _own = new(_topic, author, _deduplication);
         _rotation = new(_topic, author, _own);
         _delivery = new(_topic, record.Position) { SkippedTo = record.PositionGaps.Last };

@@ -3,13 +3,12 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Storage;
 
 /// <summary>The publish keys of one topic in memory; see <see cref="SqlPublishKeys"/>.</summary>
-internal sealed class MemoryPublishKeys(TopicId topic, Func<LogId, MemoryLog> logOf)
+internal sealed class MemoryPublishKeys(Func<LogId, MemoryLog> logOf)
 {
     private readonly Dictionary<PublishKey, Row> _own = [];
     private readonly Dictionary<UInt128, Row> _recovered = [];
 
-    public StoredPublish? Find(PublishKey key) =>
-        FindOwn(key) ?? FindRecovered(PublishKeyMarks.HashOf(topic, key));
+    public StoredPublish? Find(PublishKey key, UInt128 hash) => FindOwn(key) ?? FindRecovered(hash);
 
     /// <summary>Finds a key that this store committed.</summary>
     public StoredPublish? FindOwn(PublishKey key) => Undisputed(_own.GetValueOrDefault(key));

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// Store that keeps everything in memory; every task it returns has ended. Disposing it removes
 /// nothing, so a simulated restart loads from the same object.
 /// </summary>
-public sealed class MemoryStore : IEntryStore
+public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore
 {
     private readonly Lock _gate = new();
     private readonly string _id = RandomNumberGenerator.GetHexString(16);
@@ -108,7 +108,11 @@ public sealed class MemoryStore : IEntryStore
 
     public Task<StoredPublish?> FindKeyAsync(
         TopicId topic, PublishKey key, CancellationToken stop) =>
-        Do(() => Held(topic)?.Keys.Find(key), stop);
+        Do(() => Held(topic)?.Keys.FindOwn(key), stop);
+
+    Task<StoredPublish?> IRecoveredKeyStore.FindKeyAsync(
+        TopicId topic, PublishKey key, UInt128 hash, CancellationToken stop) =>
+        Do(() => Held(topic)?.Keys.Find(key, hash), stop);
 
     public Task ExpireKeysAsync(long before, CancellationToken stop) => Do(
         () =>

@@ -27,7 +27,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
 
     public SortedDictionary<string, ConsumerOffset> Readers { get; } = new(StringComparer.Ordinal);
 
-    public MemoryPublishKeys Keys => field ??= new(id, log => _logs[log]);
+    public MemoryPublishKeys Keys => field ??= new(log => _logs[log]);
 
     /// <summary>Sets the newest generation; commits of lower ones are refused.</summary>
     public void Advance(long newest) => _generation = newest >= _generation

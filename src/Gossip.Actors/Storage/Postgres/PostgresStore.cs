@@ -51,7 +51,7 @@ public sealed class PostgresStore : SqlStore
 
     private protected override Task CloseAsync() => Writer.CloseAsync(session =>
     {
-        _epochs?.Write(EpochFile.Draw(), _epochs.ReadSeal() ?? "");
+        Advance(session, _epochs, _epochs?.ReadSeal() ?? "");
         session.Transact(() => session.SetMeta("epoch", _epochs?.Fingerprint));
     });
 
@@ -68,8 +68,12 @@ public sealed class PostgresStore : SqlStore
             }
 
             PostgresSchema.Migrate(session, database.Name);
-            var moved = Enter(session, epochs, database.Name, hasRunBefore);
-            return new(database, session, epochs, session.Scalar("SHOW server_version"), moved);
+            var loss = FindLoss(session, epochs, hasRunBefore);
+            var moved = Enter(session, epochs, database.Name, loss ?? FindDoubt(session, epochs));
+            return new(database, session, epochs, session.Scalar("SHOW server_version"), moved)
+            {
+                ShowsLoss = loss is not null,
+            };
         }
         catch (Exception e)
         {
@@ -79,10 +83,8 @@ public sealed class PostgresStore : SqlStore
     }
 
     /// <summary>Records this opening. Returns why the database may lack commits, or null.</summary>
-    private static string? Enter(
-        SqlSession session, EpochFile? epochs, string name, bool hasRunBefore)
+    private static string? Enter(SqlSession session, EpochFile? epochs, string name, string? reason)
     {
-        var reason = WhyMoved(session, epochs, hasRunBefore);
         var owner = Claim(session, epochs, name);
         session.Transact(() =>
         {
@@ -96,13 +98,40 @@ public sealed class PostgresStore : SqlStore
         return reason is null ? null : StoreLoss.Describe(name, reason);
     }
 
-    private static string? WhyMoved(SqlSession session, EpochFile? epochs, bool hasRunBefore) =>
-        session.GetMeta("epoch") is { } epoch && epoch == epochs?.Fingerprint ? null
-        : session.Scalar("SELECT 1 FROM topics LIMIT 1") is not null
-            ? "nothing shows that the database is as this node left it, which is normal after a "
-                + "crash or a restore"
-        : hasRunBefore || epochs?.Read() is not null ? StoreLoss.IsEmpty
+    /// <summary>Looks for what neither a restart nor a crash causes, on any system.</summary>
+    private static string? FindLoss(SqlSession session, EpochFile? epochs, bool hasRunBefore) =>
+        IsAsLeft(session, epochs) ? null
+        : IsEmpty(session) ? (hasRunBefore || epochs?.Read() is not null ? StoreLoss.IsEmpty : null)
+        : session.GetMeta("last_epochs") is { } known && epochs?.Read() is { } seen
+            && !known.Split(' ').Contains(seen)
+            ? "the database or the data directory was restored from an older copy"
         : null;
+
+    private static string? FindDoubt(SqlSession session, EpochFile? epochs) =>
+        IsAsLeft(session, epochs) || IsEmpty(session)
+            ? null
+            : "nothing shows that the database is as this node left it, which is normal after a "
+                + "crash or a restore";
+
+    private static bool IsAsLeft(SqlSession session, EpochFile? epochs) =>
+        session.GetMeta("epoch") is { } epoch && epoch == epochs?.Fingerprint;
+
+    private static bool IsEmpty(SqlSession session) =>
+        session.Scalar("SELECT 1 FROM topics LIMIT 1") is null;
+
+    /// <summary>
+    /// Writes a new epoch into the file. The database learns it first and remembers the one
+    /// before, so only a restore can leave the file with an epoch that the database does not know.
+    /// </summary>
+    private static void Advance(SqlSession session, EpochFile? epochs, string seal)
+    {
+        if (epochs is not null)
+        {
+            var epoch = EpochFile.Draw();
+            session.Transact(() => session.SetMeta("last_epochs", $"{epochs.Read()} {epoch}"));
+            epochs.Write(epoch, seal);
+        }
+    }
 
     /// <summary>
     /// Ends the epoch in the file, and returns the random name of the data directory, which stands
@@ -118,7 +147,7 @@ public sealed class PostgresStore : SqlStore
                 + "over: DELETE FROM gossip.meta WHERE key = 'owner'.");
         }
 
-        epochs?.Write(EpochFile.Draw(), epochs.ReadSeal() ?? EpochFile.Draw());
+        Advance(session, epochs, epochs?.ReadSeal() ?? EpochFile.Draw());
         return epochs?.ReadSeal();
     }
 }

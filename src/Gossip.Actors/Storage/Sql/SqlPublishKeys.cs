@@ -22,8 +22,12 @@ internal static class SqlPublishKeys
     private static readonly string[] Tables = [Own, Recovered];
 
     public static StoredPublish? Find(SqlSession session, TopicId topic, PublishKey key) =>
-        Find(session, Own, topic, key.Value)
-        ?? Find(session, Recovered, topic, TextOf(PublishKeyMarks.HashOf(topic, key)));
+        Find(session, Own, topic, key.Value);
+
+    /// <inheritdoc cref="IRecoveredKeyStore.FindKeyAsync"/>
+    public static StoredPublish? Find(
+        SqlSession session, TopicId topic, PublishKey key, UInt128 hash) =>
+        Find(session, topic, key) ?? Find(session, Recovered, topic, TextOf(hash));
 
     /// <summary>Writes the keys of a commit.</summary>
     public static void Write(

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Storage;
 /// Store in the tables of a database: one connection writes, a few read. The same statements serve
 /// <see cref="SqliteStore"/> and <see cref="PostgresStore"/>.
 /// </summary>
-public abstract class SqlStore : IEntryStore
+public abstract class SqlStore : IEntryStore, IRecoveredKeyStore
 {
     private readonly SqlReaders _reads;
     private readonly DeliveredCache _tail = new();
@@ -29,6 +29,12 @@ public abstract class SqlStore : IEntryStore
     /// copied or restored. Null when it was not.
     /// </summary>
     public string? MovedReason { get; }
+
+    /// <summary>
+    /// Whether there is evidence for <see cref="MovedReason"/>. False if the store merely cannot
+    /// rule out a restore, which on some systems is the case at every start.
+    /// </summary>
+    internal bool ShowsLoss { get; init; }
 
     internal SqlWriter Writer { get; }
 
@@ -102,6 +108,10 @@ public abstract class SqlStore : IEntryStore
     public Task<StoredPublish?> FindKeyAsync(
         TopicId topic, PublishKey key, CancellationToken stop) =>
         _reads.ReadAsync(session => SqlPublishKeys.Find(session, topic, key), stop);
+
+    Task<StoredPublish?> IRecoveredKeyStore.FindKeyAsync(
+        TopicId topic, PublishKey key, UInt128 hash, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlPublishKeys.Find(session, topic, key, hash), stop);
 
     public async Task ExpireKeysAsync(long before, CancellationToken stop)
     {

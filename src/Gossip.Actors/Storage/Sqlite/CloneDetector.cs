@@ -30,6 +30,9 @@ internal sealed class CloneDetector(SqlSession session, string file)
 
     public string EpochPath => _epochs.FilePath;
 
+    /// <summary>Whether <see cref="Enter"/> found evidence, and not only a doubt.</summary>
+    public bool ShowsLoss { get; private set; }
+
     /// <summary>Reads the traces. Call it before the first connection makes the file.</summary>
     public static Traces Look(string file) => new(
         WriteAheadLog.HasFrames(file),
@@ -40,7 +43,9 @@ internal sealed class CloneDetector(SqlSession session, string file)
     public string? Enter(Traces found)
     {
         var identity = FileIdentity.Of(file);
-        var reason = WhyMoved(identity, found);
+        var loss = FindLoss(identity, found);
+        var reason = loss ?? FindDoubt(identity, found);
+        ShowsLoss = loss is not null;
         var epoch = EpochFile.Draw();
         session.Transact(() =>
         {
@@ -91,7 +96,8 @@ internal sealed class CloneDetector(SqlSession session, string file)
         }
     }
 
-    private string? WhyMoved(FileIdentity identity, Traces found)
+    /// <summary>Looks for what an ordinary restart does not cause, on any system.</summary>
+    private string? FindLoss(FileIdentity identity, Traces found)
     {
         var seen = _epochs.Read();
         if (found.HasLostCommits)
@@ -104,26 +110,45 @@ internal sealed class CloneDetector(SqlSession session, string file)
             return seen is not null || found.HasRunBefore ? StoreLoss.IsEmpty : null;
         }
 
-        var recorded = new FileIdentity(Get("device")!, Get("inode")!, Get("machine")!);
-        return identity.DiffersFrom(recorded)
-            ?? (seen is null ? "the file gossip.epoch beside it is missing"
+        var recorded = Recorded();
+        return identity.HasOtherInodeThan(recorded) ? identity.DiffersFrom(recorded)
+            : seen is null ? "the file gossip.epoch beside it is missing"
             : seen != epoch && seen != Get("epoch_before") ? "it was restored from an older copy"
-            : found.Change.Length == 0 || recorded.Inode.Length == 0
+            : Get("closed") != "yes" && !found.HasWriteAheadLog
+                ? "its write-ahead log is missing, as after a restore or a repair"
+            : null;
+    }
+
+    /// <summary>
+    /// Looks for what a restore causes, but also a volume that is mounted again, or a container
+    /// that sets the owner of its files at each start.
+    /// </summary>
+    private string? FindDoubt(FileIdentity identity, Traces found)
+    {
+        if (Get("epoch") is not { } epoch)
+        {
+            return null;
+        }
+
+        var recorded = Recorded();
+        return identity.DiffersFrom(recorded)
+            ?? (found.Change.Length == 0 || recorded.Inode.Length == 0
                 ? "this system does not show whether it was copied or restored"
             : Get("closed") == "yes" ? WhyChangedSinceClose(found)
-            : WhyChangedSinceCrash(found, isEpochWritten: seen == epoch));
+            : WhyChangedSinceCrash(isEpochWritten: _epochs.Read() == epoch));
     }
+
+    private FileIdentity Recorded() => new(Get("device")!, Get("inode")!, Get("machine")!);
 
     private string? WhyChangedSinceClose(Traces found) =>
         _epochs.ReadSeal() is not { } seal ? "the record of its last shutdown is incomplete"
         : seal != found.Change ? "it was put back or changed after the node shut down"
         : null;
 
-    private string? WhyChangedSinceCrash(Traces found, bool isEpochWritten) =>
-        !found.HasWriteAheadLog ? "its write-ahead log is missing, as after a restore or a repair"
-        : isEpochWritten && Get("epoch_file") is { } written && written != _epochs.Fingerprint
+    private string? WhyChangedSinceCrash(bool isEpochWritten) =>
+        isEpochWritten && Get("epoch_file") is { } written && written != _epochs.Fingerprint
             ? "a copy that was taken while the node ran was put back"
-        : null;
+            : null;
 
     private string? Get(string key) => session.GetMeta(key);
 }

@@ -59,7 +59,7 @@ public sealed class SqliteStore : SqlStore
             watch.Add(file + "-wal", FileRole.Open);
             watch.Add(file + "-shm");
             watch.Add(detector.EpochPath);
-            return new(file, session, watch, moved);
+            return new(file, session, watch, moved) { ShowsLoss = detector.ShowsLoss };
         }
         catch (Exception e)
         {
