@@ -182,7 +182,7 @@ public sealed class PeerSession(
                 Say(new GossipMessage.Pong(ping.Token) { Time = time }, outbox);
                 break;
             case (State.Established, GossipMessage.Pong pong):
-                _clock.Receive(pong.Time, now);
+                _clock.Receive(pong, now);
                 break;
             case (State.Established, GossipMessage.PolicyOffer) or (_, null):
                 break;
@@ -320,7 +320,7 @@ public sealed class PeerSession(
     {
         if (_clock.IsOutdated(now))
         {
-            Say(new GossipMessage.Ping(++_pings) { Time = _clock.Send(now) }, outbox);
+            Say(_clock.Ping(++_pings, now), outbox);
         }
 
         if (established.Peer.ClockOffset != _clock.Offset)
