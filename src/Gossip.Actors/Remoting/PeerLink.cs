@@ -107,8 +107,8 @@ internal sealed partial class PeerLink(
     }
 
     /// <summary>
-    /// Restarts the write deadline, because the link has made a step of progress. Returns false if
-    /// there were more steps than the sent bytes account for: the peer is below the rate floor.
+    /// Restarts the write deadline, because the link is making progress. Returns false if that has
+    /// happened more often than the sent bytes account for: the peer is below the rate floor.
     /// </summary>
     public bool ExtendWriteDeadline()
     {
@@ -117,7 +117,8 @@ internal sealed partial class PeerLink(
             return false;
         }
 
-        _unconfirmed -= RateFloor.StepBytes;
+        // Extensions come every two seconds, in which the floor is half a step.
+        _unconfirmed -= RateFloor.StepBytes / 2;
         Volatile.Read(ref _outbound)?.ExtendWriteDeadline();
         return true;
     }

@@ -30,6 +30,9 @@ public sealed record SlowBacklog(int Kilobits, int RoundTripMs, int Entries, int
     /// <summary>Whether the entries are published while the nodes are connected.</summary>
     public bool IsPushed { get; init; }
 
+    /// <summary>Time in which nothing arrives in either direction, a third of the way.</summary>
+    public TimeSpan Pause { get; init; }
+
     private long BytesPerSecond => Kilobits * 125L;
 
     private int Total => Topics * Entries;
@@ -71,6 +74,13 @@ public sealed record SlowBacklog(int Kilobits, int RoundTripMs, int Entries, int
 
         var least = TimeSpan.FromSeconds((double)Total * PayloadBytes / BytesPerSecond);
         cluster.RunFor(least / 3 / Holders);
+        if (Pause > TimeSpan.Zero)
+        {
+            var block = cluster.Network.Close([(0, 1), (1, 0)]);
+            cluster.RunFor(Pause);
+            cluster.Network.Lift(block);
+        }
+
         var otherPublished = cluster.Time.Now;
         holder.Publish(OtherTopic, [1]);
         var isDone = cluster.RunUntil(

@@ -29,7 +29,20 @@ public sealed class LinkMonitorTests
         var delays = Run(() => isAlive |= _monitor.TakePart(bytesPerSecond, _now, _outbox));
 
         Assert.Equal((counts, counts), (isAlive, delays > 0));
-        Assert.Equal(counts, _sent.Contains(new GossipMessage.Pong(LinkProgress.ReceiptToken)));
+        Assert.Equal(counts, _sent.OfType<GossipMessage.Pong>().Any());
+    }
+
+    [Theory]
+    [InlineData(true, 30)]
+    [InlineData(false, 0)]
+    public void Only_a_slow_transfer_may_pause_and_for_thirty_seconds(bool isSlow, int seconds)
+    {
+        _monitor.TakePart(RateFloor.StepBytes, _now, _outbox);
+        var began = _now.Elapsed + TimeSpan.FromSeconds(isSlow ? 1 : 0.1);
+        _monitor.TakePart(RateFloor.StepBytes, _now with { Elapsed = began }, _outbox);
+
+        Assert.Equal(seconds, Enumerable.Range(0, 100)
+            .Count(second => _monitor.MayPause(began + TimeSpan.FromSeconds(second))));
     }
 
     /// <summary>A ping that returns promptly shows that the answer was lost or withheld.</summary>

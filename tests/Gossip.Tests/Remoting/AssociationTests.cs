@@ -47,7 +47,7 @@ public sealed class AssociationTests
         var (association, connection, _) = await StartAsync();
         var link = new PeerLink(new(1), connection.Peer, "peer", ActorRefs.Nobody, new());
         Assert.True(link.TryUse(association));
-        link.Send(new("Announcement", new byte[10 * RateFloor.StepBytes]), default, default);
+        link.Send(new("Announcement", new byte[10 * 1024]), default, default);
 
         var granted = Enumerable.Range(0, 100).Count(_ => link.ExtendWriteDeadline());
 

@@ -33,6 +33,14 @@ public sealed class SlowLinkTests
     public void The_largest_payload_arrives_over_32_kbits(bool isPushed, bool isMutual) =>
         CatchUp(new(32, 600, 1, 256 * KiB) { IsPushed = isPushed, IsMutual = isMutual });
 
+    [Theory]
+    [InlineData(1, 256 * KiB, false)]
+    [InlineData(1, 256 * KiB, true)]
+    [InlineData(200, KiB, false)]
+    public void A_transfer_survives_the_pause_of_a_retransmission(
+        int entries, int size, bool isPushed) => CatchUp(
+        new(32, 2, entries, size) { IsPushed = isPushed, Pause = TimeSpan.FromSeconds(20) }, 2);
+
     /// <summary>One node's request has to wait behind the payload that it is sending.</summary>
     [Fact]
     public void Two_nodes_that_lack_a_large_payload_of_each_other_get_them_in_turn() =>

@@ -23,6 +23,9 @@ internal sealed class LinkMonitor(
 
     public void AddRoundTrip(TimeSpan sample) => _pulls.Window.AddRoundTrip(sample);
 
+    /// <inheritdoc cref="LinkProgress.MayPause"/>
+    public bool MayPause(TimeSpan now) => _progress.MayPause(now);
+
     /// <summary>Sends a message; a pull request may have to wait for the window.</summary>
     public void Send(GossipMessage message, ClockReading now, Outbox outbox)
     {
@@ -58,7 +61,7 @@ internal sealed class LinkMonitor(
             CheckIn(_progress.FrameTime, now, outbox);
         }
 
-        WatchRound(now, outbox);
+        WatchTransfer(now, outbox);
         return isStep;
     }
 
@@ -76,8 +79,9 @@ internal sealed class LinkMonitor(
                 _lastPage = answer.Tombstones.IsEmpty ? _lastPage : now.Elapsed;
                 _erasures.Remove(answer.Topic);
                 break;
-            case GossipMessage.Pong(LinkProgress.ReceiptToken):
-                _progress.TakeReceipt(now.Elapsed, outbox);
+            case GossipMessage.Pong(var token)
+                when token is LinkProgress.ReceiptToken or LinkProgress.SlowReceiptToken:
+                _progress.TakeReceipt(token != LinkProgress.ReceiptToken, now.Elapsed, outbox);
                 break;
             case GossipMessage.Pong(LinkProgress.ProbeToken) when _progress.Probed is { } probed:
                 _progress.TakeProbeAnswer(now.Elapsed);
@@ -88,7 +92,7 @@ internal sealed class LinkMonitor(
                 break;
         }
 
-        WatchRound(now, outbox);
+        WatchTransfer(now, outbox);
     }
 
     /// <summary>Handles <see cref="Signal.LinkCheckDue"/>.</summary>
@@ -100,6 +104,7 @@ internal sealed class LinkMonitor(
         }
 
         _checkDue = null;
+        _progress.BridgePause(now, outbox);
         var earlier = now.Elapsed - _progress.CheckInterval;
         var isMoving = _progress.IsMoving(now.Elapsed);
         var isRoundWaiting = _roundBegan <= earlier;
@@ -124,13 +129,13 @@ internal sealed class LinkMonitor(
             CheckIn(_progress.CheckInterval, now, outbox);
         }
 
-        WatchRound(now, outbox);
+        WatchTransfer(now, outbox);
     }
 
-    /// <summary>Rounds on an idle link need no timer, so it is set only while bytes move.</summary>
-    private void WatchRound(ClockReading now, Outbox outbox)
+    /// <summary>An idle link needs no timer, so it is set only while bytes move.</summary>
+    private void WatchTransfer(ClockReading now, Outbox outbox)
     {
-        if (_roundBegan is not null && _progress.IsMoving(now.Elapsed))
+        if (MayPause(now.Elapsed) || (_roundBegan is not null && _progress.IsMoving(now.Elapsed)))
         {
             CheckIn(_progress.CheckInterval, now, outbox);
         }

@@ -13,14 +13,28 @@ internal sealed class LinkProgress(
     /// </summary>
     public const ulong ReceiptToken = 0;
 
+    /// <summary>Token of a receipt that also says that those bytes are arriving slowly.</summary>
+    public const ulong SlowReceiptToken = ulong.MaxValue - 1;
+
     /// <summary>Token of the ping that tests whether messages are waiting in the link.</summary>
     public const ulong ProbeToken = ulong.MaxValue;
 
     /// <summary>Time between receipts: two fit into the shortest default deadline.</summary>
     private static readonly TimeSpan ReceiptInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>A frame that has been arriving for so long shows that the link is slow.</summary>
+    private static readonly TimeSpan SlowFrameTime = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>
+    /// Time for which a slow link may deliver nothing. After a loss, TCP holds back all bytes until
+    /// the retransmission has passed the queue, and 32 KiB of queue take 8 seconds at 32 kbit/s.
+    /// </summary>
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
+
     private readonly RateFloor _floor = new();
     private TimeSpan? _lastStep;
+    private TimeSpan? _lastSlowStep;
+    private TimeSpan? _lastSlowReceipt;
     private TimeSpan? _frameBegan;
     private int _frameBytes;
     private TimeSpan _nextReceipt;
@@ -39,7 +53,12 @@ internal sealed class LinkProgress(
     public TimeSpan FrameTime => times.PullGrace / 2;
 
     /// <summary>Whether bytes have recently moved in either direction, above the floor.</summary>
-    public bool IsMoving(TimeSpan now) => now - _lastStep < times.PullTimeout;
+    public bool IsMoving(TimeSpan now) => now - _lastStep < times.PullTimeout || MayPause(now);
+
+    /// <summary>Whether a slow transfer is under way, so that silence is no sign of failure.
+    /// </summary>
+    public bool MayPause(TimeSpan now) =>
+        IsReceivingSlowly(now) || now - _lastSlowReceipt < PauseMax;
 
     /// <summary>Whether a frame is still arriving, or a probe is waiting behind data.</summary>
     public bool IsBackedUp(TimeSpan now) =>
@@ -54,18 +73,30 @@ internal sealed class LinkProgress(
     }
 
     /// <summary>Counts what <see cref="AddPart"/> has not counted of a complete frame.</summary>
-    public bool AddFrame(int length, ClockReading now, Outbox outbox)
+    public void AddFrame(int length, ClockReading now, Outbox outbox)
     {
-        var rest = Math.Max(0, length - _frameBytes);
+        Add(Math.Max(0, length - _frameBytes), now, outbox);
         (_frameBegan, _frameBytes) = (null, 0);
-        return Add(rest, now, outbox);
     }
 
     /// <summary>Records that the peer is receiving what this node has sent.</summary>
-    public void TakeReceipt(TimeSpan now, Outbox outbox)
+    public void TakeReceipt(bool isSlow, TimeSpan now, Outbox outbox)
     {
-        _lastStep = now;
+        (_lastStep, _lastSlowReceipt) = (now, isSlow ? now : null);
         outbox.Add(new Effect.ExtendSendDeadlines(link));
+    }
+
+    /// <summary>Keeps the deadlines of both sides from passing in a pause of the link.</summary>
+    public void BridgePause(ClockReading now, Outbox outbox)
+    {
+        if (IsReceivingSlowly(now.Elapsed))
+        {
+            SendReceipt(now, outbox);
+        }
+        else if (MayPause(now.Elapsed) && now.Elapsed - _lastStep > 2 * ReceiptInterval)
+        {
+            outbox.Add(new Effect.ExtendSendDeadlines(link));
+        }
     }
 
     /// <summary>Sends a probe, unless the state of the link was known a moment ago.</summary>
@@ -99,15 +130,28 @@ internal sealed class LinkProgress(
         }
 
         _lastStep = now.Elapsed;
+        if (now.Elapsed - _frameBegan >= SlowFrameTime || now.Elapsed - Probed >= CheckInterval)
+        {
+            _lastSlowStep = now.Elapsed;
+        }
+
+        SendReceipt(now, outbox);
+        return true;
+    }
+
+    private bool IsReceivingSlowly(TimeSpan now) =>
+        now - _lastSlowStep < PauseMax && (_frameBegan is not null || IsBackedUp(now));
+
+    private void SendReceipt(ClockReading now, Outbox outbox)
+    {
         if (now.Elapsed >= _nextReceipt)
         {
             _nextReceipt = now.Elapsed + ReceiptInterval;
-            send(new GossipMessage.Pong(ReceiptToken), outbox);
+            var isSlow = now.Elapsed - _lastSlowStep < PauseMax;
+            send(new GossipMessage.Pong(isSlow ? SlowReceiptToken : ReceiptToken), outbox);
 
             // The peer's own receipts may be waiting behind the bytes that are arriving.
             outbox.Add(new Effect.ExtendSendDeadlines(link));
         }
-
-        return true;
     }
 }

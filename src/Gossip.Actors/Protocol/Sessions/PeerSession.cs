@@ -68,7 +68,7 @@ public sealed class PeerSession(
                 End(reason, GoodbyeCode.None, outbox);
                 break;
             case Signal.LivenessDue due:
-                if (due.IsPeerWaiting)
+                if (due.IsPeerWaiting || Monitor.MayPause(now.Elapsed))
                 {
                     _liveness.Hear(now.Elapsed);
                 }
