@@ -30,6 +30,10 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     /// <summary>Time for one attempt to join: longer than Akka asks the first seeds.</summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Time to wait until the <see cref="ChosenMember"/> connects: several dials.
+    /// </summary>
+    private static readonly TimeSpan ChoiceTimeout = TimeSpan.FromMinutes(1);
+
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly SortedDictionary<string, ClusterMemberView> _members =
         new(StringComparer.Ordinal);
@@ -39,6 +43,8 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     private readonly NodeCore _node;
     private readonly PeerConnections _connections;
     private readonly KnownMembers _known;
+    private readonly string? _chosen;
+    private bool _awaitsChosen;
     private bool _hasAsked;
     private bool _hasYielded;
 
@@ -46,7 +52,10 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     {
         (_node, _connections) = (node, connections);
         _known = new(node.Options.DataDirectory);
+        _chosen = ChosenMember.Take(node.Options.DataDirectory);
+        _awaitsChosen = _chosen is not null;
         Receive<JoinDue>(_ => Join());
+        Receive<ChoiceOver>(_ => { _awaitsChosen = false; });
         Receive<NoticeDue>(_ => NotifyOutsiders());
         Receive<string>(roster => Compare(ClusterRoster.Parse(roster)));
         Receive<int>(_ => Withdraw(), uid => uid == _cluster.SelfUniqueAddress.Uid);
@@ -72,6 +81,7 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
         if (_cluster.Settings.SeedNodes.IsEmpty)
         {
             Timers.StartSingleTimer(nameof(JoinDue), new JoinDue(), LookInterval);
+            Timers.StartSingleTimer(nameof(ChoiceOver), new ChoiceOver(), ChoiceTimeout);
         }
     }
 
@@ -92,10 +102,13 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
         }
 
         var self = _cluster.SelfAddress;
-        AkkaAddress[] members = [.. Connected()];
+        AkkaAddress[] chosen = [.. Connected().Where(member => AddressOf(member) == _chosen)];
+        var isBound = chosen.Length > 0 || _awaitsChosen;
+        AkkaAddress[] members = isBound ? chosen : [.. Connected()];
         var isLowest = members.Length > 0 && members.All(member =>
             string.CompareOrdinal(self.ToString(), member.ToString()) < 0);
-        var isFirst = _node.Options.Bootstrap.Count == 0 || (isLowest && _hasAsked);
+        var isFirst = !isBound
+            && (_node.Options.Bootstrap.Count == 0 || (isLowest && _hasAsked));
         _hasAsked |= members.Length > 0;
         if (members.Length > 0 || (isFirst && _known.Addresses.Count == 0))
         {
@@ -207,7 +220,8 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
 
     /// <summary>
     /// Leaves a second cluster, because Akka never merges two. A node without a data directory
-    /// stays in it: it would lose its entries in the restart that joining the other one needs.
+    /// stays in it: it would lose its entries in the restart that joining the other one needs. So
+    /// does a node with Akka's seed nodes, which would bring it back here after every restart.
     /// </summary>
     private void Compare(ClusterRoster other)
     {
@@ -219,8 +233,10 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
 
         _hasYielded = true;
         _node.Logger.InSecondCluster(AddressOf(Sender.Path.Address));
-        if (_node.Options.DataDirectory is not null)
+        if (_node.Options.DataDirectory is { } directory && _cluster.Settings.SeedNodes.IsEmpty)
         {
+            ChosenMember.Save(directory, AddressOf(Sender.Path.Address));
+
             // After the restart the node waits for this member instead of founding a cluster.
             if (RemoteAddress.ListenAddressOf(Sender.Path.Address) is { } address)
             {
@@ -282,6 +298,8 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     public sealed record Remove(string Address);
 
     private sealed record JoinDue;
+
+    private sealed record ChoiceOver;
 
     private sealed record NoticeDue;
 }

@@ -29,7 +29,7 @@ internal sealed class Cluster(MemoryNetwork? memory = null, bool onDisk = true) 
     public ILoggerFactory Logs { get; init; } = NullLoggerFactory.Instance;
 
     /// <summary>HOCON over what the nodes' actor systems are shipped with.</summary>
-    public string Akka { get; init; } = "";
+    public string Akka { get; set; } = "";
 
     /// <summary>Changes the options of every node, by its name.</summary>
     public Func<string, GossipOptions, GossipOptions> Tune { get; init; } = (_, same) => same;

@@ -209,6 +209,47 @@ public sealed class ClusterMembershipTests
         await MembersAsync(3, a, b, c);
     }
 
+    /// <summary>
+    /// Node c would found its cluster again after each restart, and b would join whichever cluster
+    /// answers first. Both would then restart for ever.
+    /// </summary>
+    [Fact]
+    public async Task A_node_with_seed_nodes_stays_and_one_that_left_does_not_return_to_it()
+    {
+        var network = new MemoryNetwork();
+        await using var cluster = new Cluster(network) { Akka = Quick };
+        Task<GossipNode> StartAtAsync(string name, params string[] seeds) => cluster.StartAsync(
+            name, o => AsMember(o, cluster) with { Listen = $"{name}:1", Bootstrap = seeds });
+        var a = await StartAtAsync("a");
+        var (b, c) = (await StartAtAsync("b", "a:1"), await StartAtAsync("c", "a:1"));
+        await MembersAsync(3, a, b, c);
+        var seed = Akka.Cluster.Cluster.Get(c.System).SelfAddress;
+
+        network.Cut("a", "b");
+        network.Cut("a", "c");
+        await cluster.KillAsync(b);
+        await cluster.KillAsync(c);
+        cluster.Akka = $"{Quick}\nakka.cluster.seed-nodes = [\"{seed}\"]";
+        c = await StartAtAsync("c", "a:1");
+        cluster.Akka = Quick;
+        b = await StartAtAsync("b", "a:1", "c:1");
+        await MembersAsync(2, b, c);
+
+        network.Heal("a", "b");
+        network.Heal("a", "c");
+        await Cluster.UntilAsync(
+            () => Task.FromResult(b.Status().Cluster == "none"), () => $"{b.Status().Cluster}");
+        await cluster.StopAsync(b);
+        network.Cut("a", "b");
+        b = await StartAtAsync("b", "a:1", "c:1");
+
+        // Longer than a first attempt to join takes, which only c could answer.
+        await Task.Delay(TimeSpan.FromSeconds(4));
+        var stayer = Akka.Cluster.Cluster.Get(c.System).SelfUniqueAddress;
+        Assert.DoesNotContain(MembersOf(b), member => member.UniqueAddress == stayer);
+        Assert.Equal("up", c.Status().Cluster);
+    }
+
     [Theory]
     [InlineData("b#2 c#2", "a#1 b#1 c#1", true)]
     [InlineData("a#1 b#1 c#1", "b#2 c#2", false)]
