@@ -13,14 +13,29 @@ internal sealed class FoundNodes(IPeerAddresses peers)
     /// </summary>
     private static readonly int[] Reminders = [80, 85, 90, 95];
 
+    /// <summary>
+    /// Time between two queries while a node is missing. Nodes announce themselves only when they
+    /// start, so after an outage of the LAN they would otherwise stay disconnected for up to the
+    /// hour that <see cref="LanSchedule"/> waits.
+    /// </summary>
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Time after which a missing node is assumed to be gone permanently.</summary>
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromDays(1);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Sighting> _found = new(StringComparer.Ordinal);
+
+    /// <summary>The latest addresses that expired without a goodbye, oldest first.</summary>
+    private readonly List<(string Address, TimeSpan Since)> _missing = [];
+    private TimeSpan _searchAt;
 
     public void Hear(AnnouncedNode node, TimeSpan now)
     {
         var lifetime = node.Lifetime < LanService.Lifetime ? node.Lifetime : LanService.Lifetime;
         lock (_gate)
         {
+            _missing.RemoveAll(missing => missing.Address == node.Address);
             var isKnown = _found.TryGetValue(node.Address, out var known);
             if (lifetime == TimeSpan.Zero)
             {
@@ -50,6 +65,7 @@ internal sealed class FoundNodes(IPeerAddresses peers)
                 if (percent >= 100)
                 {
                     Forget(address);
+                    _missing.Add((address, now));
                 }
                 else if (reminded > seen.Reminded)
                 {
@@ -57,9 +73,22 @@ internal sealed class FoundNodes(IPeerAddresses peers)
                     isDue = true;
                 }
             }
+
+            return IsSearchDue(now) || isDue;
+        }
+    }
+
+    private bool IsSearchDue(TimeSpan now)
+    {
+        _missing.RemoveRange(0, Math.Max(0, _missing.Count - NodesMax));
+        _missing.RemoveAll(missing => now - missing.Since > SearchTimeout);
+        if (_missing.Count == 0 || now < _searchAt)
+        {
+            return false;
         }
 
-        return isDue;
+        _searchAt = now + SearchInterval;
+        return true;
     }
 
     private bool TryDiscover(string address)

@@ -97,6 +97,32 @@ public sealed class MulticastDnsTests
     }
 
     [Fact]
+    public void A_node_that_fell_silent_is_asked_for_every_minute_until_it_returns()
+    {
+        var addresses = new Addresses();
+        var found = new FoundNodes(addresses);
+        var node = new AnnouncedNode("a", "shop", "a:1", At(100));
+        found.Hear(node, At(0));
+        Assert.Equal(
+            [100, 160, 220, 280], Enumerable.Range(100, 200).Where(s => found.Review(At(s))));
+
+        found.Hear(node, At(300));
+        Assert.Equal("a:1", Assert.Single(addresses));
+        found.Hear(node with { Lifetime = TimeSpan.Zero }, At(301));
+        Assert.DoesNotContain(Enumerable.Range(302, 200), s => found.Review(At(s)));
+    }
+
+    [Fact]
+    public void The_search_for_a_silent_node_ends_after_a_day()
+    {
+        var found = new FoundNodes(new Addresses());
+        found.Hear(new("a", "shop", "a:1", At(100)), At(0));
+        found.Review(At(100));
+        Assert.True(found.Review(TimeSpan.FromHours(24)));
+        Assert.False(found.Review(TimeSpan.FromHours(25)));
+    }
+
+    [Fact]
     public void A_goodbye_removes_only_the_process_that_says_it()
     {
         var addresses = new Addresses();
