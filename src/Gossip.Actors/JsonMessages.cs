@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -57,14 +58,18 @@ internal sealed class JsonMessages
         return
         [
             .. actual.GetMembers(BindingFlags.Public | BindingFlags.Instance)
-                .Where(member => member is FieldInfo
-                    || (member is PropertyInfo { CanWrite: true } property
-                        && property.GetIndexParameters().Length == 0))
+                .Where(HoldsData)
                 .Where(member => !member.IsDefined(typeof(JsonIgnoreAttribute)))
                 .Select(member => member.Name)
                 .Except(written.OfType<string>()),
         ];
     }
+
+    /// <summary>A property with neither a setter nor an automatic getter is computed.</summary>
+    private static bool HoldsData(MemberInfo member) => member is FieldInfo
+        || (member is PropertyInfo property && property.GetIndexParameters().Length == 0
+            && (property.CanWrite
+                || property.GetMethod!.IsDefined(typeof(CompilerGeneratedAttribute))));
 
     private void Watch(JsonTypeInfo declared)
     {

@@ -71,6 +71,20 @@ public sealed class DerivedMessageTests
         Assert.Equal(["CardPayment: Card", "ValueTuple`2: Item1, Item2"], _warnings);
     }
 
+    [Fact]
+    public void A_stored_property_without_a_setter_is_reported_but_a_computed_one_is_not()
+    {
+        _types.Add<Invoice>("invoice").Write(new Invoice([new Voucher("x")]));
+        Assert.Equal(["Voucher: Code"], _warnings);
+    }
+
+    private sealed record Voucher(string Code) : Payment(0)
+    {
+        public string Code { get; } = Code;
+
+        public int Length => Code.Length;
+    }
+
     private abstract record OrderEvent(string Id);
 
     private sealed record Placed(string Id, int Count) : OrderEvent(Id);
