@@ -42,7 +42,8 @@ public sealed record GossipRetentionOptions
     public TimeSpan ClockGrace { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// Topics of which nothing is removed here, whatever their policy says; for an archive.
+    /// Topics of which nothing is removed here, whatever their policy says; for an archive. A name
+    /// without an owner also protects every owned topic that has it as its label.
     /// </summary>
     public IReadOnlyList<TopicRef> Protected { get; init; } = [];
 
@@ -56,6 +57,13 @@ public sealed record GossipRetentionOptions
     /// they may be removed. Events of a node that was away for longer count after all others.
     /// </summary>
     public TimeSpan EntitySettle { get; init; } = TimeSpan.FromDays(7);
+
+    /// <summary>
+    /// Whether <see cref="Protected"/> lists a topic or its label. Elsewhere a label never means an
+    /// owned topic, but here a wrong guess only keeps more entries.
+    /// </summary>
+    internal bool Protects(TopicName topic) =>
+        Protected.Any(kept => kept.Name == topic || kept.Name.Value == topic.Label);
 
     internal IEnumerable<string> Refusals()
     {

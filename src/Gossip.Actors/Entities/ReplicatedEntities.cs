@@ -99,7 +99,7 @@ public static class ReplicatedEntities
     {
         var removes = retention.Keep > TimeSpan.Zero
             || retention.TopicBytesMax > 0 || retention.BytesMax > 0;
-        if (topic.IsPublic && removes && !retention.Protected.Any(kept => kept.Name == topic))
+        if (topic.IsPublic && removes && !retention.Protects(topic))
         {
             throw new GossipException(
                 "entity-topic",

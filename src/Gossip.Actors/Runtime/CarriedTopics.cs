@@ -55,8 +55,8 @@ internal sealed class CarriedTopics
         ? known
         : throw new GossipException(
             "topic-unknown",
-            Labels.IsLabel(name)
-                ? Labels.Advice(name)
+            name == default ? "The topic name has no value."
+                : Labels.IsLabel(name) ? Labels.Advice(name)
                 : $"This node does not carry topic '{name}'. Join it first (JoinAsync, --topic, or "
                     + $"POST /topics/{Uri.EscapeDataString(name.Value)}/join): "
                     + ShellCommand.Format(

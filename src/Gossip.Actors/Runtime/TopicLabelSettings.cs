@@ -45,6 +45,5 @@ internal sealed class TopicLabelSettings(
         {
             ("topics", options.Topics.Any(topic => topic.Name == label)),
             ("topic-scopes", options.TopicScopes.Any(scoped => scoped.Topic == label.Value)),
-            ("retention.protected", options.Retention.Protected.Any(kept => kept.Name == label)),
         }.Where(setting => setting.Has).Select(setting => $"gossip.{setting.Key}"));
 }

@@ -28,7 +28,7 @@ internal sealed class TopicLabels
     }
 
     /// <summary>Whether a name has no owner, and is the label of an owned topic here.</summary>
-    public bool IsLabel(TopicName name) => _owned.ContainsKey(name.Value);
+    public bool IsLabel(TopicName name) => name != default && _owned.ContainsKey(name.Value);
 
     /// <summary>Says what to write instead of a label whose public topic is not joined.</summary>
     public string Advice(TopicName label) =>

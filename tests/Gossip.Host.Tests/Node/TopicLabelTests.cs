@@ -71,6 +71,18 @@ public sealed class TopicLabelTests
     }
 
     [Fact]
+    public async Task A_name_without_a_value_is_an_unknown_topic()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => rig.Node.ReadAsync(default, 0, 1, default));
+
+        Assert.Equal("topic-unknown", refusal.Code);
+        Assert.Null(rig.Node.AmbiguityOf(default));
+    }
+
+    [Fact]
     public async Task A_public_topic_keeps_its_name_when_an_owned_one_has_that_label()
     {
         await using var rig = await ApiRig.StartAsync(new());
@@ -137,8 +149,7 @@ public sealed class TopicLabelTests
         }
 
         data.Delete(recursive: true);
-        Assert.Single(log.LinesWith(
-            "Warning: The entry 'plans' in gossip.topics and gossip.retention.protected has no"));
+        Assert.Single(log.LinesWith("Warning: The entry 'plans' in gossip.topics has no effect"));
         Assert.Equal(2, log.LinesWith("Warning: 'news' means the public topic").Length);
     }
 

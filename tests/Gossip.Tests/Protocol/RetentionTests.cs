@@ -85,6 +85,18 @@ public sealed class RetentionTests : RetentionRig
         Assert.Empty(Sweep());
     }
 
+    [Theory]
+    [InlineData("news", true)]
+    [InlineData("plans", false)]
+    public void A_label_protects_the_owned_topics_that_have_it(string label, bool isProtected)
+    {
+        var owned = TopicName.Of(label, Some.Author(1));
+        Begin(new() { TopicBytesMax = 1, Protected = [TopicRef.Public(News)] });
+        Carry(owned);
+        Fill(owned, Of(Ann, 0, 20, 1), Of(Ann, 1, 20, 2));
+        Assert.Equal(isProtected, Sweep().Count == 0);
+    }
+
     [Fact]
     public void Much_goes_in_steps_that_follow_soon()
     {

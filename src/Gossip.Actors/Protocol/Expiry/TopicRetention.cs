@@ -20,8 +20,8 @@ internal sealed class TopicRetention(
     private long _keepBytes;
 
     /// <summary>True when no entry of the topic is ever forgotten here.</summary>
-    private bool IsProtected => topic.Name == SystemTopic.Trust
-        || retention.Protected.Contains(topic);
+    private bool IsProtected { get; } =
+        topic.Name == SystemTopic.Trust || retention.Protects(topic.Name);
 
     /// <summary>True when the topic has a maximum age or size.</summary>
     public bool IsBounded => !IsProtected && (Keep > TimeSpan.Zero || BytesMax > 0);
