@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
 
@@ -61,6 +62,32 @@ public sealed partial class GossipNode
 
         await _node.Publisher
             .AskAsync(topic, call => new Signal.Erase(topic, call, entry.Dot, entry.Id), stop)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Skips the missing entries of a log up to a slot, so that this node delivers what waits for
+    /// them. Use it when all their copies are destroyed. An entry that arrives after all is
+    /// delivered late. Does nothing if the slot is already skipped.
+    /// </summary>
+    /// <param name="topic">The topic in which delivery waits.</param>
+    /// <param name="slot">The missing entry, as <see cref="Dot.Name"/> writes it.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    /// <exception cref="GossipException">
+    /// entry-invalid, skip-refused, topic-unknown, store-…, stopped.
+    /// </exception>
+    public async Task SkipEntriesAsync(TopicName topic, string slot, CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(slot);
+        if (!SlotName.TryParse(slot, out var dot))
+        {
+            throw new GossipException(
+                "entry-invalid",
+                $"'{slot}' is not a slot. Give LOG#NUMBER, as gossip diagnose prints it.");
+        }
+
+        var id = IdOf(topic);
+        await _node.Publisher.AskAsync(id, call => new Signal.Skip(id, call, dot), stop)
             .ConfigureAwait(false);
     }
 

@@ -4,8 +4,9 @@ namespace Gossip.Actors;
 
 /// <summary>
 /// Limits on stored entries, in addition to each topic's policy. New entries are always stored, and
-/// the oldest are removed: by the thousand, so up to 2,047 of each log stay. Entries that wait for
-/// delivery, disputed entries and policies are kept, too. System topics are never trimmed.
+/// the oldest are removed: by the thousand, so up to 2,047 of each log stay; in a public topic,
+/// only of the eight logs that were written last. Entries that wait for delivery, disputed entries
+/// and policies are kept, too. System topics are never trimmed.
 /// </summary>
 public sealed record GossipRetentionOptions
 {

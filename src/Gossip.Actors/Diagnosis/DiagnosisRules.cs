@@ -39,7 +39,8 @@ internal static class DiagnosisRules
             f => f.IsHeldSomewhere || !f.IsHeardOf || f.Reports.Any(WasHeld)
                 || f.Theirs.Refusal is not null || IsPastEnd(f) ? null
                 : $"none of {f.Reports.Length} nodes has slot {f.Route.Dot?.Seq}; the highest that "
-                    + $"one holds is {f.Reports.Max(t => t.Log?.Holdings.Last ?? 0)}"),
+                    + $"one holds is {f.Reports.Max(t => t.Log?.Holdings.Last ?? 0)}"
+                    + HowToSkip(f, f.Route.Dot)),
         new("H2", Stage.Holder, "The entry is deleted everywhere: retention, or a lost disk.",
             Owner, f => f.IsHeldSomewhere || !f.Reports.Any(WasHeld) ? null
                 : $"nodes keep this log from slot {f.Reports.Max(t => t.Log?.Holdings.Floor ?? 1)} "
@@ -134,7 +135,9 @@ internal static class DiagnosisRules
 
         new("N2", Stage.Delivery, "The node holds the entry, but waits for one before it.",
             ThatNode, f => f.IsThere(EntryState.Waiting)
-                ? $"it waits for {f.Theirs.WaitsFor?.Name ?? "its turn"}" : null)
+                ? $"it waits for {f.Theirs.WaitsFor?.Name ?? "its turn"}"
+                    + HowToSkip(f, f.Theirs.WaitsFor)
+                : null)
         {
             Command = f => f.Theirs.WaitsFor is { } dot ? Diagnose(f, dot.Name) : null,
             RunsHere = _ => true,
@@ -187,6 +190,12 @@ internal static class DiagnosisRules
     private static string Diagnose(DiagnosisFacts f, string entry) =>
         $"gossip diagnose{ShellCommand.Option("--entry", entry)} --to {f.Node}"
         + ShellCommand.Option("--topic", f.Topic);
+
+    /// <summary>Not a rule's command, since only a person knows that no copy will return.</summary>
+    private static string HowToSkip(DiagnosisFacts f, Dot? missing) => missing is { } dot
+        ? "; if all its copies are destroyed, skip it at each node that waits: "
+            + ShellCommand.Format("gossip topics skip", [f.Topic, dot.Name])
+        : "";
 
     private static bool WasHeld(EntryTrace trace) =>
         trace.State is EntryState.Forgotten or EntryState.Lost;

@@ -152,6 +152,9 @@ public abstract record Effect
     /// <summary>Entries up to this position can be read in delivery order.</summary>
     public sealed record Delivered(TopicId Topic, long Position) : Effect;
 
+    /// <summary>Wakes the readers of a topic in which payloads were restored.</summary>
+    internal sealed record ReportRestored(TopicId Topic) : Effect;
+
     /// <summary>Reports the entries that a commit delivered, for metrics.</summary>
     public sealed record ReportDelivered(ImmutableArray<DeliveryPosition> Entries) : Effect;
 

@@ -78,6 +78,9 @@ public abstract record Signal
     public sealed record Erase(TopicId Topic, CallId Call, Dot Dot, EntryId Entry)
         : Called(Topic, Call);
 
+    /// <summary>Gives up the missing entries of a log, up to this slot.</summary>
+    internal sealed record Skip(TopicId Topic, CallId Call, Dot Dot) : Called(Topic, Call);
+
     /// <summary>Asks what became of the entry in a slot.</summary>
     public sealed record Trace(TopicId Topic, CallId Call, Dot Dot) : Called(Topic, Call);
 

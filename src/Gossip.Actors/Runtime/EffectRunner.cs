@@ -88,6 +88,9 @@ internal sealed partial class EffectRunner
                 // Wakes the topic's readers: see DeliveryWatermarks.
                 _outputs.Watermarks.Advance(topic, position);
                 break;
+            case Effect.ReportRestored(var topic):
+                _outputs.Watermarks.Disturb(topic);
+                break;
             case Effect.ReportPeerHolds(var topic, var log, var link, var holder, var head):
                 _outputs.ReplicationAcks.Claim(topic, log, link, holder, head);
                 break;

@@ -63,7 +63,7 @@ internal sealed class RetentionHolds
     {
         var (topic, segments) = measured;
         (string Name, Func<LogId, long> HeadOf)[] holds = [];
-        if (segments.Any(segment => segment.CanGo))
+        if (segments.Any(segment => segment.CanGo || MayGoWhenIdle(segment)))
         {
             await SearchOnceAsync(measured, store, stop).ConfigureAwait(false);
             holds = await HoldsAsync(topic, store, stop).ConfigureAwait(false);
@@ -75,7 +75,12 @@ internal sealed class RetentionHolds
         }
 
         return new Signal.StorageMeasured(
-            topic, [.. segments.Select(s => IsHeld(s) ? s with { CanGo = false } : s)])
+            topic,
+            [
+                .. segments.Select(s => IsHeld(s) ? s with { CanGo = false }
+                    : holds.Length > 0 ? s with { IdleFloor = 0 }
+                    : s),
+            ])
         {
             HeldBytes = segments.Where(IsHeld).Sum(segment => segment.Bytes),
         };
@@ -99,6 +104,9 @@ internal sealed class RetentionHolds
     }
 
     private static bool IsHold(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
+
+    private static bool MayGoWhenIdle(Segment segment) =>
+        segment.IdleFloor > 0 && !IsOwned(segment.Log);
 
     private static bool IsOwned(LogId log) => log.Invitation != InvitationId.None;
 

@@ -52,7 +52,7 @@ internal sealed class DeliveredCache
                 _topics.Remove(topic);
             }
 
-            if (!commit.Erased.IsEmpty)
+            if (!commit.Erased.IsEmpty || !commit.Restored.IsEmpty)
             {
                 _topics.Remove(topic);
                 var kept = _all.Where(d => d.Entry.SignedHeader.Topic != topic).ToList();

@@ -101,6 +101,14 @@ public interface IEntryStore : IConsumerStore, IDenylistStore, IAsyncDisposable
         TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
         CancellationToken stop) => Task.FromResult(ImmutableArray<Entry>.Empty);
 
+    /// <summary>
+    /// Finds the header that was kept when a floor rose above the head of its log, or that a commit
+    /// brought; null if this slot has none. A store that reports no <see cref="Segment.IdleFloor"/>
+    /// need not keep any.
+    /// </summary>
+    Task<SignedHeader?> FindDeletedHeadAsync(TopicId topic, Dot dot, CancellationToken stop) =>
+        Task.FromResult<SignedHeader?>(null);
+
     /// <summary>Finds an entry by its id, delivered or not; null when it is not held.</summary>
     Task<Entry?> FindAsync(EntryId id, CancellationToken stop);
 

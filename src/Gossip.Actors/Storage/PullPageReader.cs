@@ -44,8 +44,8 @@ public static class PullPageReader
 
             foreach (var seq in want.Headers.TakeWhile(_ => page.HasRoom))
             {
-                page.Add(await page.ReadIntactAsync(new(seq, seq), slot => store
-                    .ReadHeadersAsync(serve.Topic, want.Log, slot, 1, stop))
+                page.Add(await page.ReadIntactAsync(new(seq, seq), _ => HeaderReader
+                    .ReadAsync(store, serve.Topic, new(want.Log, seq), stop))
                     .ConfigureAwait(false));
             }
         }

@@ -19,6 +19,7 @@ namespace Gossip.Host.Api;
 [JsonSerializable(typeof(ActorsShape))]
 [JsonSerializable(typeof(JoinShape))]
 [JsonSerializable(typeof(EndShape))]
+[JsonSerializable(typeof(SkippedShape))]
 [JsonSerializable(typeof(RotationShape))]
 [JsonSerializable(typeof(ErasedShape))]
 [JsonSerializable(typeof(ClosuresShape))]

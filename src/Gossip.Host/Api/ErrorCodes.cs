@@ -31,8 +31,8 @@ internal static class ErrorCodes
                 + "command-conflict "
                 + "entity-newer entity-topic "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "
-                + "position-ahead store-named subscription-taken topic-exists topic-public "
-                + "topic-ambiguous topics-too-many trust-not-carried trust-off"),
+                + "position-ahead skip-refused store-named subscription-taken topic-exists "
+                + "topic-public topic-ambiguous topics-too-many trust-not-carried trust-off"),
             (StatusCodes.Status410Gone, "entity-deleted"),
             (StatusCodes.Status413PayloadTooLarge, "payload-too-large payloads-too-many"),
             (StatusCodes.Status500InternalServerError,

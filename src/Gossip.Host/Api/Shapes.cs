@@ -99,6 +99,8 @@ internal sealed record ClosuresShape(ClosedShape[] Closures);
 
 internal sealed record EndShape(string Topic, bool Ended);
 
+internal sealed record SkippedShape(string Topic, string Slot, bool Skipped);
+
 internal sealed record TopicShape(
     string Name, string Id, string Root, long Entries, long Payloads, long Bytes, int Logs,
     long Oldest, long Newest, long Position, RowShape[] Rows, LagView[] Lags,

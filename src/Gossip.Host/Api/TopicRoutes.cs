@@ -32,6 +32,9 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             .ReadsQuery("after", "limit")
             .Needs(Scope.Read);
         routes.MapPost("/topics/{name}/end", Json(EndAsync)).Needs(Scope.Admin);
+        routes.MapPost("/topics/{name}/skip", Json(SkipAsync))
+            .ReadsQuery("slot")
+            .Needs(Scope.Admin);
         routes.MapGet("/entries/{id}", Json(FindAsync)).Needs(Scope.Read);
         routes.MapPost("/entries/{id}/erase", Json(EraseAsync)).Needs(Scope.Admin);
     }
@@ -109,6 +112,15 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         var name = RequestParameters.Topic(context);
         await node.EndLogAsync(name, CancellationToken.None);
         return new(name.Value, true);
+    }
+
+    private async Task<SkippedShape> SkipAsync(HttpContext context)
+    {
+        RefuseWhenStopping();
+        var name = RequestParameters.Topic(context);
+        var slot = (string?)context.Request.Query["slot"] ?? "";
+        await node.SkipEntriesAsync(name, slot, CancellationToken.None);
+        return new(name.Value, slot, true);
     }
 
     private async Task<ErasedShape> EraseAsync(HttpContext context)

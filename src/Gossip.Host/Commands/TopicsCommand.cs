@@ -23,7 +23,7 @@ internal static class TopicsCommand
             "Lists the topics that the node carries. Nodes with equal roots have equal entries, "
             + $"but for those that retention deleted.\n\n{ExitCode.Explanation}")
         {
-            closed, Join(), Show(), End(),
+            closed, Join(), Show(), End(), Skip(),
         };
         TopicPolicyCommand.CreateAll().ToList().ForEach(command.Subcommands.Add);
         command.Aliases.Add("topic");
@@ -102,6 +102,23 @@ internal static class TopicsCommand
         }.Asks<JsonNode>(
             result => new(HttpMethod.Get, NodeClient.Path(result.GetValue(name)!)),
             topic => topic.ToJsonString(Indented));
+    }
+
+    private static Command Skip()
+    {
+        var name = Argument("NAME", "A topic that the node carries.");
+        var slot = Argument("SLOT", "The missing entry, as gossip diagnose prints it: LOG#NUMBER.");
+        return new Command("skip",
+            "Skips the missing entries of a log up to a slot, so that this node delivers what "
+            + "waits for them. Use it when all their copies are destroyed. An entry that arrives "
+            + "after all is delivered late.")
+        {
+            name, slot,
+        }.Asks<SkippedShape>(
+            result => new(HttpMethod.Post, NodeClient.Path(
+                result.GetValue(name)!,
+                $"/skip?slot={Uri.EscapeDataString(result.GetValue(slot)!)}")),
+            skipped => $"skipped the missing entries up to {skipped.Slot} in '{skipped.Topic}'");
     }
 
     private static Command End()

@@ -32,12 +32,12 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public static async Task<ApiRig> StartAsync(
         ApiSettings http, string address = "127.0.0.1:0", GossipRetentionOptions? retention = null,
-        TimeProvider? apiTime = null)
+        TimeProvider? apiTime = null, string? listen = null)
     {
         var options = new GossipOptions
         {
             Network = "test",
-            Listen = null,
+            Listen = listen,
             Topics = [new TopicName("news")],
             Retention = retention ?? new(),
         };

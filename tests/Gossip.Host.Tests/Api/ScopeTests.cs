@@ -65,6 +65,7 @@ public sealed class ScopeTests
         "POST /topics/{name}/join: Admin",
         "POST /topics/{name}/revoke: Admin",
         "POST /topics/{name}/sets/{key}: Publish",
+        "POST /topics/{name}/skip: Admin",
         "POST /topics/{name}/take-over: Admin",
         "POST /topics: Admin",
         "POST /trust: Admin",

@@ -86,6 +86,20 @@ public sealed class DiagnosisRulesTests
         Assert.Contains($"| {code} |", SourceTree.Read("docs/diagnosing.md"));
     }
 
+    [Theory]
+    [InlineData("H1")]
+    [InlineData("N2")]
+    public void A_missing_entry_is_named_with_the_command_that_skips_it(string code)
+    {
+        var facts = Causes[code];
+        var missing = facts.Theirs.WaitsFor ?? facts.Route.Dot!.Value;
+
+        Assert.EndsWith(
+            Gossip.Actors.Diagnostics.ShellCommand.Format(
+                "gossip topics skip", ["news", missing.Name]),
+            DiagnosisRule.Diagnose(facts).Findings[0].Evidence);
+    }
+
     [Fact]
     public void A_node_that_has_the_entry_is_called_healthy()
     {

@@ -27,7 +27,7 @@ public sealed class ErasureRepairTests
         var secrets = EraseWhileAway(count);
 
         Away.Start();
-        _cluster.RunUntil(Patience, () => Away.IsConnected);
+        _cluster.RunUntil(Patience, () => Away.Record.Subscribers.Count == 2);
         var call = Away.Sync(Author.Did);
         _cluster.RunUntil(Patience, () => Away.Record.Syncs.ContainsKey(call));
 

@@ -254,9 +254,7 @@ internal sealed class ReplicaRig
                 _signals.Enqueue(
                     new Signal.HeadersLookedUp(topic, log, Read(log, slots), lookupReason));
                 break;
-            case Effect.LoadHeaders(var topic, var log, var slots):
-                _signals.Enqueue(new Signal.HeadersLoaded(topic, log, Read(log, slots)));
-                break;
+            case Effect.LoadHeaders:
             case Effect.LookUpErasures or Effect.LoadErasures or Effect.ReadErasurePage:
                 _signals.Enqueue(Done(StoreEffects.PerformAsync(_store, effect, default))!);
                 break;

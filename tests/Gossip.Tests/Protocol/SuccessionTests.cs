@@ -51,6 +51,36 @@ public sealed class SuccessionTests
         Assert.Equal((4, 2), (rig.Delivered.Count, rig.Late.Count));
     }
 
+    [Theory]
+    [InlineData("answered")]
+    [InlineData("pushed")]
+    [InlineData("destroyed")]
+    public void A_payload_that_a_revoked_successor_erased_returns_if_a_peer_has_it(string how)
+    {
+        var secret = _member.Publish("member", null, At(_invite));
+        var signature = new SimulatedKeys(2).Sign(Erasure.StatementOf(secret.Id));
+        var form = new Erasure(secret.Dot, secret.Id, _heir.Did, signature).ToForm();
+        var erased = secret with { PayloadList = form };
+        var rig = Rig([.. Start, TakeOver(_heir, _appoint, _appoint)], [erased]);
+        rig.Tell(new Signal.Subscribed(new(1), _member.Did, _owner.Topic.Id, true));
+        Assert.NotEqual(UInt128.Zero, Root());
+
+        rig.Announce(_owner.Say(Revocation(_appoint), _appoint));
+        Assert.Equal(UInt128.Zero, Root());
+        Assert.True(Assert.Single(Assert.Single(Requests()).Wants).Entries.Contains(1));
+        rig.Say(new GossipMessage.PullResponse(
+            _owner.Topic.Id, PayloadRecovery.Request, [how == "answered" ? secret : erased], [],
+            []));
+        rig.Announce(how == "pushed" ? secret : erased);
+
+        Assert.Equal(how == "destroyed", Assert.Single(rig.Entries).IsErased);
+        Assert.Single(Requests());
+
+        UInt128 Root() => rig.Told.OfType<Signal.ErasuresChanged>().Last().Root;
+        IEnumerable<GossipMessage.PullRequest> Requests() => rig.Told.OfType<Signal.Send>()
+            .Select(send => send.Message).OfType<GossipMessage.PullRequest>();
+    }
+
     [Fact]
     public void A_log_that_retention_had_trimmed_continues_after_it_is_reopened()
     {

@@ -97,6 +97,29 @@ public abstract partial class StoreContract
             _log[erasure.Dot.Seq] with { PayloadList = erasure.ToForm() };
     }
 
+    [StoreFact]
+    [Row("G14")]
+    public async Task A_restored_entry_has_its_payloads_again_and_no_tombstone()
+    {
+        await CommitAsync(_log.Append(1, 2, position: 1));
+        var before = (await Store.StatisticsAsync(Id, Go), (await Store.SurveyAsync(Id, Go))[0]);
+        var erasure = ErasureOf(_log[1], by: 9);
+        await CommitAsync(_log.Batch() with
+        {
+            Erased = [erasure],
+            Tombstones = [_log[1] with { PayloadList = erasure.ToForm() }],
+        });
+
+        await CommitAsync(_log.Batch() with { Restored = [_log[1]] });
+
+        var read = await Store.ReadDeliveredAsync(Id, 0, 9, 9999, Go);
+        Assert.Equal(_log[1].PayloadList.ToArray(), read[0].Entry.PayloadList.ToArray());
+        Assert.Equal(
+            before, (await Store.StatisticsAsync(Id, Go), (await Store.SurveyAsync(Id, Go))[0]));
+        Assert.Empty(await Store.ErasedLogsAsync(Id, Go));
+        Assert.Equal(1, (await Store.HistoryAsync(Id, Go)).TakenBack);
+    }
+
     private static Erasure ErasureOf(Entry entry, byte by)
     {
         var key = new byte[Did.KeyBytes];

@@ -120,10 +120,33 @@ public abstract partial class StoreContract
                 {
                     CanGo = true,
                 },
-                new(_log.Id, 1, 7, _log.Range(1024, 1030).Sum(e => e.Size), late),
+                new(_log.Id, 1, 7, _log.Range(1024, 1030).Sum(e => e.Size), late)
+                {
+                    IdleFloor = 1031,
+                },
             ],
             (await Store.SurveyAsync(Id, Go)).OrderBy(s => s.Number));
         Assert.Empty(await Store.SurveyAsync(TopicId.OfPublic(new("other")), Go));
+    }
+
+    [StoreFact]
+    [Row("D12")]
+    public async Task A_floor_above_the_head_deletes_the_last_segment_and_keeps_its_last_header()
+    {
+        await CommitAsync(_log.Append(1, 3, position: 1));
+        var skipped = IntervalSet.Of(new SeqRange(4, 6));
+        var deleted = _log.Record(3, 3) with { Floor = 4, FloorMax = 4, Skipped = skipped };
+        await CommitAsync(_log.Batch() with { Logs = [deleted] });
+        Store = await ReopenAsync(Store);
+
+        Assert.Equal(deleted, Assert.Single((await LoadAsync()).Logs));
+        Assert.Empty(await Store.SurveyAsync(Id, Go));
+        Assert.Equal(0, (await Store.StatisticsAsync(Id, Go)).Bytes);
+        Assert.Equal(_log[3].SignedHeader, await Store.FindDeletedHeadAsync(Id, _log[3].Dot, Go));
+
+        await CommitAsync(_log.Batch() with { DeletedHeads = [_log[5].SignedHeader] });
+        Assert.Null(await Store.FindDeletedHeadAsync(Id, _log[3].Dot, Go));
+        Assert.Equal(_log[5].SignedHeader, await Store.FindDeletedHeadAsync(Id, _log[5].Dot, Go));
     }
 
     /// <summary>A day may have passed since the clock was last followed, and no more.</summary>

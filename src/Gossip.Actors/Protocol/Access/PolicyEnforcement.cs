@@ -8,9 +8,10 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
 {
-    public const string OverQuota = "Its entities need more entries than retention.bytes-max or "
-        + "topic-bytes-max allow, so this node has stopped replicating it. Raise the quota, or add "
-        + "the topic to retention.protected.";
+    public const string OverQuota = "Its entities need more entries than "
+        + "retention.topic-bytes-max allows, or those of all topics together more than bytes-max, "
+        + "so this node has stopped replicating it. Raise the quota, or add the topic to "
+        + "retention.protected.";
 
     /// <summary>Stops or resumes sharing the topic.</summary>
     public void FollowQuota(bool isExceeded, Outbox outbox)

@@ -7,7 +7,8 @@ namespace Gossip.Actors.Protocol;
 internal static class LogTruncation
 {
     /// <summary>
-    /// Raises floors as far as allowed: undelivered entries and the last segment stay.
+    /// Raises floors as far as allowed: undelivered entries stay. The last segment goes only in a
+    /// public topic, and only if its log has not grown since retention measured it.
     /// </summary>
     public static void Trim(TopicState topic, IEnumerable<Dot> floors)
     {
@@ -15,7 +16,7 @@ internal static class LogTruncation
         {
             if (topic.Logs.TryGetValue(log, out var state)
                 && !topic.IsPolicyLog(log)
-                && Math.Min(wanted, state.FloorMost) is var floor
+                && FloorFor(wanted, state, topic) is var floor
                 && floor > state.FloorMax)
             {
                 var lost = state.Lost.Slots;
@@ -30,15 +31,50 @@ internal static class LogTruncation
         foreach (var (log, slots) in unserved)
         {
             var state = topic.Logs[log];
-            var lost = state.Lost.Slots;
+            var (lost, expected) = (state.Lost.Slots, state.ExpectedHead);
             while (state.FirstGap is { } gap && slots.Contains(gap.First))
             {
                 state.LoseGap();
             }
 
+            if (expected is not null && state.HeadId == expected.Id)
+            {
+                topic.Next.DeletedHeads.Add(expected);
+            }
+
             Change(topic, state, 0, state.Lost.Slots - lost);
         }
     }
+
+    /// <summary>
+    /// Takes signed headers beyond the held entries, and returns their logs. A peer that has
+    /// deleted a whole log sends its last header in place of entries.
+    /// </summary>
+    public static LogId[] Expect(
+        TopicState topic, IEnumerable<SignedHeader> headers, EntryValidator rules)
+    {
+        var logs = new List<LogId>();
+        foreach (var header in headers.Where(_ => topic.Name.IsPublic))
+        {
+            var (log, seq) = header.Header.Dot;
+            var state = topic.Logs.GetValueOrDefault(log) ?? new(log);
+            if (state.ClosedAt is null && seq > state.Holdings.Last
+                && !(seq < state.ExpectedHead?.Header.Seq)
+                && topic.Permissions.RulingOn(log).PermissionState == PermissionState.Admitted
+                && rules.RefusalOf(header) is null && rules.IsSigned(header))
+            {
+                topic.LogOf(log).ExpectedHead = header.Detached();
+                logs.Add(log);
+            }
+        }
+
+        return [.. logs];
+    }
+
+    private static long FloorFor(long wanted, LogState state, TopicState topic) =>
+        topic.Name.IsPublic && wanted == state.IdleFloor
+            ? wanted
+            : Math.Min(Segment.FloorAt(wanted), state.FloorMost);
 
     private static void Change(TopicState topic, LogState state, long trimmed, long lost)
     {

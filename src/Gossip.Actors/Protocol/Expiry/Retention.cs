@@ -55,7 +55,7 @@ public sealed class Retention(GossipOptions options) : IStateMachine
                 break;
             case Signal.StorageMeasured(var topic, var segments) measured:
                 ShelfOf(topic)?.Fill(segments, now);
-                ShelfOf(topic)?.CheckQuota(measured.HeldBytes, outbox);
+                ShelfOf(topic)?.HeldBytes = measured.HeldBytes;
                 if (_surveying.Remove(topic) && _surveying.Count == 0)
                 {
                     Sweep(now, outbox);
@@ -95,8 +95,10 @@ public sealed class Retention(GossipOptions options) : IStateMachine
     private void Sweep(ClockReading now, Outbox outbox)
     {
         _hasMore = false;
+        var held = _shelves.Values.Sum(s => s.HeldBytes);
         foreach (var retention in _shelves.Values)
         {
+            retention.CheckQuota(held, outbox);
             retention.Expire(now, _clock.IsBelieved);
             Tell(LimitKind.StoredBytesPerTopic, retention.Shrink(now), outbox);
         }

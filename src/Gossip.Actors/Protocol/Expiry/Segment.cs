@@ -15,12 +15,28 @@ public readonly record struct Segment(
     /// </summary>
     public bool CanGo { get; init; }
 
+    /// <summary>
+    /// In the last segment of a log whose entries are all delivered: the floor that deletes it.
+    /// Otherwise 0.
+    /// </summary>
+    public long IdleFloor { get; init; }
+
     /// <summary>The floor of a log that keeps nothing before the next segment.</summary>
     public long FloorAbove => (Number + 1) * SegmentLength.Slots;
 
     /// <summary>The highest slot up to this one where a floor may lie; 0 in the first segment.
     /// </summary>
     public static long FloorAt(long seq) => NumberOf(seq) * SegmentLength.Slots;
+
+    /// <summary>Computes <see cref="IdleFloor"/> for a store.</summary>
+    /// <param name="number">The segment.</param>
+    /// <param name="last">The highest slot that is held before the log's end; 0 for none.</param>
+    /// <param name="log">The log as it is stored.</param>
+    internal static long IdleFloorOf(long number, long last, LogRecord log) =>
+        last > 0 && last <= log.Delivered && number == NumberOf(last)
+            && log.Head + (log.ClosedAt is null ? 1 : 0) is var floor && floor > log.FloorMax
+            ? floor
+            : 0;
 
     public static long NumberOf(long seq) => seq / SegmentLength.Slots;
 }

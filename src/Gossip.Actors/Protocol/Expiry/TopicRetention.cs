@@ -13,6 +13,15 @@ namespace Gossip.Actors.Protocol;
 internal sealed class TopicRetention(
     GossipRetentionOptions retention, TopicRef topic, ClockReading carriedSince)
 {
+    /// <summary>
+    /// The logs of a public topic that keep their last segment: those that were written last. A
+    /// topic with few authors stays readable, and a flood of new keys does not fill the disk.
+    /// </summary>
+    private const int RecentLogsKept = 8;
+
+    /// <summary>The least that deleting a segment costs, in entries.</summary>
+    private const int CostMin = 16;
+
     private readonly SortedDictionary<LogId, Queue<Segment>> _logs = [];
     private readonly SortedDictionary<LogId, List<Segment>> _going = [];
     private Dictionary<(LogId, long), Sighting>? _seen;
@@ -30,6 +39,14 @@ internal sealed class TopicRetention(
 
     /// <summary>Stored bytes, without the segments selected to be forgotten.</summary>
     public long Bytes { get; private set; }
+
+    /// <summary>
+    /// Bytes that entities keep from deletion. They do not count in a public topic, where any
+    /// stranger could cause them, nor in a protected one.
+    /// </summary>
+    public long HeldBytes { get; set => field = IsLimitedByQuota ? value : 0; }
+
+    private bool IsLimitedByQuota => !IsProtected && !topic.Name.IsPublic;
 
     private TimeSpan Grace => retention.Grace;
 
@@ -50,19 +67,28 @@ internal sealed class TopicRetention(
         _logs.Clear();
         _going.Clear();
         Bytes = segments.Sum(s => s.Bytes);
-        foreach (var log in segments.GroupBy(s => s.Log))
+        var idle = segments.Where(s => s.IdleFloor > 0 && topic.Name.IsPublic)
+            .OrderByDescending(s => (s.Newest, s.Log)).Skip(RecentLogsKept).ToHashSet();
+        foreach (var log in segments
+            .Select(s => idle.Contains(s) ? s with { CanGo = true } : s with { IdleFloor = 0 })
+            .GroupBy(s => s.Log))
         {
             _logs.Add(log.Key, new(log.OrderBy(s => s.Number)));
         }
     }
 
     /// <summary>Tells the topic whether bytes that must stay exceed a quota of this node.</summary>
-    public void CheckQuota(long heldBytes, Outbox outbox)
+    /// <param name="heldByAll">The sum of <see cref="HeldBytes"/> over all topics.</param>
+    /// <param name="outbox">Takes the result.</param>
+    public void CheckQuota(long heldByAll, Outbox outbox)
     {
-        var quotas = Array.FindAll([retention.TopicBytesMax, retention.BytesMax], max => max > 0);
-        if (quotas.Length > 0 && !IsProtected && !topic.Name.IsPublic)
+        var (own, shared) = (retention.TopicBytesMax, retention.BytesMax);
+        if (IsLimitedByQuota && (own > 0 || shared > 0))
         {
-            outbox.Tell(new Signal.QuotaChecked(topic.Id, heldBytes > quotas.Min()));
+            outbox.Tell(new Signal.QuotaChecked(
+                topic.Id,
+                (own > 0 && HeldBytes > own)
+                || (shared > 0 && HeldBytes > 0 && heldByAll > shared)));
         }
     }
 
@@ -125,21 +151,29 @@ internal sealed class TopicRetention(
     /// <summary>Returns floors that remove at most so many of the selected segments.</summary>
     public ImmutableArray<Dot> TakeFloors(int segmentsMax, out bool hasMore)
     {
-        hasMore = _going.Values.Sum(g => g.Count) > segmentsMax;
+        var room = segmentsMax * Header.FullClockEvery;
+        hasMore = _going.Values.SelectMany(going => going).Sum(CostOf) > room;
         var floors = ImmutableArray.CreateBuilder<Dot>();
         foreach (var (log, going) in _going)
         {
-            var count = Math.Min(segmentsMax, going.Count);
-            segmentsMax -= count;
-            if (count > 0)
+            if (going.TakeWhile(s => (room -= CostOf(s)) >= 0).ToArray() is not [.., var last])
             {
-                floors.Add(new(log, going[count - 1].FloorAbove));
+                break;
+            }
+
+            floors.Add(new(log, last.IdleFloor > 0 ? last.IdleFloor : last.FloorAbove));
+            if (last.IdleFloor > 0)
+            {
+                _seen!.Remove((log, last.Number)); // New entries in it have an age of their own.
             }
         }
 
         _going.Clear();
         return floors.DrainToImmutable();
     }
+
+    private static long CostOf(Segment segment) =>
+        segment.IdleFloor > 0 ? Math.Max(segment.Entries, CostMin) : Header.FullClockEvery;
 
     private Sighting See(Segment segment, ClockReading now) =>
         _seen?.GetValueOrDefault((segment.Log, segment.Number)) is { } before

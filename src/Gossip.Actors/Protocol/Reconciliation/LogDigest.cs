@@ -66,6 +66,9 @@ public sealed record LogDigest(
         _ => HashElement(),
     };
 
+    /// <summary>Whether the log is open, and all its entries are deleted.</summary>
+    internal bool IsDeleted => ClosedAt is null && Holdings is { Head: > 0, Slots: 0 };
+
     /// <summary>Whether the digest says nothing that the id at the head does not.</summary>
     private bool IsPlain => ClosedAt is null && Holdings.Islands.IsEmpty;
 

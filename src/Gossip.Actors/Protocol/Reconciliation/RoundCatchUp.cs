@@ -41,6 +41,7 @@ internal sealed class RoundCatchUp(
                 continue;
             }
 
+            AskForDeletedHead(digest);
             if (!topic.Durable.TryGetValue(log, out var mine))
             {
                 if (IsRefused(log))
@@ -72,9 +73,25 @@ internal sealed class RoundCatchUp(
     public void IgnoreEndsOf(IReadOnlyCollection<LogId> logs) =>
         Judge([.. logs.Where(log => _open.ContainsKey(log) && _unproven.Add(log))]);
 
+    /// <summary>
+    /// Requests the header that proves how far a deleted log went. The gaps below held entries are
+    /// searched for first; a later round asks for the header.
+    /// </summary>
+    private void AskForDeletedHead(LogDigest digest)
+    {
+        var (log, head) = (digest.Log, digest.Holdings.Head);
+        var held = topic.Logs.GetValueOrDefault(log)?.Holdings ?? Holdings.None;
+        if (digest.IsDeleted && topic.Name.IsPublic && held.Islands.IsEmpty && held.Head < head
+            && _probed.Add(log))
+        {
+            pulls.ProbeIslands(link, log, IntervalSet.Of(new SeqRange(head, head)));
+        }
+    }
+
     private void Judge(LogDigest digest, LogDigest mine)
     {
-        if (digest.IsSameAs(mine))
+        // Two nodes that have both deleted a log cannot prove a fork in it.
+        if (digest.IsSameAs(mine) || (digest.IsDeleted && mine.IsDeleted))
         {
             _open.Remove(digest.Log);
             return;

@@ -191,6 +191,13 @@ internal sealed class TopicSync(
 
         pipeline.Measure(said.Entries, received.PageBytes);
         ingest.TakeHeaders(link, said.Headers, outbox);
+        if (ingest.Expect(said.Headers) is [_, ..] deleted)
+        {
+            // The round may have scheduled their search already, but it has set no timer.
+            _unavailable.Review(deleted, now);
+            outbox.After(_unavailable.Patience, new Signal.PullDue(topic.Id));
+        }
+
         var before = topic.Next.Entries.Count;
         ingest.Take(link, said.Entries, said.Proofs, bytes, outbox);
         lanes.Take(link, [.. topic.Next.Entries.Skip(before)], now, outbox);
@@ -305,7 +312,11 @@ internal sealed class TopicSync(
                 wants.Add(want with
                 {
                     Entries = want.Entries.Intersect(state.Held),
-                    Headers = [.. want.Headers.Where(state.Holds), .. InPlaceOfProof(want, state)],
+                    Headers =
+                    [
+                        .. want.Headers.Where(s => state.Holds(s) || s == state.Holdings.Head),
+                        .. InPlaceOfProof(want, state),
+                    ],
                 });
                 if (want.WantsProof)
                 {

@@ -23,6 +23,8 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     private readonly Dictionary<LogId, LogDigest?> _changed = [];
 
     private UInt128 _elementSum;
+    private int _deleted;
+    private TopicVersions? _undeleted;
     private Hash? _root;
     private Hash? _listRoot;
     private StatusView.Topic? _shown;
@@ -90,10 +92,12 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <param name="link">The peer of the round.</param>
     /// <param name="isKeyed">Whether the round has a key.</param>
     public TopicSnapshot SnapshotFor(Link link, bool isKeyed) =>
-        new TopicSnapshot(id, name, isKeyed ? Root : ListRoot, Rows, Peers.ContainsKey(link))
+        Peers.GetValueOrDefault(link) switch
         {
-            ElementSum = _elementSum,
-        }.WithErasures(Peers.GetValueOrDefault(link) is { ComparesErasures: true } ? Erasures : 0);
+            null => Snapshot(isKeyed, isShared: false),
+            { ComparesErasures: true } => Snapshot(isKeyed, isShared: true).WithErasures(Erasures),
+            _ => WithoutDeletedLogs().Snapshot(isKeyed, isShared: true),
+        };
 
     public void Note(Link link, Did did, bool isDialled = true, bool comparesErasures = false)
     {
@@ -187,8 +191,34 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     private LogDigest[] DigestsOf(IReadOnlyCollection<LogId> logs) =>
         logs.Count == 0 ? [] : [.. logs.Select(Rows.GetValueOrDefault).OfType<LogDigest>()];
 
+    private TopicSnapshot Snapshot(bool isKeyed, bool isShared) =>
+        new(id, name, isKeyed ? Root : ListRoot, Rows, isShared) { ElementSum = _elementSum };
+
+    /// <summary>
+    /// The rows for a peer of release 50a6274, which would wait in every round for the entries of a
+    /// deleted log. It is the one release that does not compare erasures.
+    /// </summary>
+    private TopicVersions WithoutDeletedLogs()
+    {
+        if (_deleted == 0)
+        {
+            return this;
+        }
+
+        if (_undeleted is null)
+        {
+            _undeleted = new(id, name, self);
+            Rows.Values.Where(row => !row.IsDeleted).ToList().ForEach(_undeleted.Advance);
+        }
+
+        return _undeleted;
+    }
+
     private void Outdate(LogId log, LogDigest? old)
     {
+        _deleted += (Rows.GetValueOrDefault(log) is { IsDeleted: true } ? 1 : 0)
+            - (old is { IsDeleted: true } ? 1 : 0);
+        _undeleted = null;
         _changed.TryAdd(log, old);
         (_root, _listRoot) = (null, null);
     }

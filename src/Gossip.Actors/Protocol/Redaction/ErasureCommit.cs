@@ -14,11 +14,15 @@ internal sealed class ErasureCommit(
         .Union(recounts).ToDictionary(log => log, topic.EndOf);
 
     private readonly List<(Entry Tombstone, Erasure? Replaced)> _recorded = [];
+    private readonly List<(Entry Entry, Erasure Undone)> _restored = [];
     private readonly List<Erasure> _erased = [];
     private ImmutableArray<ErasureTally> _recounted = [];
 
     /// <summary>Whether the lookup led to anything that must be written.</summary>
     public bool HasChanges { get; private set; }
+
+    /// <inheritdoc cref="TopicCommit.Restored"/>
+    public IReadOnlyList<Entry> Restored => [.. _restored.Select(change => change.Entry)];
 
     public Effect.LookUpErasures Lookup => new(
         topic.Id,
@@ -47,9 +51,17 @@ internal sealed class ErasureCommit(
             }
 
             var tombstones = offered[slot.Dot].Select(offer => offer.Tombstone);
-            if (Decide(slot, entry, tombstones, rules) is { } erasure && entry is not null)
+            var recorded = _recorded.Count;
+            var erasure = Decide(slot, entry, tombstones, rules);
+            if (erasure is not null && entry is not null)
             {
                 pending.Entries[at] = entry with { PayloadList = erasure.ToForm() };
+            }
+            else if (erasure is null && _recorded.Count == recorded
+                && slot is { Recorded: { } undone, HasPayloads: false } && undone.Entry == slot.Held
+                && pending.Recovered.TryGetValue(undone.Entry, out var whole))
+            {
+                _restored.Add((whole, undone));
             }
         }
 
@@ -63,11 +75,12 @@ internal sealed class ErasureCommit(
                 + "ones again.");
         }
 
-        HasChanges = _recorded.Count + _erased.Count + evicted.Length > 0;
+        HasChanges = _recorded.Count + _erased.Count + _restored.Count + evicted.Length > 0;
         return commit with
         {
             Entries = [.. pending.Entries],
             Erased = [.. _erased],
+            Restored = [.. Restored],
             Tombstones = [.. _recorded.Select(change => change.Tombstone)],
             ErasuresDropped = [.. evicted.Select(statement => statement.Erasure)],
         };
@@ -88,6 +101,8 @@ internal sealed class ErasureCommit(
         {
             tallies.Add(log.Key, _ends[log.Key], log);
         }
+
+        _restored.ForEach(change => tallies.Remove(change.Undone));
     }
 
     /// <summary>Returns the erasure that applies to the entry in the slot; null if none.</summary>

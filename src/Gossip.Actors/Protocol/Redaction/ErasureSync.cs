@@ -10,12 +10,16 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
 {
     private readonly SortedDictionary<Link, PeerState> _peers = [];
     private readonly ErasedHeaderSearch _headers = new(topic, rules);
+    private readonly PayloadRecovery _payloads = new(topic, rules);
     private long _requests;
 
     /// <summary>Whether the message is for <see cref="Take"/>.</summary>
     public static bool Takes(GossipMessage message) => message
         is GossipMessage.ErasureRequest or GossipMessage.ErasureResponse
-        or GossipMessage.PullResponse { Request: ErasedHeaderSearch.Request };
+        or GossipMessage.PullResponse
+        {
+            Request: ErasedHeaderSearch.Request or PayloadRecovery.Request,
+        };
 
     /// <summary>Takes any signal of the topic.</summary>
     public void Hear(Signal signal, ClockReading now, Outbox outbox)
@@ -24,6 +28,7 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
         {
             case Signal.Subscribed(var link, _, _, true):
                 _headers.Start(link, outbox);
+                _payloads.Start(link, outbox);
                 break;
             case Signal.Subscribed(var link, _, _, false):
                 Drop(link);
@@ -33,6 +38,13 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
                 break;
             case Signal.DigestsReceived(var link, _, { } round, _) shown:
                 Note(link, round, shown.Erasures);
+                break;
+            case Signal.Received(_, _, GossipMessage.Announcement pushed, _)
+                when !topic.Erasures.Tallies.IsEmpty:
+                _payloads.TakePushed(pushed.Entries);
+                break;
+            case Signal.ErasuresLoaded { Request: PayloadRecovery.Request } loaded:
+                _payloads.Take(loaded, outbox);
                 break;
             case Signal.ErasuresLoaded loaded:
                 _peers.GetValueOrDefault(loaded.Link)?.Pull?.Take(loaded, now, outbox);
@@ -57,6 +69,9 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
                 break;
             case GossipMessage.ErasureResponse response:
                 _peers.GetValueOrDefault(link)?.Pull?.Take(response, now, outbox);
+                break;
+            case GossipMessage.PullResponse { Request: PayloadRecovery.Request } response:
+                _payloads.Take(link, response.Entries, outbox);
                 break;
             case GossipMessage.PullResponse response:
                 _headers.Take(link, response.Headers, outbox);
@@ -84,6 +99,7 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
     /// <summary>Called when a commit is durable.</summary>
     public void Resume(PendingCommit stored, ClockReading now, Outbox outbox)
     {
+        _payloads.Resume(stored, outbox);
         foreach (var peer in _peers.Values)
         {
             peer.Pull?.Resume(stored, now, outbox);
@@ -174,6 +190,7 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
     {
         _peers.Remove(link);
         _headers.Stop(link);
+        _payloads.Stop(link);
     }
 
     private sealed class PeerState

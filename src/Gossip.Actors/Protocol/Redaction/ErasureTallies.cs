@@ -12,6 +12,7 @@ internal sealed class ErasureTallies
 {
     private readonly TopicState _topic;
     private readonly SortedDictionary<LogId, LogTallies> _logs = [];
+    private readonly SortedSet<LogId> _newlyVoid = [];
 
     public ErasureTallies(TopicState topic, IEnumerable<ErasureTally> stored)
     {
@@ -20,6 +21,8 @@ internal sealed class ErasureTallies
         {
             Replace(log.Key, topic.EndOf(log.Key), log);
         }
+
+        _newlyVoid.Clear();
     }
 
     /// <summary>Stands for all counted erasures of the topic; 0 if there are none.</summary>
@@ -31,6 +34,19 @@ internal sealed class ErasureTallies
     public IEnumerable<ErasedLog> Logs => _logs
         .Where(log => log.Value.Counted.Count > 0)
         .Select(log => new ErasedLog(log.Key, log.Value.Counted));
+
+    /// <summary>The logs with erasures whose signer may no longer erase.</summary>
+    public IEnumerable<LogId> LogsWithVoid => _logs.Keys.Where(HasVoid);
+
+    public bool HasVoid(LogId log) => _logs.GetValueOrDefault(log)?.Void > 0;
+
+    /// <summary>Takes the logs in which such erasures have appeared since the last call.</summary>
+    public LogId[] TakeNewlyVoid()
+    {
+        LogId[] logs = [.. _newlyVoid];
+        _newlyVoid.Clear();
+        return logs;
+    }
 
     public ErasureFingerprint Of(LogId log) => _logs.GetValueOrDefault(log)?.Counted ?? default;
 
@@ -63,17 +79,22 @@ internal sealed class ErasureTallies
         var bySigner = tallies.BySigner;
         foreach (var (added, replaced) in changes)
         {
-            if (replaced?.Dot.Seq < end && bySigner.TryGetValue(replaced.By, out var old))
-            {
-                bySigner[old.By] = old with { Fingerprint = old.Fingerprint.Without(replaced) };
-            }
-
+            tallies.Subtract(replaced);
             bySigner[added.By] =
                 (bySigner.GetValueOrDefault(added.By) ?? new(log, added.By, default, 0))
                 .With(added, end);
         }
 
         Sum(log, tallies);
+    }
+
+    public void Remove(Erasure erasure)
+    {
+        if (_logs.TryGetValue(erasure.Dot.Log, out var tallies))
+        {
+            tallies.Subtract(erasure);
+            Sum(erasure.Dot.Log, tallies);
+        }
     }
 
     /// <summary>Follows a change of who may erase.</summary>
@@ -93,6 +114,13 @@ internal sealed class ErasureTallies
         var counted = tallies.BySigner.Values
             .Where(tally => _topic.Policy.MayErase(log, tally.By))
             .Aggregate(default(ErasureFingerprint), (all, next) => all.With(next.Fingerprint));
+        var voided = tallies.BySigner.Values.Sum(tally => tally.Fingerprint.Count) - counted.Count;
+        if (voided > tallies.Void)
+        {
+            _newlyVoid.Add(log);
+        }
+
+        tallies.Void = voided;
         if (counted != tallies.Counted)
         {
             Root += HashOf(counted) - HashOf(tallies.Counted);
@@ -115,5 +143,19 @@ internal sealed class ErasureTallies
         public Dictionary<Did, ErasureTally> BySigner { get; set; } = [];
 
         public ErasureFingerprint Counted { get; set; }
+
+        /// <summary>The number of erasures whose signer may no longer erase.</summary>
+        public long Void { get; set; }
+
+        public void Subtract(Erasure? erasure)
+        {
+            if (erasure?.Dot.Seq < End && BySigner.TryGetValue(erasure.By, out var tally))
+            {
+                BySigner[tally.By] = tally with
+                {
+                    Fingerprint = tally.Fingerprint.Without(erasure),
+                };
+            }
+        }
     }
 }

@@ -15,6 +15,7 @@ internal static class CommitReport
             deduplication.Acknowledge(publish, place, outbox);
         }
 
+        stored.Skips.ForEach(skip => outbox.Add(new Effect.Acknowledge(skip, [])));
         if (stored.Rotation is var (call, ends))
         {
             outbox.Add(new Effect.Acknowledge(call, ends));

@@ -93,7 +93,9 @@ internal sealed class Delivery(TopicState topic, long position)
             }
 
             state.Deliver(dot.Seq, header.Id);
-            Place(new(dot, NextPosition()) { WrittenAt = header.Header.Time });
+            Place(state.Skipped.Contains(dot.Seq)
+                ? new(dot, NextPosition()) { IsLate = true }
+                : new(dot, NextPosition()) { WrittenAt = header.Header.Time });
         }
 
         if (Clock.Get(log) != state.Delivered)
@@ -136,9 +138,9 @@ internal sealed class Delivery(TopicState topic, long position)
     }
 
     /// <summary>
-    /// True when the log is delivered or lost up to this slot, or up to its closure; or the policy
-    /// refuses the log; or the slot holds another id, so that what the author saw will never count
-    /// here. See the glossary, "settled".
+    /// True when the log is delivered, lost or skipped up to this slot or its closure; or the
+    /// policy refuses the log; or the slot holds another id, so that what the author saw will never
+    /// count here. See the glossary, "settled".
     /// </summary>
     private bool IsSettled(CausalDependency dependency)
     {
@@ -148,6 +150,7 @@ internal sealed class Delivery(TopicState topic, long position)
         }
 
         return state.NextToDeliver > Math.Min(dependency.Seq, state.End - 1)
+            || (state.Skipped.Contains(dependency.Seq) && state.NextToDeliver > state.Holdings.Head)
             || (state.IdAt(dependency.Seq) is { } id && id.Hash.Prefix != dependency.IdPrefix)
             || (_blocked.TryGetValue(dependency.Log, out var blocked)
                 && blocked.Header.Header.Seq == dependency.Seq

@@ -34,7 +34,7 @@ internal sealed class DeliveryStatus
         var isChanged = false;
         foreach (var log in stored)
         {
-            if (log.ClosedAt is not null || !log.Lost.IsEmpty)
+            if (log.ClosedAt is not null || !GivenUp(log).IsEmpty)
             {
                 (_marked[log.Log], isChanged) = (log, true);
             }
@@ -51,8 +51,8 @@ internal sealed class DeliveryStatus
                 [.. _marked.Values.Where(IsRevoked).Select(log => new Dot(log.Log, log.PolicyEnd))];
             _lost =
             [
-                .. _marked.Values.Where(log => !log.Lost.IsEmpty).Take(LostMax)
-                    .Select(log => new LostView(log.Log, log.Lost)),
+                .. _marked.Values.Where(log => !GivenUp(log).IsEmpty).Take(LostMax)
+                    .Select(log => new LostView(log.Log, GivenUp(log))),
             ];
         }
     }
@@ -78,6 +78,10 @@ internal sealed class DeliveryStatus
             outbox.Add(new Effect.Delivered(_topic.Id, _delivery.Position));
         }
     }
+
+    private static IntervalSet GivenUp(LogRecord log) => log.Skipped.Last > log.Head
+        ? log.Lost.Union(log.Skipped.Within(log.Head + 1, Dot.SeqMax))
+        : log.Lost;
 
     /// <summary>
     /// Whether the policy takes slots away. Not where a proof closes the log at that slot or below;

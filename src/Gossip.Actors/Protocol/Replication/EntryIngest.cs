@@ -68,6 +68,10 @@ internal sealed class EntryIngest(
         }
     }
 
+    /// <inheritdoc cref="LogTruncation.Expect"/>
+    public LogId[] Expect(ImmutableArray<SignedHeader> headers) =>
+        LogTruncation.Expect(topic, headers, rules);
+
     /// <summary>Adds an entry, admitted or our own, to its log and to the next commit.</summary>
     public void Hold(Entry arrived, Outbox outbox)
     {
@@ -151,7 +155,7 @@ internal sealed class EntryIngest(
 
         if (topic.Logs.TryGetValue(header.Log, out var state))
         {
-            if (state.IdAt(header.Seq) == id)
+            if (state.IdAt(header.Seq) == id && !state.Lost.Contains(header.Seq))
             {
                 outbox.Count(Counter.EntriesDuplicate);
                 return false;

@@ -52,6 +52,9 @@ internal sealed class PendingCommit
     /// <summary>Tombstones that peers sent.</summary>
     public List<(Link From, Entry Tombstone)> Tombstones { get; } = [];
 
+    /// <summary>Whole copies of entries that may be erased here without permission.</summary>
+    public Dictionary<EntryId, Entry> Recovered { get; } = [];
+
     /// <summary>Slots whose erasure may change; they are looked up before the commit.</summary>
     public HashSet<Dot> ErasureSlots { get; } = [];
 
@@ -61,6 +64,12 @@ internal sealed class PendingCommit
     /// <summary>For each log whose floor or lost slots change: how many entries are forgotten, and
     /// how many slots given up.</summary>
     public List<(long Trimmed, long Lost)> Bounds { get; } = [];
+
+    /// <summary>Calls that skip entries with this commit.</summary>
+    public List<CallId> Skips { get; } = [];
+
+    /// <inheritdoc cref="TopicCommit.DeletedHeads"/>
+    public List<SignedHeader> DeletedHeads { get; } = [];
 
     /// <summary>The call that asked for a key rotation, and the entries that perform it.</summary>
     public (CallId Call, ImmutableArray<Receipt> Ends)? Rotation { get; set; }
@@ -112,6 +121,7 @@ internal sealed class PendingCommit
             Placements = [.. Placements],
             Policies = [.. Policies],
             Erasures = [.. Erasures],
+            DeletedHeads = [.. DeletedHeads],
             Keys =
             [
                 .. Published()

@@ -207,6 +207,9 @@ public sealed class TopicReplica : IStateMachine
             case Signal.Govern govern:
                 Govern(govern, now, outbox);
                 break;
+            case Signal.Skip skip:
+                SlotSkipping.Skip(_topic, _delivery, skip, outbox);
+                break;
             case Signal.Erase erase:
                 _own.Erase(erase, outbox);
                 break;

@@ -12,7 +12,7 @@ internal sealed class LogState
     {
         (Log, HeadId, Closure) = (record.Log, record.HeadId, record.Closure);
         (Delivered, DeliveredId) = (record.Delivered, record.DeliveredId);
-        PolicyEnd = record.PolicyEnd;
+        (PolicyEnd, Skipped) = (record.PolicyEnd, record.Skipped);
         var edges = islands.ToLookup(i => i.Dot.Seq <= record.Head);
         foreach (var entry in edges[false])
         {
@@ -48,17 +48,26 @@ internal sealed class LogState
     /// </summary>
     public IntervalSet Lost => _lost.Slots;
 
+    /// <inheritdoc cref="LogRecord.Skipped"/>
+    public IntervalSet Skipped { get; private set; } = IntervalSet.Empty;
+
+    /// <summary>
+    /// A signed header beyond the last held entry, from a peer that has deleted the whole log. The
+    /// slots up to it are a gap. It is not stored until that gap is given up.
+    /// </summary>
+    public SignedHeader? ExpectedHead { get; set; }
+
     /// <summary>Every slot that can be served, also below unrecoverable ones.</summary>
     public IntervalSet Held => Lost.IsEmpty
         ? Holdings.Held
         : Holdings.Held.Union(
             IntervalSet.Of(new SeqRange(Floor, Holdings.Floor - 1)).Except(Lost));
 
-    /// <summary>The lowest gap below an out-of-order entry or the end; null if none.</summary>
+    /// <summary>The lowest gap below an entry, the end or the expected head; else null.</summary>
     public SeqRange? FirstGap => !Holdings.Islands.IsEmpty
         ? new(Holdings.Head + 1, Holdings.Islands[0].First - 1)
-        : ClosedAt is { } end && Holdings.Head < end - 1
-            ? new(Holdings.Head + 1, end - 1)
+        : (ClosedAt - 1 ?? ExpectedHead?.Header.Seq) is { } last && Holdings.Head < last
+            ? new(Holdings.Head + 1, last)
             : null;
 
     /// <summary>Missing slots up to the last held one or the end, not unrecoverable ones.</summary>
@@ -105,6 +114,7 @@ internal sealed class LogState
         Floor = Floor,
         FloorMax = FloorMax,
         Lost = Lost,
+        Skipped = Skipped,
         Head = Holdings.Head,
         HeadId = HeadId,
         Delivered = Delivered,
@@ -123,7 +133,7 @@ internal sealed class LogState
     public bool IsEmpty => PolicyEnd <= 1 || (Holdings.Last == 0 && Closure is null);
 
     /// <summary>Whether there is anything to store about the log.</summary>
-    public bool IsKnown => Holdings.Last > 0 || ClosedAt is not null;
+    public bool IsKnown => Holdings.Last > 0 || ClosedAt is not null || !Skipped.IsEmpty;
 
     /// <summary>Digest of the log.</summary>
     /// <param name="disputed">
@@ -184,6 +194,7 @@ internal sealed class LogState
         }
 
         HeadId = id;
+        ExpectedHead = ExpectedHead?.Header.Seq > Holdings.Head ? ExpectedHead : null;
         Absorb();
     }
 
@@ -207,7 +218,27 @@ internal sealed class LogState
             _islands.TryGetValue(gap.Last + 1, out var above) ? above : null);
         (Holdings, HeadId) = (new(ServedFrom, gap.Last, Holdings.Islands), EntryId.None);
         Absorb();
+        if (ClosedAt is null && HeadId == EntryId.None && ExpectedHead is { } head)
+        {
+            (HeadId, ExpectedHead) = (head.Id, null);
+        }
     }
+
+    /// <summary>Skips the slots after the last held one, up to this; returns how many.</summary>
+    public long SkipUpTo(long seq)
+    {
+        var before = Skipped.Slots;
+        Skipped = seq > Holdings.Last ? Skipped.Add(new(Holdings.Last + 1, seq)) : Skipped;
+        return Skipped.Slots - before;
+    }
+
+    /// <summary>
+    /// The floor that deletes the last segment too; 0 while an entry waits for delivery. A closed
+    /// log keeps its last entry, from which new peers learn the id before the end.
+    /// </summary>
+    public long IdleFloor => NextToDeliver > Holdings.Head && Holdings.Islands.IsEmpty
+        ? Holdings.Head + (ClosedAt is null ? 1 : 0)
+        : 0;
 
     /// <summary>The highest possible floor: delivered, and with a complete clock.</summary>
     public long FloorMost => Math.Max(1, Segment.FloorAt(Math.Min(Delivered, Holdings.Head)));
@@ -216,7 +247,8 @@ internal sealed class LogState
     public long Trim(long floor)
     {
         Invariant.Holds(
-            floor > Floor && floor <= FloorMost && floor == Segment.FloorAt(floor),
+            floor > Floor
+                && (floor == IdleFloor || (floor <= FloorMost && floor == Segment.FloorAt(floor))),
             $"{Log} cannot be trimmed to {floor}: {Holdings}");
         var before = Held.Within(1, floor - 1).Slots;
         (Floor, FloorMax) = (floor, Math.Max(floor, FloorMax));

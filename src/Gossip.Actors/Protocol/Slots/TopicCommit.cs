@@ -24,6 +24,12 @@ public sealed record LogRecord
     /// </summary>
     public IntervalSet Lost { get; init; } = IntervalSet.Empty;
 
+    /// <summary>
+    /// Slots that an operator skipped while nothing was held above them. Entries of other logs do
+    /// not wait for them. Peers are not told, because nothing proves that these slots exist.
+    /// </summary>
+    public IntervalSet Skipped { get; init; } = IntervalSet.Empty;
+
     /// <summary>The contiguous head.</summary>
     public long Head { get; init; }
 
@@ -124,6 +130,15 @@ public sealed record TopicCommit
     /// there already. No byte of the payloads may be left in the store.
     /// </summary>
     public ImmutableArray<Erasure> Erased { get; init; } = [];
+
+    /// <summary>
+    /// Held entries that get their payloads back and lose their tombstones, because their erasure
+    /// no longer counts. Topic actors then start again, as after a closure.
+    /// </summary>
+    public ImmutableArray<Entry> Restored { get; init; } = [];
+
+    /// <summary>The last headers of logs that peers had deleted before they came here.</summary>
+    public ImmutableArray<SignedHeader> DeletedHeads { get; init; } = [];
 
     /// <summary>The incarnation this node writes under from now on; null: no change.</summary>
     public ulong? OwnIncarnation { get; init; }

@@ -53,6 +53,7 @@ internal sealed class SlotTracer(TopicState topic, Delivery delivery, TopicSync 
             : state is null ? EntryState.Missing
             : dot.Seq < state.Floor ? EntryState.Forgotten
             : state.Lost.Contains(dot.Seq) ? EntryState.Lost
+            : !state.Holds(dot.Seq) && state.Skipped.Contains(dot.Seq) ? EntryState.Lost
             : !state.Holds(dot.Seq) ? EntryState.Missing
             : dot.Seq <= state.Delivered || permission.IsPolicyLog ? EntryState.Delivered
             : EntryState.Waiting;

@@ -15,6 +15,8 @@ internal sealed class MemoryLog(LogId log)
 
     public SortedList<long, Entry> Tombstones { get; } = [];
 
+    public SignedHeader? DeletedHead { get; set; }
+
     public LogStatistics Tally { get; private set; }
 
     public bool Holds(long seq) => _entries.ContainsKey(seq);
@@ -41,6 +43,7 @@ internal sealed class MemoryLog(LogId log)
     public IEnumerable<Segment> Segments => _segments.Values.Select(s => s with
     {
         CanGo = s.FloorAbove <= Math.Min(Record.Delivered, Record.Head),
+        IdleFloor = IdleFloorOf(s),
     });
 
     public void Follow(ClockLeap leap)
@@ -85,17 +88,16 @@ internal sealed class MemoryLog(LogId log)
             return null;
         }
 
-        var erased = entry with { PayloadList = erasure.ToForm() };
-        var less = entry.Size - erased.Size;
-        _entries[seq] = erased;
-        var number = Segment.NumberOf(seq);
-        _segments[number] = _segments[number] with { Bytes = _segments[number].Bytes - less };
-        if (!IsDisputed(seq))
-        {
-            Tally = Tally.Less(entry.PayloadCount, less);
-        }
+        return ReplacePayloads(entry, erasure.ToForm());
+    }
 
-        return (erased, PositionOf(seq));
+    /// <summary>Gives an erased entry its payloads back. Returns as Erase does.</summary>
+    public (Entry Restored, long? Position)? Restore(Entry whole)
+    {
+        Tombstones.Remove(whole.Header.Seq);
+        return _entries.TryGetValue(whole.Header.Seq, out var entry) && entry.Id == whole.Id
+            ? ReplacePayloads(entry, whole.PayloadList)
+            : null;
     }
 
     /// <summary>Replaces the record. Returns the positions that its closure withdraws.</summary>
@@ -115,9 +117,15 @@ internal sealed class MemoryLog(LogId log)
         return disputed.Select(p => p.Value);
     }
 
-    /// <summary>Removes the entries below this slot. Returns them with their positions.</summary>
-    public IReadOnlyList<(Entry Entry, long? Position)> Trim(long floor)
+    /// <summary>Removes the entries below a new floor. Returns them with their positions.</summary>
+    public IReadOnlyList<(Entry Entry, long? Position)> Trim(LogRecord record)
     {
+        var floor = record.FloorMax;
+        if (floor > record.Head && _entries.TryGetValue(floor - 1, out var head))
+        {
+            DeletedHead = head.SignedHeader;
+        }
+
         var gone = _entries.Values.Take(_entries.IndexAtOrAfter(floor))
             .Select(entry => (Entry: entry, Position: PositionOf(entry.Header.Seq)))
             .ToList();
@@ -137,6 +145,13 @@ internal sealed class MemoryLog(LogId log)
             kept.Count > 0 ? kept.GetValueAtIndex(0).Header.Time : 0);
         var last = Segment.NumberOf(floor);
         _segments.Keys.Where(n => n < last).ToList().ForEach(n => _segments.Remove(n));
+        if (floor != Segment.FloorAt(floor) && _segments.Remove(last, out var segment)
+            && kept.Values.Where(e => e.Header.Seq < segment.FloorAbove).ToArray()
+                is [_, ..] rest)
+        {
+            _segments[last] = segment with { Entries = rest.Length, Bytes = rest.Sum(e => e.Size) };
+        }
+
         return gone;
     }
 
@@ -148,4 +163,26 @@ internal sealed class MemoryLog(LogId log)
 
     public long? PositionOf(long seq) =>
         _positions.TryGetValue(seq, out var position) ? position : null;
+
+    private long IdleFloorOf(Segment segment)
+    {
+        var counted = _entries.IndexAtOrAfter(Record.ClosedAt ?? long.MaxValue);
+        return Segment.IdleFloorOf(
+            segment.Number, counted == 0 ? 0 : _entries.GetKeyAtIndex(counted - 1), Record);
+    }
+
+    private (Entry Changed, long? Position) ReplacePayloads(Entry entry, ReadOnlyMemory<byte> list)
+    {
+        var (seq, changed) = (entry.Header.Seq, entry with { PayloadList = list });
+        var less = entry.Size - changed.Size;
+        _entries[seq] = changed;
+        var number = Segment.NumberOf(seq);
+        _segments[number] = _segments[number] with { Bytes = _segments[number].Bytes - less };
+        if (!IsDisputed(seq))
+        {
+            Tally = Tally.Less(entry.PayloadCount - changed.PayloadCount, less);
+        }
+
+        return (changed, PositionOf(seq));
+    }
 }

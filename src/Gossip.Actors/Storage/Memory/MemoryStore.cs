@@ -97,6 +97,10 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore
             .Page(e => e.Size, entriesMax, bytesMax).ToImmutableArray(),
         stop);
 
+    public Task<SignedHeader?> FindDeletedHeadAsync(
+        TopicId topic, Dot dot, CancellationToken stop) =>
+        Do(() => Held(topic)?.FindDeletedHead(dot), stop);
+
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) => Do(
         () => _topics.Values.Select(t => t.Find(id)).FirstOrDefault(e => e is not null), stop);
 

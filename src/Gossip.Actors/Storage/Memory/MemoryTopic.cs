@@ -103,19 +103,29 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
             _erasures.RemoveAll(commit.ErasuresDropped.ToHashSet().Contains);
         }
 
+        foreach (var head in commit.DeletedHeads)
+        {
+            LogOf(head.Header.Log).DeletedHead = head;
+        }
+
         foreach (var tombstone in commit.Tombstones)
         {
             LogOf(tombstone.Dot.Log).Tombstones[tombstone.Dot.Seq] = tombstone;
         }
 
         _ownIncarnation = commit.OwnIncarnation ?? _ownIncarnation;
-        Erase(commit.Erased);
+        ChangePayloads(commit);
     }
 
     public IEnumerable<Entry> Read(LogId log, SeqRange slots) =>
         _logs.TryGetValue(log, out var held)
             ? held.From(slots.First).TakeWhile(e => e.Header.Seq <= slots.Last)
             : [];
+
+    public SignedHeader? FindDeletedHead(Dot dot) =>
+        _logs.GetValueOrDefault(dot.Log)?.DeletedHead is { } head && head.Header.Seq == dot.Seq
+            ? head
+            : null;
 
     public IEnumerable<LogId> ErasedLogs =>
         _logs.Where(log => log.Value.Tombstones.Count > 0).Select(log => log.Key);
@@ -160,7 +170,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
     {
         var gone = records
             .Where(r => _logs.TryGetValue(r.Log, out var log) && r.FloorMax > log.Record.FloorMax)
-            .SelectMany(r => _logs[r.Log].Trim(r.FloorMax))
+            .SelectMany(r => _logs[r.Log].Trim(r))
             .ToList();
         gone.ForEach(g => _byId.Remove(g.Entry.Id));
         var positions = gone.Select(g => g.Position).OfType<long>().ToHashSet();
@@ -176,16 +186,19 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         }
     }
 
-    private void Erase(ImmutableArray<Erasure> erasures)
+    private void ChangePayloads(TopicCommit commit)
     {
-        foreach (var erasure in erasures)
+        TakenBack += commit.Restored.IsEmpty ? 0 : 1;
+        foreach (var change in commit.Erased
+            .Select(erasure => _logs.GetValueOrDefault(erasure.Dot.Log)?.Erase(erasure))
+            .Concat(commit.Restored.Select(entry => _logs[entry.Dot.Log].Restore(entry))))
         {
-            if (_logs.GetValueOrDefault(erasure.Dot.Log)?.Erase(erasure) is var (erased, position))
+            if (change is var (changed, position))
             {
-                _byId[erased.Id] = erased;
+                _byId[changed.Id] = changed;
                 if (position is { } at)
                 {
-                    _delivered[at] = _delivered[at] with { Entry = erased };
+                    _delivered[at] = _delivered[at] with { Entry = changed };
                 }
             }
         }

@@ -106,8 +106,18 @@ internal static class PostgresSchema
             AND substr(payloads, 1, 1) = decode('00', 'hex');
         """;
 
+    /// <summary>See <see cref="SqlDeletedHeads"/> and <c>LogRecord.Skipped</c>.</summary>
+    private const string DeletedHeads = """
+        CREATE TABLE deleted_heads(
+            log bigint PRIMARY KEY, seq bigint NOT NULL, id bytea NOT NULL,
+            header bytea NOT NULL, signature bytea NOT NULL);
+        ALTER TABLE logs ADD COLUMN skipped text NOT NULL DEFAULT '';
+        """;
+
     private static readonly string[] Migrations =
-        [First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones];
+    [
+        First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
+    ];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>
     public static void Migrate(PostgresWriterSession session, string database) =>

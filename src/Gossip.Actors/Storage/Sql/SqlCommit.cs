@@ -15,6 +15,11 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             Close(topic, log, record);
             if (record.FloorMax > log.FloorMax)
             {
+                if (record.FloorMax > record.Head)
+                {
+                    SqlDeletedHeads.Keep(session, log, record.FloorMax - 1);
+                }
+
                 SqlSegments.Trim(session, topic.Number, log, record.FloorMax);
             }
         }
@@ -48,6 +53,11 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
                 + "VALUES(?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING",
                 topic.Number, policy.Id.Hash.ToArray(),
                 policy.SignedHeader.HeaderBytes, policy.SignedHeader.Signature, policy.PayloadList);
+        }
+
+        foreach (var head in commit.DeletedHeads)
+        {
+            SqlDeletedHeads.Write(session, LogOf(topic, head.Header.Log), head);
         }
 
         Erase(topic, commit);
@@ -134,6 +144,19 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             SqlTombstones.Write(session, LogOf(topic, tombstone.Dot.Log), tombstone);
         }
 
+        foreach (var entry in commit.Restored)
+        {
+            var log = LogOf(topic, entry.Dot.Log);
+            SqlErasures.Undo(session, log, entry);
+            WriteTally(log);
+        }
+
+        if (!commit.Restored.IsEmpty)
+        {
+            session.Run(
+                "UPDATE topics SET taken_back = taken_back + 1 WHERE number = ?1", topic.Number);
+        }
+
         foreach (var erasure in commit.Erased)
         {
             if (topic.Logs.TryGetValue(erasure.Dot.Log, out var log)
@@ -187,11 +210,11 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
             session.Run(
                 "UPDATE logs SET floor = ?2, head = ?3, head_id = ?4, delivered = ?5, "
                 + "delivered_id = ?6, entries = ?7, payloads = ?8, bytes = ?9, oldest = ?10, "
-                + "newest = ?11, lost = ?12, floor_max = ?13 WHERE number = ?1",
+                + "newest = ?11, lost = ?12, floor_max = ?13, skipped = ?14 WHERE number = ?1",
                 log.Number, record.Floor, record.Head, record.HeadId.Hash.ToArray(),
                 record.Delivered, record.DeliveredId.Hash.ToArray(), log.Tally.Entries,
                 log.Tally.Payloads, log.Tally.Bytes, log.Tally.Oldest, log.Tally.Newest,
-                SqlRowMapper.Text(record.Lost), record.FloorMax);
+                SqlRowMapper.Text(record.Lost), record.FloorMax, SqlRowMapper.Text(record.Skipped));
             if (record.ClosedAt is not null)
             {
                 WriteClosure(log, record);

@@ -57,6 +57,25 @@ internal static class SqlErasures
         return true;
     }
 
+    /// <summary>Gives an erased entry its payloads back, and removes its tombstone.</summary>
+    public static void Undo(SqlSession session, SqlLog log, Entry entry)
+    {
+        var (seq, more) = (entry.Header.Seq, entry.PayloadList.Length - Erasure.FormBytes);
+        session.Run("DELETE FROM tombstones WHERE log = ?1 AND seq = ?2", log.Number, seq);
+        var changed = session.Change(
+            "UPDATE entries SET payloads = ?4, payload_count = ?5, size = size + ?6, "
+            + "checksum = checksum & 4294967295 "
+            + "WHERE log = ?1 AND seq = ?2 AND id = ?3 AND payload_count = 0",
+            log.Number, seq, entry.Id.Hash.ToArray(), entry.PayloadList, entry.PayloadCount, more);
+        if (changed > 0)
+        {
+            SqlSegments.Shrink(session, log, seq, -more);
+            log.Tally = log.IsDisputed(seq)
+                ? log.Tally
+                : log.Tally.Less(-entry.PayloadCount, -more);
+        }
+    }
+
     private static object?[] ValuesOf(long topic, Erasure erasure) =>
     [
         topic, .. SqlRowMapper.Key(erasure.Dot.Log), erasure.Dot.Seq,

@@ -18,7 +18,7 @@ internal static class SqlRowMapper
     public const string RecordColumns = LogColumns
         + ", floor, head, head_id, delivered, delivered_id, closed_at"
         + ", proof_first, proof_first_signature, proof_second, proof_second_signature, policy_end"
-        + ", lost, floor_max";
+        + ", lost, floor_max, skipped";
 
     public const string HeaderColumns = "id, header, signature, number";
 
@@ -62,6 +62,7 @@ internal static class SqlRowMapper
         PolicyEnd = row.IsDBNull(column + 14) ? long.MaxValue : row.GetInt64(column + 14),
         Lost = Slots(row.GetString(column + 15)),
         FloorMax = row.GetInt64(column + 16),
+        Skipped = Slots(row.GetString(column + 17)),
     };
 
     /// <summary>Formats slots as ranges with both ends included, such as "2-5 9-9".</summary>
@@ -137,6 +138,18 @@ internal static class SqlRowMapper
         {
             throw new DamagedRowException(row.GetInt64(column + 3), e.Message);
         }
+    }
+
+    /// <summary>
+    /// Reads the columns id, header and signature. Returns null for a damaged header, where the
+    /// reader must not wait for a repair.
+    /// </summary>
+    public static SignedHeader? IntactHeader(DbDataReader row)
+    {
+        var (id, bytes) = (Id(row, 0), Bytes(row, 1));
+        return EntryId.Of(bytes) == id && EntryFormat.TryDecodeHeader(bytes, out var header)
+            ? new(header, id, bytes, Bytes(row, 2))
+            : null;
     }
 
     private static SignedHeader Header(DbDataReader row, int column)

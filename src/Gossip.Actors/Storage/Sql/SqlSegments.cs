@@ -57,6 +57,11 @@ internal static class SqlSegments
         session.Run(
             "DELETE FROM segments WHERE log = ?1 AND number < ?2",
             log.Number, Segment.NumberOf(floor));
+        if (floor != Segment.FloorAt(floor))
+        {
+            Recount(session, log, Segment.FloorAt(floor));
+        }
+
         var oldest = session.Scalar(
             "SELECT time FROM entries WHERE log = ?1 ORDER BY seq LIMIT 1", log.Number);
         log.Tally = log.Tally.Without(gone, oldest as long? ?? 0);
@@ -89,7 +94,9 @@ internal static class SqlSegments
         .. session
             .Rows(
                 $"SELECT {SqlRowMapper.LogColumns}, s.number, s.entries, s.bytes, s.newest, "
-                + "(s.number + 1) * 1024 <= least(delivered, head) "
+                + "(s.number + 1) * 1024 <= least(delivered, head), head, delivered, floor_max, "
+                + "closed_at, coalesce((SELECT max(seq) FROM entries WHERE log = s.log "
+                + "AND seq < coalesce(closed_at, 9223372036854775807)), 0) "
                 + "FROM segments s JOIN logs ON logs.number = s.log "
                 + $"WHERE topic = {SqlQueries.TopicNumber}",
                 topic.Hash.ToArray())
@@ -98,6 +105,28 @@ internal static class SqlSegments
                 row.GetInt64(7))
             {
                 CanGo = row.GetBoolean(8),
+                IdleFloor = Segment.IdleFloorOf(row.GetInt64(4), row.GetInt64(13), new()
+                {
+                    Log = SqlRowMapper.Log(row, 0),
+                    Head = row.GetInt64(9),
+                    Delivered = row.GetInt64(10),
+                    FloorMax = row.GetInt64(11),
+                    PolicyEnd = row.IsDBNull(12) ? long.MaxValue : row.GetInt64(12),
+                }),
             }),
     ];
+
+    /// <summary>Counts what is left of a segment in which a floor lies.</summary>
+    private static void Recount(SqlSession session, SqlLog log, long first)
+    {
+        var number = Segment.NumberOf(first);
+        session.Run(
+            "UPDATE segments SET (entries, bytes) = (SELECT count(*), coalesce(sum(size), 0) "
+            + "FROM entries WHERE entries.log = ?1 AND seq >= ?3 AND seq < ?4) "
+            + "WHERE log = ?1 AND number = ?2",
+            log.Number, number, first, first + Header.FullClockEvery);
+        session.Run(
+            "DELETE FROM segments WHERE log = ?1 AND number = ?2 AND entries = 0",
+            log.Number, number);
+    }
 }

@@ -98,6 +98,10 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore
         CancellationToken stop) => _reads.ReadAsync(
         session => SqlTombstones.Read(session, topic, log, slots, entriesMax, bytesMax), stop);
 
+    public Task<SignedHeader?> FindDeletedHeadAsync(
+        TopicId topic, Dot dot, CancellationToken stop) =>
+        _reads.ReadAsync(session => SqlDeletedHeads.Find(session, topic, dot), stop);
+
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) =>
         _reads.ReadAsync(session => SqlQueries.Find(session, id), stop);
 

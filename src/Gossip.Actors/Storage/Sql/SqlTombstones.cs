@@ -60,7 +60,7 @@ internal static class SqlTombstones
             .Rows(
                 $"SELECT id, header, signature, form {FromSlots} ORDER BY seq LIMIT ?8",
                 [.. SqlQueries.Key(topic, log, slots), Math.Max(max, 0)])
-            .Select(row => HeaderIn(row) is { } header
+            .Select(row => SqlRowMapper.IntactHeader(row) is { } header
                 ? new Entry(header, SqlRowMapper.Bytes(row, 3))
                 : null)
             .OfType<Entry>()
@@ -78,7 +78,7 @@ internal static class SqlTombstones
             .Select(row => new ErasureSlot(dot)
             {
                 Held = SqlRowMapper.Id(row, 0),
-                Header = HeaderIn(row),
+                Header = SqlRowMapper.IntactHeader(row),
                 HasPayloads = row.GetInt64(3) > 0,
             })
             .FirstOrDefault() ?? new(dot);
@@ -90,13 +90,4 @@ internal static class SqlTombstones
 
     private static Erasure? ErasureIn(DbDataReader row, LogId log) => Erasure.Of(
         new(log, row.GetInt64(0)), SqlRowMapper.Id(row, 1), SqlRowMapper.Bytes(row, 2));
-
-    /// <summary>Null if it is damaged: an erasure must not wait for a repair.</summary>
-    private static SignedHeader? HeaderIn(DbDataReader row)
-    {
-        var (id, bytes) = (SqlRowMapper.Id(row, 0), SqlRowMapper.Bytes(row, 1));
-        return EntryId.Of(bytes) == id && EntryFormat.TryDecodeHeader(bytes, out var header)
-            ? new(header, id, bytes, SqlRowMapper.Bytes(row, 2))
-            : null;
-    }
 }

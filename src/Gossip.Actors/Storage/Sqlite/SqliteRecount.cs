@@ -173,6 +173,7 @@ internal sealed class SqliteRecount(SqliteSession session)
         IntervalSet Lacking(long last) =>
             IntervalSet.UpTo(last).Within(record.Floor, Dot.SeqMax).Except(held);
         static string IdAt(string seq) =>
-            $"coalesce((SELECT id FROM entries WHERE log = ?1 AND seq = {seq}), zeroblob(32))";
+            $"coalesce((SELECT id FROM entries WHERE log = ?1 AND seq = {seq}), "
+            + $"(SELECT id FROM deleted_heads WHERE log = ?1 AND seq = {seq}), zeroblob(32))";
     }
 }

@@ -179,10 +179,18 @@ internal static class SqliteSchema
             WHERE payload_count = 0 AND length(payloads) = 98 AND substr(payloads, 1, 1) = x'00';
         """;
 
+    /// <summary>See <see cref="SqlDeletedHeads"/> and <c>LogRecord.Skipped</c>.</summary>
+    private const string DeletedHeads = """
+        CREATE TABLE deleted_heads(
+            log INTEGER PRIMARY KEY, seq INTEGER NOT NULL, id BLOB NOT NULL,
+            header BLOB NOT NULL, signature BLOB NOT NULL);
+        ALTER TABLE logs ADD COLUMN skipped TEXT NOT NULL DEFAULT '';
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
-        KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones,
+        KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>
