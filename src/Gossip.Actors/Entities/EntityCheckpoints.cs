@@ -42,8 +42,9 @@ public static class EntityCheckpoints
     }
 
     /// <summary>
-    /// Lets a class that has no checkpoint start from the entries that this node still has. Events
-    /// in the older entries then count on no node, even where they are still stored.
+    /// Lets a class go on without the old entries that this node lacks and that its checkpoint does
+    /// not contain. It is the last resort: events in those entries then count on no node, even
+    /// where they are still stored. The states of the checkpoint are kept.
     /// </summary>
     /// <param name="node">The owner or the checkpointer.</param>
     /// <param name="topic">A topic with an owner.</param>
@@ -52,11 +53,11 @@ public static class EntityCheckpoints
     /// <exception cref="GossipException">
     /// actor-name, and as <see cref="AcceptCheckpointsAsync"/>.
     /// </exception>
-    public static Task<CheckpointStatus> AcceptEmptyCheckpointAsync(
+    public static Task<CheckpointStatus> SkipMissingEventsAsync(
         this GossipNode node, TopicName topic, string type, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(type);
-        return node.Checkpoints.AcceptEmptyAsync(topic, type, stop);
+        return node.Checkpoints.SkipMissingAsync(topic, type, stop);
     }
 }

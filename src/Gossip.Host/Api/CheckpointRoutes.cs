@@ -39,11 +39,12 @@ internal sealed class CheckpointRoutes(GossipNode node)
         var asked = await RequestBody.ReadJsonAsync(
             context, ApiJson.Shared.AcceptCheckpointsShape, "{\"from\":DID}");
         var from = asked?.From is { } text ? PolicyRoutes.DidOf(text) : null;
-        var accepted = asked?.Empty is not { } type
+        var accepted = asked?.SkipMissing is not { } type
             ? await node.AcceptCheckpointsAsync(topic, from, CancellationToken.None)
             : from is null
-                ? [await node.AcceptEmptyCheckpointAsync(topic, type, CancellationToken.None)]
-                : throw ApiException.Invalid("body-invalid", "Give from or empty, but not both.");
+                ? [await node.SkipMissingEventsAsync(topic, type, CancellationToken.None)]
+                : throw ApiException.Invalid(
+                    "body-invalid", "Give from or skipMissing, but not both.");
         return new([.. accepted.Select(checkpoint => Shape(topic, checkpoint))]);
     }
 }

@@ -13,4 +13,4 @@ internal sealed record CheckpointShape(
     string[] Missing);
 
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record AcceptCheckpointsShape(string? From, string? Empty);
+internal sealed record AcceptCheckpointsShape(string? From, string? SkipMissing);

@@ -125,22 +125,22 @@ internal static class TopicPolicyCommand
     {
         var from = Option<string?>(
             "--from", "DID", "The node whose checkpoints you trust, if there are different ones.");
-        var empty = Option<string?>(
-            "--empty", "TYPE",
-            "Starts a class that has no checkpoint from the entries that this node still has. "
-            + "Events in older entries then count on no node.");
+        var skip = Option<string?>(
+            "--skip-missing", "TYPE",
+            "The last resort: lets this class go on without the old entries that this node lacks. "
+            + "Their events then count on no node, unless its checkpoint contains them.");
         return new Command("accept-checkpoints",
             "Restores checkpoints of entities that a fork or a revocation has cut off. Run it on "
             + "the owner or the checkpointer. A checkpoint can set any state, so first see in "
             + "`gossip doctor` who wrote or offered it.")
         {
-            Name, from, empty,
+            Name, from, skip,
         }.Asks<CheckpointsShape>(
             result => new(
                 HttpMethod.Post, NodeClient.Path(result.GetValue(Name)!, "/accept-checkpoints"))
             {
                 Content = ApiJson.Content(
-                    new AcceptCheckpointsShape(result.GetValue(from), result.GetValue(empty))),
+                    new AcceptCheckpointsShape(result.GetValue(from), result.GetValue(skip))),
             },
             answer => string.Join('\n', answer.Checkpoints
                 .Select(one => $"accepted checkpoint {one.Id} of {one.Type} with {one.Entities} "

@@ -4,11 +4,12 @@ using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
 using Gossip.Host.Doctor;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>What an operator sees of checkpoints, and can do about them.</summary>
-[Trait("Row", "G16")]
+[Row("G16")]
 public sealed class CheckpointCommandTests : IDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("gossip-");
@@ -24,7 +25,7 @@ public sealed class CheckpointCommandTests : IDisposable
         await File.WriteAllTextAsync(
             Path.Combine(_data.FullName, Settings.ApiAddressFile), rig.Server.Address);
         Assert.Matches("No checkpoint is waiting", (await AcceptAsync(rig, $"{topic}")).Output);
-        var accepted = await AcceptAsync(rig, $"{topic}", "--empty", "Cart");
+        var accepted = await AcceptAsync(rig, $"{topic}", "--skip-missing", "Cart");
         Assert.Matches(@"accepted checkpoint \d+ of Cart with 0 entities", accepted.Output);
         Assert.Equal(FindingLevel.Ok, (await FindingAsync()).Level);
 
@@ -43,8 +44,8 @@ public sealed class CheckpointCommandTests : IDisposable
         [
             ("Only the owner", ["news"]),
             ("did", [$"{topic}", "--from", "nobody"]),
-            ("not 'a/b'", [$"{topic}", "--empty", "a/b"]),
-            ("not both", [$"{topic}", "--empty", "Cart", "--from", $"{rig.Node.Did}"]),
+            ("not 'a/b'", [$"{topic}", "--skip-missing", "a/b"]),
+            ("not both", [$"{topic}", "--skip-missing", "Cart", "--from", $"{rig.Node.Did}"]),
         ];
         foreach (var (reason, arguments) in cases)
         {

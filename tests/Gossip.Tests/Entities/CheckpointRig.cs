@@ -123,6 +123,9 @@ internal sealed class CheckpointRig : IDisposable
     public async Task<int> AcceptAsync(Did? from = null) =>
         await CopyAsync(await Catalog.ToAcceptAsync(await ViewAsync(), from, default));
 
+    public async Task SkipMissingAsync() =>
+        await PublishAsync(Catalog.SkipMissingAsync(await ViewAsync(), "Notebook", _now, default));
+
     public void Dispose() => Node.Dispose();
 
     private static ImmutableArray<InvitationId> Invitations(int count) =>
@@ -132,13 +135,18 @@ internal sealed class CheckpointRig : IDisposable
     {
         foreach (var checkpoint in checkpoints)
         {
-            await foreach (var page in Catalog.ReadAsync(checkpoint, default))
-            {
-                page.ToList().ForEach(payload => Node.Publish(payload, _now));
-            }
+            await PublishAsync(Catalog.ReadAsync(checkpoint, default));
         }
 
         return checkpoints.Length;
+    }
+
+    private async Task PublishAsync(IAsyncEnumerable<ImmutableArray<Payload>> pages)
+    {
+        await foreach (var page in pages)
+        {
+            page.ToList().ForEach(payload => Node.Publish(payload, _now));
+        }
     }
 
     private Task StoreAsync(IEnumerable<Entry> entries) => _store.CommitAsync(

@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Actors.Entities;
-using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Entities;
@@ -167,22 +166,32 @@ public sealed class CheckpointSafetyTests : IDisposable
     }
 
     [Fact]
-    public async Task The_owner_can_start_a_class_from_what_is_left_unless_it_has_states()
+    public async Task The_owner_can_start_a_class_without_a_checkpoint_from_what_is_left()
     {
-        var stored = CheckpointAndTrim(_first);
         _owner.HeldFrom = new(_first.Node.Log, Floor);
-        await _owner.RebuildAsync(stored[..^2]);
+        await _owner.RebuildAsync(CheckpointAndTrim(_first)[..^2]);
         Assert.True(_owner.Checkpoints.IsIncomplete);
 
-        _owner.Node.Publish(CheckpointPayload.Write("Notebook", await EmptyAsync()), 3);
+        await _owner.SkipMissingAsync();
         Assert.Equal((false, ""), (_owner.Checkpoints.IsIncomplete, _owner.Order));
+    }
 
-        _owner.Node.Receive(stored);
-        Assert.Equal("a", _owner.Order);
-        await Assert.ThrowsAsync<GossipException>(EmptyAsync);
+    [Fact]
+    public async Task Skipping_missing_entries_keeps_the_states_of_the_checkpoint()
+    {
+        _first.Write("a");
+        _first.Node.Checkpoint(5);
+        _member.Write("lost", filler: Floor);
+        _member.Write("b");
+        _owner.HeldFrom = new(_member.Node.Log, Floor);
+        var left = _member.Node.Delivered.Where(entry => entry.Header.Seq >= Floor);
+        await _owner.RebuildAsync([.. _first.Node.Delivered, .. left]);
+        Assert.True(_owner.Checkpoints.IsIncomplete);
 
-        async Task<Checkpoint> EmptyAsync() =>
-            await _owner.Catalog.EmptyAsync(await _owner.ViewAsync(), "Notebook", 3, default);
+        await _owner.SkipMissingAsync();
+        _member.Node.Receive(_owner.Node.Delivered);
+        Assert.All([_owner, _member], node => Assert.Equal(
+            (false, "aB"), (node.Checkpoints.IsIncomplete, node.Order)));
     }
 
     /// <summary>Returns what is left of a log after its checkpoint let retention trim it.</summary>

@@ -9,7 +9,7 @@ namespace Gossip.Tests.Entities;
 
 /// <summary>Which entries create a hold on retention, without any class that runs.</summary>
 [Row("G16")]
-public sealed class RetentionHoldsTests : IAsyncLifetime
+public sealed class RetentionHoldsTests : IAsyncLifetime, IDisposable
 {
     private readonly MemoryStore _store = new();
     private readonly RetentionHolds _holds = new();
@@ -23,11 +23,9 @@ public sealed class RetentionHoldsTests : IAsyncLifetime
         await _store.LoadAsync(topic, 1, default);
     }
 
-    public async Task DisposeAsync()
-    {
-        _writer.Dispose();
-        await _store.DisposeAsync();
-    }
+    public Task DisposeAsync() => _store.DisposeAsync().AsTask();
+
+    public void Dispose() => _writer.Dispose();
 
     [Fact]
     public async Task Events_that_an_earlier_release_stored_are_held_until_the_hold_is_removed()

@@ -26,6 +26,23 @@ public sealed class CheckpointerTests
         Assert.True(bobs.Policy.IsCheckpointer);
     }
 
+    [Theory]
+    [InlineData(2, 3)]
+    [InlineData(3, 2)]
+    public void An_owner_that_named_itself_can_name_another(int own, int other)
+    {
+        var (keys, member) = (new SimulatedKeys(own), new SimulatedKeys(other));
+        var (owner, founding) = PolicyWriter.Found(keys);
+        var owners = new ReplicaRig(owner.Topic, keys);
+        owners.Announce(founding);
+        owners.Govern(new PolicyCommand.Invite(keys.Self, true, 0, "") { Checkpoints = true });
+        Assert.True(owners.Policy!.IsCheckpointer);
+
+        owners.Govern(new PolicyCommand.Invite(member.Self, true, 0, "") { Checkpoints = true });
+        Assert.Empty(owners.Declined);
+        Assert.False(owners.Policy.IsCheckpointer);
+    }
+
     [Fact]
     public void A_successor_acknowledges_without_the_right_to_write_and_changes_no_right()
     {

@@ -83,26 +83,43 @@ internal sealed class CheckpointCatalog(IEntryStore store)
     }
 
     /// <summary>
-    /// Returns a checkpoint without entities that covers the entries that this node lacks. With it
-    /// a class starts from the events that are left.
+    /// Returns the pages of a checkpoint that gives up the entries which this node lacks. It has
+    /// the states of the checkpoint that covers most of them, or none, and claims to cover all.
     /// </summary>
-    /// <exception cref="GossipException">entity-checkpoint: it would discard states.</exception>
-    public async Task<Checkpoint> EmptyAsync(
-        CheckpointView view, string type, long now, CancellationToken stop)
+    public async IAsyncEnumerable<ImmutableArray<Payload>> SkipMissingAsync(
+        CheckpointView view, string type, long now, [EnumeratorCancellation] CancellationToken stop)
     {
         await ScanCutLogsAsync(view, stop).ConfigureAwait(false);
         await ScanAsync(Standing.IsGranted, stop).ConfigureAwait(false);
-        var earlier = Counting.Where(one => one.Type == type).Select(one => one.Manifest).ToArray();
-        return earlier.Any(one => one.Parts > 0)
-            ? throw new GossipException(
-                "entity-checkpoint",
-                $"{type} has a checkpoint with states, which an empty one would discard.")
-            : Checkpoint.None with
+        var all = Counting.Where(one => one.Type == type).ToArray();
+        var best = all.MaxBy(
+            one => (view.Removed.Count(one.Manifest.Frontier.Contains), one.Manifest.Rank));
+        var last = best?.Manifest ?? Checkpoint.None;
+        var next = last with
+        {
+            Id = all.Select(one => one.Manifest.Id + 1).Append(now).Max(),
+            Previous = last.Id,
+            Frontier = last.Frontier.Union(Frontier.UpTo(view.Removed)),
+        };
+        yield return [CheckpointPayload.Write(type, next)];
+        if (best is null)
+        {
+            yield break;
+        }
+
+        await foreach (var page in ReadAsync(best, stop).ConfigureAwait(false))
+        {
+            ImmutableArray<Payload> parts =
+            [
+                .. from part in page.Select(CheckpointPayload.Of)
+                   where part.Entity is not null
+                   select CheckpointPayload.WritePart(type, next, part.Entity!, part.Payload.Data),
+            ];
+            if (!parts.IsEmpty)
             {
-                Id = earlier.Select(one => one.Id + 1).Append(now).Max(),
-                Frontier = earlier.Aggregate(
-                    Frontier.UpTo(view.Removed), (all, one) => all.Union(one.Frontier)),
-            };
+                yield return parts;
+            }
+        }
     }
 
     /// <summary>Returns the newest checkpoint of each class, and those that wait for the owner.

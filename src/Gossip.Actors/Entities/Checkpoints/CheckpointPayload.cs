@@ -19,12 +19,12 @@ internal sealed record CheckpointPayload(string Type, long Id, string? Entity, P
             ? new(type, id, EntityPayload.HeaderOf(payload, Checkpoint.PartHeader), payload)
             : null;
 
-    /// <summary>Returns the header of the manifest and of each part.</summary>
-    public static KeyValuePair<string, string> HeaderOf(string type, Checkpoint manifest) =>
-        new(Checkpoint.Header, $"{type}/{manifest.Id}");
-
     public static Payload Write(string type, Checkpoint manifest) =>
         new(EntityJson.Write(manifest), [HeaderOf(type, manifest)]);
+
+    public static Payload WritePart(
+        string type, Checkpoint manifest, string entity, ReadOnlyMemory<byte> part) =>
+        new(part, [HeaderOf(type, manifest), new(Checkpoint.PartHeader, entity)]);
 
     public static IEnumerable<CheckpointPayload> In(Entry entry) =>
         entry.Payloads.Select(Of).OfType<CheckpointPayload>();
@@ -35,4 +35,7 @@ internal sealed record CheckpointPayload(string Type, long Id, string? Entity, P
         && manifest.Id == Id
             ? manifest
             : null;
+
+    private static KeyValuePair<string, string> HeaderOf(string type, Checkpoint manifest) =>
+        new(Checkpoint.Header, $"{type}/{manifest.Id}");
 }

@@ -54,18 +54,23 @@ internal sealed class CheckpointKeeper(GossipNode node)
             ];
         }, stop);
 
-    public Task<CheckpointStatus> AcceptEmptyAsync(
+    public Task<CheckpointStatus> SkipMissingAsync(
         TopicName topic, string type, CancellationToken stop) =>
         UseAsync<CheckpointStatus>(topic, async (catalog, view) =>
         {
             ThrowUnlessTrusted(topic, view);
             GossipNode.CheckEntityType(type);
-            var now = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-            var empty = await catalog.EmptyAsync(view, type, now, stop).ConfigureAwait(false);
             await GrantAsync(topic, view, stop).ConfigureAwait(false);
-            await node.RepublishAsync(topic, [CheckpointPayload.Write(type, empty)], stop)
-                .ConfigureAwait(false);
-            return new(type, empty.Id, node.Did, 0, CheckpointState.Current);
+            var now = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            Checkpoint? manifest = null;
+            await foreach (var page in
+                catalog.SkipMissingAsync(view, type, now, stop).ConfigureAwait(false))
+            {
+                manifest ??= CheckpointPayload.Of(page[0])!.ReadManifest();
+                await node.RepublishAsync(topic, page, stop).ConfigureAwait(false);
+            }
+
+            return new(type, manifest!.Id, node.Did, manifest.Parts, CheckpointState.Current);
         }, stop);
 
     private void ThrowUnlessTrusted(TopicName topic, CheckpointView view)
@@ -93,9 +98,13 @@ internal sealed class CheckpointKeeper(GossipNode node)
             await UseAsync(topic, (catalog, view) => KeepAsync(topic, catalog, view, stop), stop)
                 .ConfigureAwait(false);
         }
-        catch (Exception e) when (e is GossipException or OperationCanceledException)
+#pragma warning disable CA1031 // It is logged, and must not end the work for the other topics.
+        catch (Exception e)
+#pragma warning restore CA1031
         {
-            fault = e is GossipException { Code: not "stopped" } ? e.Message : null;
+            fault = e is OperationCanceledException or GossipException { Code: "stopped" }
+                ? null
+                : e.Message;
         }
 
         if (_topics.TryGetValue(topic, out var kept) && kept.Fault != fault

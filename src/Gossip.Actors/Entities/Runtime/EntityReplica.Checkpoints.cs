@@ -43,7 +43,6 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
             Forgets = last.Forgets || ForgetDeleted > TimeSpan.Zero,
         };
         var position = index.Position;
-        var name = CheckpointPayload.HeaderOf(_type, next);
         foreach (var page in Pages())
         {
             var bytes = page.Sum(part => (long)part.Data.Length);
@@ -69,7 +68,7 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>
                         .. from id in ids
                            let part = WritePart(id, next, position, bytesMax)
                            where part is not null
-                           select new Payload(part, [name, new(Checkpoint.PartHeader, id)]),
+                           select CheckpointPayload.WritePart(_type, next, id, part),
                     ];
             }
         }

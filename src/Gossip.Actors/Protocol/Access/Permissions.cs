@@ -127,9 +127,12 @@ internal sealed class Permissions
     public IEnumerable<InvitationId> CheckpointGrants =>
         _invitations.Where(i => i.Value.Checkpoints).Select(i => i.Key).Append(OwnersAdmission);
 
-    /// <summary>Who is invited to write checkpoints; null: the founder does.</summary>
+    /// <summary>
+    /// Who is invited to write checkpoints; null: the founder does. An owner that invited itself
+    /// gives way to another member, because it cannot be revoked.
+    /// </summary>
     public Did? Checkpointer => Admitted.Where(i => i.Said.Checkpoints)
-        .Select(i => i.Said.Author).Min();
+        .Select(i => i.Said.Author).MinBy(who => (who.Equals(Owner), who));
 
     /// <summary>Appointments in force.</summary>
     public IEnumerable<(Did Author, PolicyRole Role, bool MayAct)> Appointed =>

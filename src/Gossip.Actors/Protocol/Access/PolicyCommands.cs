@@ -59,7 +59,8 @@ internal static class PolicyCommands
                 when delegation.Role == PolicyRole.Delegate =>
                 Refusal("A delegate invites and revokes, and no more."),
             PolicyCommand.Invite { Checkpoints: true, Who: var who }
-                when permissions.Checkpointer is { } other && !other.Equals(who) =>
+                when permissions.Checkpointer is { } other && !other.Equals(who)
+                    && !other.Equals(permissions.Owner) =>
                 Refusal($"{other} writes the checkpoints: revoke it first."),
             PolicyCommand.Invite invite => Invite(invite, permissions),
             PolicyCommand.Appoint(var who, var role) =>
