@@ -24,6 +24,12 @@ public sealed record NodeStatus(
     /// <summary>Name of the region that the node is in; null: none.</summary>
     public string? Region { get; init; }
 
+    /// <summary>
+    /// Describes connected peers that wait to be confirmed as members of a topic, and those that
+    /// need an upgrade because they compute other rights.
+    /// </summary>
+    public ImmutableArray<string> AccessWarnings { get; init; } = [];
+
     /// <summary>Why retention by age is suspended; null when it is not.</summary>
     public string? ForgettingSuspended { get; init; }
 

@@ -71,7 +71,8 @@ public sealed class TopicPolicies
 
     /// <summary>
     /// Revokes all rights of an identity. Its entries that are held here stay; what it writes from
-    /// then on is ignored.
+    /// then on is ignored. An owner can revoke a successor even after it has taken over, and is
+    /// then the owner again.
     /// </summary>
     /// <exception cref="GossipException">
     /// topic-unknown, topic-public, policy-refused, member-unknown, store-…, stopped.
@@ -91,11 +92,22 @@ public sealed class TopicPolicies
     /// <summary>
     /// Takes over a topic of which this node is the appointed successor: after the last policy
     /// entry that it holds, its own policy entries count instead of the owner's. It is invited to
-    /// write, too.
+    /// write, too. If the owner ever revokes this node, the take-over is void.
     /// </summary>
     /// <exception cref="GossipException">As <see cref="RevokeAsync"/>.</exception>
     public Task TakeOverAsync(TopicName topic, CancellationToken stop) =>
         GovernAsync(topic, new PolicyCommand.TakeOver(), stop);
+
+    /// <summary>
+    /// Lets this node exchange entries with a member that it knows only from the policy that an
+    /// unknown peer offered (<see cref="MemberView.IsUnconfirmed"/>). First make sure that the
+    /// member has not been revoked. Nothing changes if the member is confirmed already.
+    /// </summary>
+    /// <exception cref="GossipException">
+    /// topic-unknown, topic-public, member-unknown, store-…, stopped.
+    /// </exception>
+    public Task ConfirmAsync(TopicName topic, Did who, CancellationToken stop) =>
+        GovernAsync(topic, new PolicyCommand.Confirm(who), stop);
 
     /// <exception cref="GossipException">policy-terms; as <see cref="RevokeAsync"/>.</exception>
     public Task SetTermsAsync(TopicName topic, PolicyTerms terms, CancellationToken stop)

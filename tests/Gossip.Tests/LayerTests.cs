@@ -48,8 +48,8 @@ public sealed partial class LayerTests
     [Fact]
     public void Only_reports_read_what_people_see() => Assert.Equal(
         [
-            "EntryInquiry", "EntrySearch", "GossipNode", "KeyRotationProcess", "LimitReport",
-            "MissingEntrySearch", "NodeCore", "NodeReadModel", "PeerAdministration",
+            "AccessWarnings", "EntryInquiry", "EntrySearch", "GossipNode", "KeyRotationProcess",
+            "LimitReport", "MissingEntrySearch", "NodeCore", "NodeReadModel", "PeerAdministration",
         ],
         References.Of(typeof(IStateMachine).Assembly, Namespace)
             .Select(reference => ReaderOfStatus().Match(reference).Groups[1].Value)

@@ -81,9 +81,12 @@ internal static class DiagnosisRules
             ThisNode, f => IsPolicyMissing(f) ? f.Policy!.Problem : null),
         new("S5", Stage.Access, "The topic's policy does not let the node read.", Owner,
             f => f.MayRead || f.Policy is not { Owner: not null } || IsByTrust(f) ? null
+                : IsUnconfirmed(f) ? "it is a member that has not been confirmed here"
                 : "it is not among the members")
         {
-            Command = f => ShellCommand.Format("gossip topics invite", [f.Topic, $"{f.Node}"]),
+            Command = f => ShellCommand.Format(
+                IsUnconfirmed(f) ? "gossip topics confirm" : "gossip topics invite",
+                [f.Topic, $"{f.Node}"]),
         },
         new("S6", Stage.Access, "The node is not trusted enough to read the topic.", Owner,
             f => f.MayRead || !IsByTrust(f) ? null
@@ -207,6 +210,9 @@ internal static class DiagnosisRules
         IsPastEnd(f) && kinds.Contains(f.LogEnd)
             ? $"{f.LogEnd ?? "an end"} at slot {f.Reports.Max(t => t.Log?.ClosedAt)}" : null;
 
+    private static bool IsUnconfirmed(DiagnosisFacts f) =>
+        f.Policy?.Members.Any(m => m.IsUnconfirmed && m.Did.Equals(f.Node)) == true;
+
     private static bool IsPolicyMissing(DiagnosisFacts f) => f.Policy is { Owner: null };
 
     private static bool IsBarred(DiagnosisFacts f) => f.Peer?.Reputation.IsBarred == true;
@@ -214,7 +220,7 @@ internal static class DiagnosisRules
     private static bool HasAddress(DiagnosisFacts f) => f.Peer is { Address.Length: > 0 };
 
     private static bool IsByTrust(DiagnosisFacts f) =>
-        f.Policy?.Terms?.Kind == TopicKind.TrustGated;
+        f.Policy?.Terms?.Kind == TopicKind.TrustGated && !IsUnconfirmed(f);
 
     private static string? FaultOf(DiagnosisFacts f, string prefix) =>
         f.IsThere(EntryState.Failed, EntryState.Missing, EntryState.Unknown)

@@ -92,6 +92,9 @@ public abstract record GossipMessage
         /// <summary>Whether the sender answers an <see cref="EntryQuery"/>.</summary>
         public bool TracesEntries { get; init; }
 
+        /// <summary>Whether the sender applies <see cref="CountedRevocations"/>.</summary>
+        internal bool HasFinalRevocations { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }

@@ -287,7 +287,13 @@ public abstract record Signal
 
         /// <summary>Policy entries to offer to keys that are not among the readers.</summary>
         internal ImmutableDictionary<Did, ImmutableArray<Entry>>? Notices { get; init; }
+
+        /// <summary>Whether keys wait for <see cref="FoundEqual"/>.</summary>
+        internal bool HasUnconfirmed { get; init; }
     }
+
+    /// <summary>To a topic: a round found that a peer holds all that these digests show.</summary>
+    internal sealed record FoundEqual(TopicId Topic, IEnumerable<LogDigest> Digests) : Signal;
 
     /// <summary>
     /// Age and bytes up to which a topic's policy lets nodes keep entries; zero: no limit.

@@ -109,6 +109,9 @@ public sealed record PolicyView(
     /// <inheritdoc cref="TopicState.IsOverQuota"/>
     internal bool IsOverQuota { get; init; }
 
+    /// <inheritdoc cref="CountedRevocations.IsAnyVoid"/>
+    internal bool IsAnyRevocationVoid { get; init; }
+
     /// <summary>Those that are in force.</summary>
     internal ImmutableArray<InvitationId> Invitations { get; init; } = [];
 
@@ -117,6 +120,7 @@ public sealed record PolicyView(
         {
             IsCheckpointer = permissions.Checkpointer?.Equals(self)
                 ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
+            IsAnyRevocationVoid = permissions.IsAnyRevocationVoid,
             CheckpointGrants = [.. permissions.CheckpointGrants],
             MayCheckpoint = permissions.WritesUnder(self) is { } under
                 && permissions.CheckpointGrants.Contains(under),
@@ -159,6 +163,11 @@ public sealed record PolicyView(
                     + "region get it (gossip.region)."
                 : LostOwnershipOf(permissions, self));
 
+    internal PolicyView WithUnconfirmed(ImmutableSortedSet<Did> keys) => this with
+    {
+        Members = [.. Members.Select(m => m with { IsUnconfirmed = keys.Contains(m.Did) })],
+    };
+
     /// <summary>Explains why this node no longer owns the topic; null if it lost nothing.</summary>
     internal static string? LostOwnershipOf(Permissions permissions, Did self) =>
         permissions.Readers.Allow(self) ? null
@@ -181,6 +190,12 @@ public sealed record MemberView(Did Did, string Right, long EntriesMax, string A
 
     /// <summary>Whether this node may revoke the membership.</summary>
     public bool MayRevoke { get; init; }
+
+    /// <summary>
+    /// Whether this node exchanges no entries with the member yet, because it learned of it only
+    /// from a peer that it did not know. See <see cref="TopicPolicies.ConfirmAsync"/>.
+    /// </summary>
+    public bool IsUnconfirmed { get; init; }
 }
 
 /// <summary>
@@ -204,6 +219,9 @@ public sealed record PeerView(
     /// Null while the peer is not connected, and for a release that does not send its time.
     /// </summary>
     public long? ClockOffset { get; init; }
+
+    /// <inheritdoc cref="GossipMessage.Hello.HasFinalRevocations"/>
+    internal bool HasFinalRevocations { get; init; }
 
     /// <summary>This node's trust in the peer, and the reason.</summary>
     public PeerReputation Reputation { get; init; } = PeerReputation.Unknown;

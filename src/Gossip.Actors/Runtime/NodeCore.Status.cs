@@ -95,6 +95,8 @@ internal sealed partial class NodeCore
             ForgettingSuspended = shown.Latest<StatusView.Stored>()?.Suspended,
             Cluster = _system.IsMember ? shown.Latest<StatusView.Cluster>()?.Own ?? "none" : "off",
             Region = Options.Region,
+            AccessWarnings =
+                [.. AccessWarnings.Of(Topics, shown).Distinct().Order(StringComparer.Ordinal)],
             NotListening = (_ground.Listener as LateListener)?.Fault,
         };
     }

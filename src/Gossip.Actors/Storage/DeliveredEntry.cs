@@ -13,7 +13,8 @@ public sealed record DeliveredEntry(long Position, Entry Entry)
     public bool IsErased => Entry.IsErased;
 
     /// <summary>
-    /// Whether later entries of its log were delivered before it, because no peer could serve it.
+    /// Whether later entries of its log were delivered before it, because no peer could serve it;
+    /// or whether it is delivered again, because the revocation that withdrew it has become void.
     /// </summary>
     public bool IsLate { get; init; }
 

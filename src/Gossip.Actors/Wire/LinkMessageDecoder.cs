@@ -18,6 +18,7 @@ internal static class LinkMessageDecoder
         ReadOnlyMemory<byte> region = default;
         var comparesErasures = false;
         var limitsPages = false;
+        var hasFinalRevocations = false;
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -52,6 +53,9 @@ internal static class LinkMessageDecoder
                     break;
                 case Proto.Hello.ComparesErasuresFieldNumber:
                     comparesErasures = reader.Varint != 0;
+                    break;
+                case Proto.Hello.FinalRevocationsFieldNumber:
+                    hasFinalRevocations = reader.Varint != 0;
                     break;
                 case Proto.Hello.ExchangesPeersFieldNumber:
                     exchangesPeers = reader.Varint != 0;
@@ -92,6 +96,7 @@ internal static class LinkMessageDecoder
             TakesMaskedHashes = takesMaskedHashes,
             TakesKeyedRounds = takesKeyedRounds,
             ComparesErasures = comparesErasures,
+            HasFinalRevocations = hasFinalRevocations,
             ExchangesPeers = exchangesPeers,
             Region = Text(region, ProtocolLimits.RegionBytesMax),
             TracesEntries = tracesEntries,

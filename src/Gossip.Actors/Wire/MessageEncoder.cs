@@ -120,6 +120,7 @@ internal static class MessageEncoder
         LimitsPages = hello.LimitsPages,
         ExchangesPeers = hello.ExchangesPeers,
         Region = ByteString.CopyFromUtf8(hello.Region),
+        FinalRevocations = hello.HasFinalRevocations,
         TakesMaskedHashes = hello.TakesMaskedHashes,
         TracesEntries = hello.TracesEntries,
     };

@@ -35,6 +35,9 @@ internal sealed class PolicyRoutes(GossipNode node)
             HttpMethods.Post, "revoke", ApiJson.Shared.RevokeShape, "{\"did\":DID}",
             (name, asked) => policies.RevokeAsync(name, DidOf(asked.Did), CancellationToken.None));
         Change(
+            HttpMethods.Post, "confirm", ApiJson.Shared.RevokeShape, "{\"did\":DID}",
+            (name, asked) => policies.ConfirmAsync(name, DidOf(asked.Did), CancellationToken.None));
+        Change(
             HttpMethods.Post, "appoint", ApiJson.Shared.AppointShape,
             "{\"did\":DID,\"role\":\"delegate\"}", (name, asked) => policies.AppointAsync(
                 name, DidOf(asked.Did), RoleOf(asked.Role), CancellationToken.None));
@@ -70,7 +73,7 @@ internal sealed class PolicyRoutes(GossipNode node)
             policy.MayGovern,
             policy.Problem,
             [.. policy.Members.Select(m => new MemberShape(
-                m.Did.ToString(), m.Right, m.EntriesMax, m.Address))]);
+                m.Did.ToString(), m.Right, m.EntriesMax, m.Address, m.IsUnconfirmed))]);
 
     private async Task<CreatedShape> CreateAsync(HttpContext context)
     {

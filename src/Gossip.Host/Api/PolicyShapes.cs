@@ -4,14 +4,15 @@ namespace Gossip.Host.Api;
 
 /// <summary>
 /// A topic's policy as this node holds it. Kind is private or trust-gated; scope is global, region
-/// or cluster; problem says why no identity has any right yet.
+/// or cluster; problem says why no identity has any right yet, or why this node lost its own.
 /// </summary>
 internal sealed record PolicyShape(
     string Topic, string Ref, string? Owner, string? Kind, double MinTrust, double KeepSeconds,
     long KeepBytes, string? Scope, bool MayWrite, bool MayGovern, string? Problem,
     MemberShape[] Members);
 
-internal sealed record MemberShape(string Did, string Right, long EntriesMax, string Address);
+internal sealed record MemberShape(
+    string Did, string Right, long EntriesMax, string Address, bool Unconfirmed = false);
 
 /// <summary>Request to create a topic that this node owns, or to change its terms.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -99,7 +99,10 @@ internal static class ResponseMapper
             twin.IsConnected))],
         options.Sizes.PayloadBytesMax,
         new(status.Counters.Concat(refusals.Counters).ToDictionary(), StringComparer.Ordinal),
-        [.. status.RecentRefusals], status.ForgettingSuspended, status.Cluster, status.Region);
+        [.. status.RecentRefusals], status.ForgettingSuspended, status.Cluster, status.Region)
+        {
+            AccessWarnings = [.. status.AccessWarnings],
+        };
 
     public static SyncShape Shape(SyncResult result) => new(
         result.Did, result.IsEqual, result.Sent, result.Received, result.Seconds, result.Outcome,

@@ -130,7 +130,10 @@ internal sealed record StatusShape(
     int PayloadBytesMax,
     SortedDictionary<string, long> Counters, string[] RecentRefusals,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? ForgettingSuspended,
-    string Cluster, string? Region);
+    string Cluster, string? Region)
+{
+    public string[]? AccessWarnings { get; init; }
+}
 
 internal sealed record ActorTreeShape(ActorStatus[] Actors);
 

@@ -84,6 +84,7 @@ internal static class StatusCommand
             .. status.ForgettingSuspended is { } reason
                 ? [$"kept     nothing is forgotten for its age: {reason}"]
                 : Array.Empty<string>(),
+            .. (status.AccessWarnings ?? []).Select(warning => $"access   {warning}"),
             $"ready    {ready}",
             .. status.Counters.Where(counter => counter.Value != 0)
                 .Select(counter => $"count    {counter.Key} {counter.Value}"),

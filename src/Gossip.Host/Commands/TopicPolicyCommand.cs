@@ -55,11 +55,17 @@ internal static class TopicPolicyCommand
             + "what it writes from now on counts nowhere.") { Name, Who }
             .Asks(HttpMethod.Post, "revoke",
                 result => ApiJson.Content(new RevokeShape(result.GetValue(Who)))),
+        new Command("confirm",
+            "Lets this node exchange entries with a member that it knows only from that member's "
+            + "own copy of the policy. First make sure that it has not been revoked.") { Name, Who }
+            .Asks(HttpMethod.Post, "confirm",
+                result => ApiJson.Content(new RevokeShape(result.GetValue(Who)))),
         Appoint(),
         AcceptCheckpoints(),
         new Command("take-over",
             "This node was appointed successor: from the last policy entry that it holds on, it "
-            + "owns the topic instead of the owner, and may write. There is no way back.") { Name }
+            + "owns the topic instead of the owner, and may write. If the owner revokes this "
+            + "node, even later, the take-over is void.") { Name }
             .Asks(HttpMethod.Post, "take-over", _ => null),
         new Command("terms", "Replaces a topic's terms as a whole, but for the scope.")
         {
@@ -182,7 +188,8 @@ internal static class TopicPolicyCommand
         {
             text.AppendLine($"{member.Right,-10} {member.Did}"
                 + (member.EntriesMax > 0 ? $", {member.EntriesMax} entries a log" : "")
-                + (member.Address.Length > 0 ? $", at {member.Address}" : ""));
+                + (member.Address.Length > 0 ? $", at {member.Address}" : "")
+                + (member.Unconfirmed ? ", unconfirmed: it gets no entries from this node" : ""));
         }
 
         return text.Append(policy.Problem).ToString().TrimEnd();

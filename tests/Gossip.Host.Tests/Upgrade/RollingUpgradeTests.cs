@@ -11,11 +11,15 @@ public sealed class RollingUpgradeTests : IDisposable
     /// <summary>Large enough to be stored in a payload file, and just below the limit.</summary>
     private const int LargeCharacters = 240 * 1024;
 
+    private static readonly string[] DuringDispute = ["from the old node", "from the new node"];
+
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
 
     /// <summary>The payloads that have been published to each topic.</summary>
     private readonly Dictionary<string, List<string>> _published =
         new() { [RunningBuild.PublicTopic] = [] };
+
+    private bool _isDisputed;
 
     public void Dispose() => _directory.Delete(recursive: true);
 
@@ -34,13 +38,43 @@ public sealed class RollingUpgradeTests : IDisposable
         await EraseAsync(author: old, reader: current);
         await EraseAsync(author: current, reader: old);
         await ExchangeAsync(old, current);
+        await using var dispute = new VoidTakeOver();
+        await dispute.RunAsync(old, current);
+        _isDisputed = true;
+        await ExpectFlowDespiteOtherRightsAsync(dispute.Topic, old, current);
 
         await old.StopAsync();
         await PublishAsync(current);
         using var upgraded = await RunningBuild.StartAsync(
             Builds.Current, DataOf(Builds.OldestCompatible), dialer == old ? current : null);
         Assert.Equal(old.Did, upgraded.Did);
+        await upgraded.ExpectAsync(dispute.Topic, [.. VoidTakeOver.Kept, .. DuringDispute]);
         await ExchangeAsync(upgraded, current);
+        Assert.Empty((await current.GetAsync("/status"))["accessWarnings"]!.AsArray());
+    }
+
+    private static async Task ExpectFlowDespiteOtherRightsAsync(
+        string topic, RunningBuild old, RunningBuild current)
+    {
+        await old.PublishAsync(topic, DuringDispute[0]);
+        await current.PublishAsync(topic, DuringDispute[1]);
+        await current.ExpectAsync(topic, [.. VoidTakeOver.Kept, .. DuringDispute]);
+        await old.ExpectAsync(topic, DuringDispute);
+
+        // The roots differ until the upgrade, but no round waits for what the peer cannot show.
+        foreach (var node in new[] { old, current, old, current })
+        {
+            await node.UntilAsync("a round that ends", async () =>
+                (await node.PostAsync("/sync"))["results"]!.AsArray() is [{ } round]
+                && (string?)round["outcome"] == "mended");
+        }
+
+        await ExpectGoodReputationAsync(old, current);
+        await ExpectGoodReputationAsync(current, old);
+        var warnings = (await current.GetAsync("/status"))["accessWarnings"]!.AsArray();
+        Assert.StartsWith(
+            $"{old.Did} needs an upgrade", (string?)Assert.Single(warnings),
+            StringComparison.Ordinal);
     }
 
     /// <summary>Publishes a payload and erases it, so that the rounds cover erasures.</summary>
@@ -68,15 +102,25 @@ public sealed class RollingUpgradeTests : IDisposable
             && (string?)round["outcome"] == "equal");
     }
 
-    private static async Task ExpectNoComplaintsAsync(RunningBuild node, RunningBuild peer)
+    private static async Task ExpectGoodReputationAsync(RunningBuild node, RunningBuild peer)
     {
         var reputation = await node.ReputationOfAsync(peer);
         Assert.NotNull(reputation);
         Assert.Empty(reputation["reasons"]!.AsArray().Select(reason => $"{reason}"));
         Assert.Equal(("good", 0), ((string?)reputation["standing"], (double)reputation["score"]!));
+    }
 
-        var status = await node.GetAsync("/status");
-        Assert.Empty(status["recentRefusals"]!.AsArray().Select(refusal => $"{refusal}"));
+    private static async Task<string[]> RefusalsAsync(RunningBuild node) =>
+        [.. (await node.GetAsync("/status"))["recentRefusals"]!.AsArray().Select(r => $"{r}")];
+
+    private async Task ExpectNoComplaintsAsync(RunningBuild node, RunningBuild peer)
+    {
+        await ExpectGoodReputationAsync(node, peer);
+
+        // Entries that the void take-over ended are rightly refused.
+        Assert.All(await RefusalsAsync(node), refusal => Assert.True(
+            _isDisputed && refusal.Contains("the topic's policy", StringComparison.Ordinal),
+            refusal));
     }
 
     private string DataOf(string build) => Path.Combine(_directory.FullName, build);

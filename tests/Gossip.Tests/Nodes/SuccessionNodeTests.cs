@@ -64,6 +64,40 @@ public sealed class SuccessionNodeTests : IAsyncLifetime
             () => "the roots differ");
     }
 
+    [Fact]
+    public async Task A_node_that_was_away_serves_a_new_member_once_a_known_one_agrees()
+    {
+        var owner = await _cluster.StartAsync("owner", null);
+        var away = await _cluster.StartAsync("away", null, owner);
+        _topic = await owner.Policies.CreateAsync("plans", new(), Go);
+        await InviteAsync(away);
+        await _cluster.StopAsync(away);
+        var member = await _cluster.StartAsync("member", null, owner);
+        await InviteAsync(member);
+        await _cluster.StopAsync(owner);
+
+        away = await _cluster.StartAsync("away", null, member);
+        await PublishAsync(away, "secret");
+        await Cluster.UntilAsync(
+            () => Task.FromResult(!away.Status().AccessWarnings.IsEmpty), () => "no warning");
+        Assert.Contains(
+            $"{member.Did} gets no entries", Assert.Single(away.Status().AccessWarnings),
+            StringComparison.Ordinal);
+        Assert.Empty((await StatusAsync(away)).Lags);
+        await ExpectAsync(member);
+
+        // The owner is not connected to the member, so the entry can only come from this node.
+        await _cluster.StartAsync("owner", null, away);
+        await ExpectAsync(member, "secret");
+
+        async Task InviteAsync(GossipNode node)
+        {
+            await owner.Policies.InviteAsync(_topic.Name, node.Did, new(), Go);
+            await node.JoinAsync(_topic, Go);
+            await UntilAsync(node, policy => policy.MayWrite);
+        }
+    }
+
     private Task<Receipt> PublishAsync(GossipNode node, string text) =>
         node.PublishAsync(_topic.Name, Encoding.UTF8.GetBytes(text), Go);
 

@@ -177,6 +177,17 @@ public abstract partial class StoreContract : IAsyncLifetime
     }
 
     [StoreFact]
+    public async Task Unconfirmed_keys_are_kept_until_a_commit_replaces_them()
+    {
+        await CommitAsync(_log.Batch() with { Unconfirmed = [_log.Id.Author] });
+        await CommitAsync(_log.Append(1, 1));
+        Assert.Equal(_log.Id.Author, Assert.Single((await LoadAsync()).Unconfirmed));
+
+        await CommitAsync(_log.Batch() with { Unconfirmed = [] });
+        Assert.Empty((await LoadAsync()).Unconfirmed);
+    }
+
+    [StoreFact]
     public async Task An_older_generation_is_refused_once_a_newer_one_loaded()
     {
         await CommitAsync(_log.Append(1, 1));

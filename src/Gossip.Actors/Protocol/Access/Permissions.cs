@@ -375,12 +375,14 @@ internal sealed class Permissions
             || entry.Seq >= RulingOn(entry.Log).End);
 
     /// <summary>
-    /// Whether this is the policy log of a successor that has not taken over, as far as is known: a
-    /// takeover counts only once all is held that it leaves of the owner's log.
+    /// Whether this is the policy log of a successor that has not taken over, as far as is known:
+    /// its take-over may be in another of its logs.
     /// </summary>
     private bool AwaitsTakeOver(LogId log) =>
         _delegations!.Find(log.Invitation) is { Role: PolicyRole.Successor } successor
-        && _delegations.IsAppointed(successor) && !MayAct(successor);
+        && _delegations.IsAppointed(successor)
+        && !_delegations.Entries(successor)
+            .Any(entry => entry.Revoked.Contains(successor.Appointer!.Invitation));
 
     private void Count(PolicyDelegation delegation)
     {

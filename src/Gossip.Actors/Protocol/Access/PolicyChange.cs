@@ -156,4 +156,10 @@ public abstract record PolicyCommand
 
     /// <summary>See <see cref="CheckpointAcknowledgements"/>.</summary>
     internal sealed record Acknowledge(ImmutableArray<LastSlot> Slots) : PolicyCommand;
+
+    /// <summary>
+    /// Shares the topic with a member that this node knows only from that member's own copy of the
+    /// policy. It affects only this node, and signs nothing.
+    /// </summary>
+    public sealed record Confirm(Did Who) : PolicyCommand;
 }

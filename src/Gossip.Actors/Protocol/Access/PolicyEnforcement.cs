@@ -77,7 +77,8 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         var notices = topic.Permissions.Notices;
         outbox.Tell(new Signal.TopicCarried(topic.Id, topic.Name)
         {
-            Readers = topic.IsOverQuota ? ReadAccess.Nobody : topic.Permissions.Readers,
+            Readers = topic.IsOverQuota ? ReadAccess.Nobody : topic.Unconfirmed.Readers,
+            HasUnconfirmed = !topic.Unconfirmed.Keys.IsEmpty,
             Scope = topic.Scope,
 
             // Every copy of the policy names the founder, unless a successor has replaced it.
@@ -85,7 +86,8 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
                 : self.Did.Equals(topic.Name.Owner) ? Durable(notices?.Revocations ?? [])
                 : Durable(topic.Policy.All),
             Notices = notices?.ForOthersThan(topic.Permissions.Readers)
-                .ToImmutableDictionary(n => n.Key, n => Durable(n.Value)),
+                .ToImmutableDictionary(n => n.Key, n => Durable(n.Value))
+                .SetItems(PolicyForUnconfirmed()),
         });
         topic.IsScopeTold = topic.Permissions is { IsPublic: true } or { Terms: not null };
         TellTerms(outbox);
@@ -112,9 +114,17 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         {
             var view = PolicyView.Of(topic.Permissions, self.Did);
             view = view with { Acknowledgements = CheckpointAcknowledgements.Of(topic.Policy) };
+            view = view.WithUnconfirmed(topic.Unconfirmed.Keys);
             view = topic.IsOverQuota ? view with { IsOverQuota = true, Problem = OverQuota } : view;
             outbox.Add(new Effect.Show(new StatusView.Policy(topic.Id, view)));
         }
+    }
+
+    private IEnumerable<KeyValuePair<Did, ImmutableArray<Entry>>> PolicyForUnconfirmed()
+    {
+        var policy = topic.Unconfirmed.Keys.IsEmpty ? [] : Durable(topic.Policy.All);
+        return topic.Unconfirmed.Keys.Where(topic.Permissions.Readers.Allow)
+            .Select(key => KeyValuePair.Create(key, policy));
     }
 
     /// <summary>No byte leaves this node before it is stored.</summary>

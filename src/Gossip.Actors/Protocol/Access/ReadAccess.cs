@@ -20,6 +20,11 @@ public sealed class ReadAccess
 
     public bool Allow(Did peer) => _some is null || _some.Contains(peer);
 
+    /// <summary>These readers without some keys; a topic that is open to everyone stays so.
+    /// </summary>
+    internal ReadAccess Except(ImmutableSortedSet<Did> keys) =>
+        _some is null || keys.IsEmpty ? this : new(_some.Except(keys));
+
     public bool IsSame(ReadAccess other) => ReferenceEquals(this, other)
         || (_some is not null && other._some is not null && _some.SetEquals(other._some));
 }

@@ -6,6 +6,9 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
     /// <summary>Whether it tells whom it knows.</summary>
     public bool ExchangesPeers { get; init; }
 
+    /// <inheritdoc cref="GossipMessage.Hello.HasFinalRevocations"/>
+    internal bool HasFinalRevocations { get; init; }
+
     /// <summary>Name of its region, as it says; empty for none.</summary>
     public string Region { get; init; } = "";
 

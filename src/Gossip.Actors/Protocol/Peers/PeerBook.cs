@@ -386,6 +386,7 @@ public sealed class PeerBook(
             t.LastSeen, t.Attempts, t.Successes, t.LastError)
         {
             Region = t.Peer?.Region ?? "",
+            HasFinalRevocations = t.Peer?.HasFinalRevocations == true,
             ClockOffset = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer?.ClockOffset,
         });
         var accepted = _links.Values
@@ -394,6 +395,7 @@ public sealed class PeerBook(
                 l.Peer.Did.ToString(), l.Peer.ListenAddress, "connected", l.Since, 0, 1, null)
             {
                 Region = l.Peer.Region,
+                HasFinalRevocations = l.Peer.HasFinalRevocations,
                 ClockOffset = l.Peer.ClockOffset,
             });
         return [.. dialled, .. accepted];

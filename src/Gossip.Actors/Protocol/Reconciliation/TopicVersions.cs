@@ -41,6 +41,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
     public SortedDictionary<Link, PeerVersions> Peers { get; } = [];
 
+    /// <inheritdoc cref="Signal.TopicCarried.HasUnconfirmed"/>
+    public bool HasUnconfirmed { get; set; }
+
     /// <summary>Links outside the mesh: only rounds, and its own logs, are shown there.</summary>
     public ImmutableHashSet<Link> Outside
     {

@@ -86,6 +86,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
         var (id, name) = carried;
         _topics.TryAdd(id, new(id, name, self.Did));
         _topics[id].Outside = [];
+        _topics[id].HasUnconfirmed = carried.HasUnconfirmed;
         foreach (var (link, _) in Change(id)!.Peers
             .Where(p => !carried.Readers.Allow(p.Value.Did)).ToArray())
         {
@@ -185,6 +186,10 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             {
                 peer.Learn(digests, compared.IsEqual ? now.UnixMilliseconds : null);
                 TellHeld(compared.Link, topic, outbox);
+                if (compared.IsEqual && topic.HasUnconfirmed)
+                {
+                    outbox.Tell(new Signal.FoundEqual(id, digests));
+                }
             }
         }
     }

@@ -16,6 +16,7 @@ internal static class CommitReport
         }
 
         stored.Skips.ForEach(skip => outbox.Add(new Effect.Acknowledge(skip, [])));
+        stored.Confirmations.ForEach(asked => outbox.Add(new Effect.Acknowledge(asked, [])));
         if (stored.Rotation is var (call, ends))
         {
             outbox.Add(new Effect.Acknowledge(call, ends));

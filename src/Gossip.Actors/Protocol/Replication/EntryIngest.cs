@@ -41,16 +41,22 @@ internal sealed class EntryIngest(
         }
     }
 
-    /// <summary>Takes what counts of an offer; the policy is applied after each run.</summary>
-    public void Take(
+    /// <summary>
+    /// Takes what counts of an offer, and returns it; the policy is applied after each run.
+    /// </summary>
+    public List<Entry> Take(
         Link link, GossipMessage.PolicyOffer offer, Action<Outbox> followPolicy, Outbox outbox)
     {
+        var accepted = new List<Entry>();
         foreach (var run in PolicyOffers.Accept(offer, topic, rules))
         {
             outbox.Count(
                 Counter.EntriesReceived, run.Count(e => Judge(link, e, isSigned: true, outbox)));
             followPolicy(outbox);
+            accepted.AddRange(run);
         }
+
+        return accepted;
     }
 
     public void TakeHeaders(Link link, ImmutableArray<SignedHeader> headers, Outbox outbox)

@@ -40,6 +40,12 @@ internal sealed class PendingCommit
     /// <summary>Entries of policy logs, kept whatever becomes of their slots.</summary>
     public List<Entry> Policies { get; } = [];
 
+    /// <inheritdoc cref="TopicCommit.Unconfirmed"/>
+    public ImmutableArray<Did>? Unconfirmed { get; set; }
+
+    /// <summary>Calls that confirmed a member.</summary>
+    public List<CallId> Confirmations { get; } = [];
+
     /// <summary>True when this changes who may write or read.</summary>
     public bool ChangesRights { get; set; }
 
@@ -87,7 +93,7 @@ internal sealed class PendingCommit
     public bool IsEmpty =>
         Entries.Count == 0 && Placements.Count == 0 && Proofs.Count == 0 && Credits.Count == 0
         && Policies.Count == 0 && Revoked.Count == 0 && Erasures.Count == 0 && Bounds.Count == 0
-        && Reopened.Count == 0;
+        && Reopened.Count == 0 && Unconfirmed is null;
 
     /// <summary>Drops entries that their log does not hold any more: it was cut or trimmed.
     /// </summary>
@@ -130,6 +136,7 @@ internal sealed class PendingCommit
             ],
             RecoveredKeys = [.. RecoveredKeys],
             OwnIncarnation = ownIncarnation,
+            Unconfirmed = Unconfirmed,
         };
     }
 

@@ -9,6 +9,7 @@ namespace Gossip.Actors.Protocol;
 public sealed class TopicReplica : IStateMachine
 {
     private readonly GossipOptions _options;
+    private readonly Did _self;
     private readonly TopicState _topic;
     private readonly PublishDeduplication _deduplication;
     private readonly ulong? _storedIncarnation;
@@ -37,7 +38,7 @@ public sealed class TopicReplica : IStateMachine
     {
         var author = new LocalAuthor(self, signer, draw);
         var rules = new EntryValidator(self.Network, record.Topic, signer);
-        (_options, _storedIncarnation) = (options, record.OwnIncarnation);
+        (_options, _self, _storedIncarnation) = (options, self.Did, record.OwnIncarnation);
         _topic = new(record) { PublicScope = options.ScopeOf(record.Name) };
         _deduplication = new(signer.DeriveSecret());
         _own = new(_topic, author, _deduplication);
@@ -175,7 +176,7 @@ public sealed class TopicReplica : IStateMachine
         {
             _policy.Tell(outbox);
             _mesh.Restate(outbox);
-            _sync.Keep(_topic.Permissions.Readers, outbox);
+            _sync.Keep(_topic.Unconfirmed.Readers, outbox);
         }
 
         _sync.Judge([.. stored.Digests.Select(digest => digest.Log)], now, outbox);
@@ -204,6 +205,9 @@ public sealed class TopicReplica : IStateMachine
             case Signal.PublishKeyLookedUp recalled when _deduplication.IsNew(recalled, outbox):
                 _own.Content.Enqueue(recalled.Asked);
                 break;
+            case Signal.Govern(_, var call, PolicyCommand.Confirm(var who)):
+                _topic.Unconfirmed.Confirm(who, call, outbox);
+                break;
             case Signal.Govern govern:
                 Govern(govern, now, outbox);
                 break;
@@ -228,9 +232,19 @@ public sealed class TopicReplica : IStateMachine
                 _ingest.Take(link, entries, said.Proofs, bytes, outbox);
                 _lanes.Relay(link, [.. _topic.Next.Entries.Skip(before)], outbox);
                 break;
-            case Signal.Received(var link, _, GossipMessage.PolicyOffer offer, var bytes):
-                _ingest.Take(link, offer, FollowPolicy, outbox);
+            case Signal.Received(var link, var from, GossipMessage.PolicyOffer offer, var bytes):
+                var known = _topic.Permissions;
+                var accepted = _ingest.Take(link, offer, FollowPolicy, outbox);
+                _topic.Unconfirmed.Note(from, accepted, known, _self);
                 outbox.Add(new Effect.Credit(link, bytes));
+                break;
+            case Signal.FoundEqual(_, var digests):
+                // The round has not compared policy entries that are not stored yet.
+                if (_topic.Next.Policies.Count == 0 && _committing is not { Policies.Count: > 0 })
+                {
+                    _topic.Unconfirmed.Compare(digests);
+                }
+
                 break;
             case Signal.Received(var link, _, var said, var bytes) when ErasureSync.Takes(said):
                 if (_sync.Subscribers.Contains(link))

@@ -21,6 +21,13 @@ internal sealed class TopicState
         }
 
         Policy = new(new(Id, Name), record.Policies, _logs);
+        foreach (var entry in record.Policies)
+        {
+            // An entry may have been kept without a slot, in a log of which nothing is stored.
+            LogOf(entry.Header.Log);
+        }
+
+        Unconfirmed = new(this, record.Unconfirmed);
         Erasures = new(this, record);
         foreach (var digest in _logs.Values.Select(Policy.DigestOf).OfType<LogDigest>())
         {
@@ -37,6 +44,8 @@ internal sealed class TopicState
     public TopicPolicyLog Policy { get; }
 
     public Permissions Permissions => Policy.Permissions;
+
+    public UnconfirmedKeys Unconfirmed { get; }
 
     /// <summary>What the topic's policy says; for a public one, this node's settings.</summary>
     public TopicScope Scope => Permissions.Terms?.Scope ?? PublicScope;

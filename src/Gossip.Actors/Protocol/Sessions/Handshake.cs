@@ -13,6 +13,7 @@ internal static class Handshake
         {
             TakesCompressed = options.Compression != Compression.Off,
             LimitsPages = true,
+            HasFinalRevocations = true,
             TakesMaskedHashes = true,
             TakesKeyedRounds = true,
             ComparesErasures = true,

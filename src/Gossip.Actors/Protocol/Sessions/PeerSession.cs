@@ -216,6 +216,7 @@ public sealed class PeerSession(
         var peer = new Peer(hello.From, hello.Instance, hello.ListenAddress, dialedAddress)
         {
             ExchangesPeers = hello.ExchangesPeers,
+            HasFinalRevocations = hello.HasFinalRevocations,
             Region = hello.Region,
             ClockOffset = _clock.Offset,
         };

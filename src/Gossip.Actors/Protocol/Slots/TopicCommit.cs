@@ -140,6 +140,9 @@ public sealed record TopicCommit
     /// <summary>The last headers of logs that peers had deleted before they came here.</summary>
     public ImmutableArray<SignedHeader> DeletedHeads { get; init; } = [];
 
+    /// <summary>Replaces <see cref="TopicRecord.Unconfirmed"/>; null: no change.</summary>
+    public ImmutableArray<Did>? Unconfirmed { get; init; }
+
     /// <summary>The incarnation this node writes under from now on; null: no change.</summary>
     public ulong? OwnIncarnation { get; init; }
 }
@@ -170,6 +173,10 @@ public sealed record TopicRecord
     public ImmutableArray<LogRecord> Logs { get; init; } = [];
 
     public ImmutableArray<OutOfOrderEntry> Islands { get; init; } = [];
+
+    /// <summary>Keys that the policy names, but that get no entries until they are confirmed.
+    /// </summary>
+    public ImmutableArray<Did> Unconfirmed { get; init; } = [];
 
     /// <summary>Every entry of a policy log that was ever held.</summary>
     public ImmutableArray<Entry> Policies { get; init; } = [];

@@ -12,6 +12,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
     private readonly List<Entry> _policies = [];
     private readonly List<Erasure> _erasures = [];
     private readonly SortedSet<long> _takenBack = [];
+    private ImmutableArray<Did> _unconfirmed = [];
     private ulong? _ownIncarnation;
     private long _position;
     private long _generation;
@@ -51,6 +52,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         Position = _position,
         Logs = [.. _logs.Values.Select(l => l.Record)],
         Islands = [.. _logs.Values.SelectMany(l => l.Islands())],
+        Unconfirmed = _unconfirmed,
         Policies = [.. _policies],
         Erasures = [.. _erasures],
         ErasureTallies = ErasureTally.Of(
@@ -113,6 +115,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
             LogOf(tombstone.Dot.Log).Tombstones[tombstone.Dot.Seq] = tombstone;
         }
 
+        _unconfirmed = commit.Unconfirmed ?? _unconfirmed;
         _ownIncarnation = commit.OwnIncarnation ?? _ownIncarnation;
         ChangePayloads(commit);
     }

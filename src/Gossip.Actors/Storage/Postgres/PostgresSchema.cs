@@ -114,9 +114,16 @@ internal static class PostgresSchema
         ALTER TABLE logs ADD COLUMN skipped text NOT NULL DEFAULT '';
         """;
 
+    /// <summary>See <see cref="SqlUnconfirmedKeys"/>.</summary>
+    private const string UnconfirmedKeys = """
+        CREATE TABLE unconfirmed_keys(
+            topic bigint NOT NULL, did bytea NOT NULL, PRIMARY KEY(topic, did));
+        """;
+
     private static readonly string[] Migrations =
     [
         First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
+        UnconfirmedKeys,
     ];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>

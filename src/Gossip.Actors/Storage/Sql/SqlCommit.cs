@@ -259,6 +259,11 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
                 "UPDATE topics SET position = ?2 WHERE number = ?1", topic.Number, topic.Position);
         }
 
+        if (commit.Unconfirmed is { } keys)
+        {
+            SqlUnconfirmedKeys.Replace(session, topic.Number, keys);
+        }
+
         if (commit.OwnIncarnation is { } own)
         {
             session.Run(

@@ -100,6 +100,7 @@ internal sealed class SqlTopicCache(SqlSession session)
             OwnIncarnation = own is long value ? unchecked((ulong)value) : null,
             Position = topic.Position,
             PositionGaps = SqlPositionGaps.Read(session, topic.Number),
+            Unconfirmed = SqlUnconfirmedKeys.Read(session, topic.Number),
             Logs = records,
             Islands = [.. records.SelectMany(r => Islands(topic.Logs[r.Log].Number, r))],
             Policies =

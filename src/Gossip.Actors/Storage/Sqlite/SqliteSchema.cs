@@ -187,10 +187,17 @@ internal static class SqliteSchema
         ALTER TABLE logs ADD COLUMN skipped TEXT NOT NULL DEFAULT '';
         """;
 
+    /// <summary>See <see cref="SqlUnconfirmedKeys"/>.</summary>
+    private const string UnconfirmedKeys = """
+        CREATE TABLE unconfirmed_keys(
+            topic INTEGER NOT NULL, did BLOB NOT NULL, PRIMARY KEY(topic, did)) WITHOUT ROWID;
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
+        UnconfirmedKeys,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

@@ -1,0 +1,84 @@
+using Gossip.Actors.Protocol;
+using Gossip.Simulation;
+
+namespace Gossip.Tests.Protocol;
+
+/// <summary>Checks what an offer of policy gains a key that a node did not know.</summary>
+[Row("D6")]
+public sealed class UnconfirmedKeysTests
+{
+    private readonly SimulatedKeys _known = new(2);
+    private readonly SimulatedKeys _new = new(3);
+    private readonly PolicyWriter _owner;
+    private readonly Entry _inviteKnown;
+    private readonly Entry _inviteNew;
+    private readonly ReplicaRig _rig;
+
+    public UnconfirmedKeysTests()
+    {
+        (_owner, var founding) = PolicyWriter.Found(new(1));
+        var inviteSelf = Invite(new(0), founding);
+        _inviteKnown = Invite(_known, inviteSelf);
+        _inviteNew = Invite(_new, _inviteKnown);
+        _rig = new(_owner.Topic, new(0));
+        _rig.Announce(founding, inviteSelf, _inviteKnown);
+    }
+
+    [Fact]
+    public void Keys_that_an_unknown_peer_names_get_the_policy_but_not_the_topic()
+    {
+        var accomplice = new SimulatedKeys(4);
+        var next = new SimulatedKeys(5);
+        Offer(_new, _inviteNew, Invite(accomplice, _inviteNew));
+        Offer(_new, _owner.Other(_new).Rotate(next, null, PolicyWriter.AdmissionOf(_inviteNew)));
+        _rig.Restart();
+
+        Assert.All([_new, accomplice, next], key => Assert.False(_rig.Readers.Allow(key.Self)));
+        Assert.True(_rig.Readers.Allow(_known.Self));
+        Assert.Equal(2, _rig.Policy!.Members.Count(member => member.IsUnconfirmed));
+        Assert.Contains(
+            _inviteKnown, _rig.Told.OfType<Signal.TopicCarried>().Last().Notices![next.Self]);
+    }
+
+    [Fact]
+    public void An_offer_from_the_next_key_of_a_known_member_needs_no_confirmation()
+    {
+        var next = new SimulatedKeys(5);
+        var invitation = PolicyWriter.AdmissionOf(_inviteKnown);
+
+        Offer(next, _inviteNew, _owner.Other(_known).Rotate(next, null, invitation));
+
+        Assert.All([_new, next], key => Assert.True(_rig.Readers.Allow(key.Self)));
+    }
+
+    [Fact]
+    public void Only_a_round_that_compared_the_offered_policy_confirms_it()
+    {
+        var earlier = _rig.Rows.ToArray();
+        Offer(_new, _inviteNew);
+
+        _rig.Tell(new Signal.FoundEqual(_owner.Topic.Id, earlier));
+        Assert.False(_rig.Readers.Allow(_new.Self));
+        _rig.Tell(new Signal.FoundEqual(_owner.Topic.Id, [.. _rig.Rows]));
+        Assert.True(_rig.Readers.Allow(_new.Self));
+    }
+
+    [Fact]
+    public void An_operator_confirms_a_member_and_nobody_else()
+    {
+        Offer(_new, _inviteNew);
+
+        _rig.Govern(new PolicyCommand.Confirm(new SimulatedKeys(4).Self));
+        _rig.Govern(new PolicyCommand.Confirm(_new.Self));
+        _rig.Restart();
+
+        Assert.Equal(["member-unknown"], _rig.Declined);
+        Assert.True(_rig.Readers.Allow(_new.Self));
+    }
+
+    private Entry Invite(SimulatedKeys who, Entry prev) =>
+        _owner.Say(new PolicyChange.Invitation(who.Self, true, 0, ""), prev);
+
+    private void Offer(SimulatedKeys from, params Entry[] entries) => _rig.Tell(
+        new Signal.Received(new(2), from.Self, new GossipMessage.PolicyOffer([.. entries]), 1));
+}
