@@ -275,6 +275,50 @@ public sealed class SuccessionTests
     }
 
     [Fact]
+    public void A_replaced_owner_offers_the_revocations_that_the_successor_had_not_seen()
+    {
+        var takeOver = TakeOver(_heir, _appoint, _appoint);
+        var owner = new ReplicaRig(_owner.Topic, new(1));
+        owner.Announce([.. Start, _owner.Say(Revocation(_invite), _appoint), takeOver]);
+        var rig = Rig([.. Start, takeOver]);
+
+        rig.Say(new GossipMessage.PolicyOffer(Carried(owner).Policy));
+
+        Assert.False(rig.Readers.Allow(_member.Did));
+    }
+
+    [Fact]
+    public void A_voided_successor_is_told_under_a_key_that_the_members_never_saw()
+    {
+        var next = new SimulatedKeys(5);
+        var rotation = _heir.Rotate(
+            next, TakeOver(_heir, _appoint, _appoint), At(_appoint), isPolicy: true);
+        var revoke = _owner.Say(Revocation(_appoint), _appoint);
+        var rig = Rig([.. Start, revoke]);
+
+        rig.Say(new GossipMessage.PolicyOffer([rotation]));
+
+        Assert.Contains(revoke, NoticeTo(_owner.Other(next), rig));
+        Assert.False(rig.Readers.Allow(next.Self));
+    }
+
+    [Fact]
+    public void A_successor_is_told_that_a_rival_of_which_it_never_heard_has_revoked_it()
+    {
+        var second = _owner.Say(Appointment(_guest, PolicyRole.Successor), _appoint);
+        var takeOver = TakeOver(_guest, second, second);
+        var member = Rig(
+            [.. Start, second, takeOver, _guest.Say(Revocation(_appoint), takeOver, At(second))]);
+        var heir = new ReplicaRig(_owner.Topic, new(2));
+        heir.Announce(Start);
+        heir.Govern(new PolicyCommand.TakeOver());
+
+        heir.Say(new GossipMessage.PolicyOffer(NoticeTo(_heir, member)));
+
+        Assert.Equal((_guest.Did, false), (heir.Policy!.Owner, heir.Policy.MayWrite));
+    }
+
+    [Fact]
     public void A_take_over_does_not_wait_for_the_entries_that_it_keeps()
     {
         var kept = _owner.Publish("1", null, At(_founding));

@@ -83,7 +83,9 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
 
             // Every copy of the policy names the founder, unless a successor has replaced it.
             Policy = topic.Name.IsPublic ? []
-                : self.Did.Equals(topic.Name.Owner) ? Durable(notices?.Revocations ?? [])
+                : self.Did.Equals(topic.Name.Owner)
+                    && topic.Permissions.ReplacedSeatOf(self.Did) is null
+                    ? Durable(notices?.Revocations ?? [])
                 : Durable(topic.Policy.All),
             Notices = notices?.ForOthersThan(topic.Permissions.Readers)
                 .ToImmutableDictionary(n => n.Key, n => Durable(n.Value))

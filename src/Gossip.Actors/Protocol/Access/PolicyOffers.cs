@@ -19,9 +19,9 @@ internal static class PolicyOffers
     /// <summary>
     /// Returns the new entries in runs of one author; apply each before the next is taken. Only
     /// authors count that may read by then, and so could have brought the entry themselves: a key
-    /// that is known here as rotated or revoked gains nothing. The exception is an owner that a
-    /// successor replaced, which may revoke that successor. A bad entry ends it, and nobody is
-    /// blamed, since that would be an answer.
+    /// that is known here as rotated or revoked gains nothing. For the exceptions, see
+    /// <see cref="SuccessionNotices.Accepts"/>. A bad entry ends it, and nobody is blamed, since
+    /// that would be an answer.
     /// </summary>
     public static IEnumerable<Entry[]> Accept(
         GossipMessage.PolicyOffer offer, TopicState topic, EntryValidator rules)
@@ -29,11 +29,10 @@ internal static class PolicyOffers
         var left = offer.Entries.Distinct()
             .Where(e => e.Header.IsPolicy || e.Header.Statement is not null)
             .Where(e => !topic.Policy.Holds(e.Id)).ToList();
-        while (left.FindIndex(Acceptable(topic.Permissions, rules)) is >= 0 and var at)
+        while (left.FindIndex(IsAcceptable) is >= 0 and var at)
         {
-            var isAcceptable = Acceptable(topic.Permissions, rules);
             Entry[] run = [.. left.Skip(at)
-                .TakeWhile(e => AuthorOf(e).Equals(AuthorOf(left[at])) && isAcceptable(e))];
+                .TakeWhile(e => AuthorOf(e).Equals(AuthorOf(left[at])) && IsAcceptable(e))];
             if (!run.All(e => rules.RefusalOf(e) is null && rules.IsSigned(e)))
             {
                 yield break;
@@ -42,15 +41,9 @@ internal static class PolicyOffers
             left.RemoveRange(at, run.Length);
             yield return run;
         }
-    }
 
-    private static Predicate<Entry> Acceptable(Permissions permissions, EntryValidator rules)
-    {
-        var replaced = permissions.Replaced.ToHashSet();
-        return entry => permissions.Readers.Allow(AuthorOf(entry))
-            || (replaced.Contains(AuthorOf(entry)) && (entry.Header.Statement is not null
-                || (rules.RefusalOf(entry) is null
-                    && permissions.ChangesDelegations(PolicyEntry.Of(entry)))));
+        bool IsAcceptable(Entry entry) => topic.Permissions.Readers.Allow(AuthorOf(entry))
+            || topic.Permissions.Notices?.Accepts(entry, rules) == true;
     }
 
     private static Did AuthorOf(Entry entry) => entry.Header.Log.Author;

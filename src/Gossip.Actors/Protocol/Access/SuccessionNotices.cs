@@ -9,7 +9,13 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySuccession keys)
 {
-    /// <summary>The counted revocations of successors, and the rotations that they need.</summary>
+    /// <summary>
+    /// Keys of one revoked invitation whose rotations offers may bring. An honest node needs a few;
+    /// a revoked key must not make nodes store any number.
+    /// </summary>
+    private const int RotatedKeysMax = 16;
+
+    /// <summary>The counted revocations of successors, and the entries that they need.</summary>
     public IEnumerable<Entry> Revocations => delegations.All.SelectMany(RevocationsOf).Distinct();
 
     /// <summary>The entries to offer to each key that is not among the readers.</summary>
@@ -20,24 +26,73 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
             .ToImmutableDictionary(
                 notices => notices.Key, notices => notices.Distinct().ToImmutableArray());
 
-    private IEnumerable<(Did To, Entry Entry)> Of(PolicyDelegation seat)
+    /// <summary>
+    /// Whether an offered entry is taken although its author may not read here. A replaced owner
+    /// and a rival successor still sign appointments, take-overs and revocations that can count.
+    /// The rotation of a key whose rights are void says where to send its notice.
+    /// </summary>
+    public bool Accepts(Entry entry, EntryValidator rules)
     {
-        var holders = keys.Holders(seat.Invitation, seat.Author);
-        var invited = delegations.Entries(seat).Where(grant => grant.Grantee is not null)
-            .SelectMany(grant => keys.Holders(grant.Invitation, grant.Grantee!));
-        var takeOvers = delegations.Revocations.Replacing(seat.Invitation).SelectMany(WithKeys);
-        return takeOvers.SelectMany(entry => holders.Select(to => (to, entry))).Concat(
-            RevocationsOf(seat)
-                .SelectMany(entry => holders.Concat(invited).Select(to => (to, entry))));
+        var (log, isRotation) = (entry.Header.Log, entry.Header.Statement is not null);
+        var seat = delegations.Find(
+            log.Invitation == delegations.OwnersAdmission ? InvitationId.None : log.Invitation);
+        if (seat is { Role: not PolicyRole.Delegate } && !delegations.IsRevoked(seat.Invitation))
+        {
+            return keys.Holders(log.Invitation, seat.Author).Contains(log.Author)
+                && (isRotation || (rules.RefusalOf(entry) is null
+                    && PolicyEntry.Of(entry)
+                        is { Change: PolicyChange.Appointment } or { Revoked.IsEmpty: false }));
+        }
+
+        return isRotation && delegations.All.Where(IsRevokedSuccessor).SelectMany(GrantsOf)
+            .Any(grant => grant.Id == log.Invitation
+                && keys.Holders(grant.Id, grant.To).Contains(log.Author)
+                && keys.Authors(grant.Id, grant.To).Count < RotatedKeysMax);
     }
 
-    private IEnumerable<Entry> RevocationsOf(PolicyDelegation seat) =>
-        seat.Role == PolicyRole.Successor
-            ? delegations.Revocations.Against(seat.Invitation).SelectMany(WithKeys)
-            : [];
+    private IEnumerable<(Did To, Entry Entry)> Of(PolicyDelegation seat)
+    {
+        var replaced =
+            from to in keys.Holders(seat.Invitation, seat.Author)
+            where delegations.IsTakenOver(seat)
+            from entry in delegations.Revocations.Replacing(seat.Invitation).SelectMany(WithProof)
+                .Concat(Revocations)
+            select (to, entry);
+        return replaced.Concat(
+            from entry in RevocationsOf(seat)
+            from grant in GrantsOf(seat)
+            from to in keys.Holders(grant.Id, grant.To)
+            select (to, entry));
+    }
 
-    /// <summary>The entry, after the rotations that lead to its signer's key.</summary>
-    private IEnumerable<Entry> WithKeys(PolicyEntry entry) => keys.All
-        .Where(rotation => rotation.Header.Log.Invitation == entry.Log.Invitation)
-        .Append(entry.Entry);
+    private bool IsRevokedSuccessor(PolicyDelegation seat) =>
+        seat.Role == PolicyRole.Successor && delegations.IsRevoked(seat.Invitation);
+
+    /// <summary>A delegation's own appointment, and all that it has granted.</summary>
+    private IEnumerable<(InvitationId Id, Did To)> GrantsOf(PolicyDelegation seat) =>
+        delegations.Entries(seat).Where(grant => grant.Grantee is not null)
+            .Select(grant => (grant.Invitation, grant.Grantee!))
+            .Append((seat.Invitation, seat.Author));
+
+    private IEnumerable<Entry> RevocationsOf(PolicyDelegation seat) => IsRevokedSuccessor(seat)
+        ? delegations.Revocations.Against(seat.Invitation).SelectMany(WithProof)
+        : [];
+
+    /// <summary>The entry, and its signer's appointments, take-overs and rotations.</summary>
+    private IEnumerable<Entry> WithProof(PolicyEntry entry)
+    {
+        yield return entry.Entry;
+        for (var seat = delegations.Find(entry.Log.Invitation); seat is not null;
+            seat = seat.Appointer)
+        {
+            var invitation = seat.Invitation;
+            var proof = delegations.TakeOvers(seat).Append(seat.Entry).OfType<PolicyEntry>()
+                .Select(policy => policy.Entry)
+                .Concat(keys.All.Where(rotation => rotation.Header.Log.Invitation == invitation));
+            foreach (var part in proof)
+            {
+                yield return part;
+            }
+        }
+    }
 }
