@@ -117,7 +117,7 @@ internal sealed partial class PeerLink(
             return false;
         }
 
-        // Extensions come every two seconds, in which the floor is half a step.
+        // Extensions come two seconds apart, in which the floor is half a step.
         _unconfirmed -= RateFloor.StepBytes / 2;
         Volatile.Read(ref _outbound)?.ExtendWriteDeadline();
         return true;

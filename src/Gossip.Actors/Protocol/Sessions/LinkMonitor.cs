@@ -29,6 +29,7 @@ internal sealed class LinkMonitor(
     /// <summary>Sends a message; a pull request may have to wait for the window.</summary>
     public void Send(GossipMessage message, ClockReading now, Outbox outbox)
     {
+        _progress.LastSent = now.Elapsed;
         switch (message)
         {
             // The two highest numbers belong to repairs that have no deadline to renew.

@@ -19,8 +19,17 @@ internal sealed class LinkProgress(
     /// <summary>Token of the ping that tests whether messages are waiting in the link.</summary>
     public const ulong ProbeToken = ulong.MaxValue;
 
-    /// <summary>Time between receipts: two fit into the shortest default deadline.</summary>
+    /// <summary>Time between receipts on a slow link: two fit into a pull timeout.</summary>
     private static readonly TimeSpan ReceiptInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// On other links, a receipt follows this much silence of this node. It takes the place of the
+    /// peer's ping and its answer.
+    /// </summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(4);
+
+    /// <summary>Other messages do not restart the peer's write timeout of ten seconds.</summary>
+    private static readonly TimeSpan ReceiptIntervalMax = TimeSpan.FromSeconds(8);
 
     /// <summary>A frame that has been arriving for so long shows that the link is slow.</summary>
     private static readonly TimeSpan SlowFrameTime = TimeSpan.FromMilliseconds(500);
@@ -37,8 +46,11 @@ internal sealed class LinkProgress(
     private TimeSpan? _lastSlowReceipt;
     private TimeSpan? _frameBegan;
     private int _frameBytes;
-    private TimeSpan _nextReceipt;
+    private TimeSpan? _lastReceipt;
     private TimeSpan _nextProbe;
+
+    /// <summary>When this node last sent a message.</summary>
+    public TimeSpan LastSent { get; set; }
 
     /// <summary>When the unanswered probe was sent; null if there is none.</summary>
     public TimeSpan? Probed { get; private set; }
@@ -144,10 +156,13 @@ internal sealed class LinkProgress(
 
     private void SendReceipt(ClockReading now, Outbox outbox)
     {
-        if (now.Elapsed >= _nextReceipt)
+        var isSlow = now.Elapsed - _lastSlowStep < PauseMax;
+        var since = now.Elapsed - (_lastReceipt ??= now.Elapsed - ReceiptInterval);
+        if (isSlow
+            ? since >= ReceiptInterval
+            : since >= ReceiptIntervalMax || now.Elapsed - LastSent >= SilenceMax)
         {
-            _nextReceipt = now.Elapsed + ReceiptInterval;
-            var isSlow = now.Elapsed - _lastSlowStep < PauseMax;
+            (_lastReceipt, LastSent) = (now.Elapsed, now.Elapsed);
             send(new GossipMessage.Pong(isSlow ? SlowReceiptToken : ReceiptToken), outbox);
 
             // The peer's own receipts may be waiting behind the bytes that are arriving.
