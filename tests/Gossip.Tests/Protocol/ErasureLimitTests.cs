@@ -1,4 +1,5 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
 using Gossip.Simulation;
 
 namespace Gossip.Tests.Protocol;
@@ -45,6 +46,44 @@ public sealed class ErasureLimitTests
 
         Assert.True(_rig.Entries[0].IsErased);
         Assert.Equal(65_537, _rig.Stored.ErasureTallies.Sum(tally => tally.Fingerprint.Count));
+    }
+
+    [Theory]
+    [InlineData(WireLimits.ErasuresPerRequest + 500)]
+    public void More_erasures_than_one_request_covers_are_compared_in_parts(int count)
+    {
+        var peer = new ReplicaRig();
+        var log = new List<Entry>();
+        while (log.Count < count)
+        {
+            log.Add(ReplicaRig.Write(Ann, log.Count + 1, log.LastOrDefault(), "secret"));
+        }
+
+        // Each side lacks some, at the start, at the limit of a request, and at the end.
+        long[] lackedHere = [1, WireLimits.ErasuresPerRequest, 4200, count];
+        _rig.Announce([.. log.Select(e => lackedHere.Contains(e.Dot.Seq) ? e : Erased(e))]);
+        peer.Announce([.. log.Select(e => e.Dot.Seq is > 9 and < 99 ? e : Erased(e))]);
+        _rig.Told.Clear();
+        _rig.Tell(new Signal.DigestsReceived(new(1), Topic, new(1, true), []) { Erasures = 1 });
+
+        var received = 0;
+        for (var i = 0; i < _rig.Told.Count; i++)
+        {
+            if (_rig.Told[i] is Signal.Send(_, GossipMessage.ErasureRequest request))
+            {
+                peer.Say(request);
+                var page = (GossipMessage.ErasureResponse)((Signal.Send)peer.Told[^1]).Message;
+                received += page.Tombstones.Length;
+                _rig.Say(page);
+            }
+        }
+
+        Assert.Single(_rig.Told.OfType<Signal.CaughtUp>());
+        Assert.Equal(count, _rig.Entries.Count(entry => entry.IsErased));
+        Assert.InRange(received, lackedHere.Length, 8 * WireLimits.ErasuresPerRange);
+
+        static Entry Erased(Entry entry) =>
+            entry with { PayloadList = StatementOf(Ann, entry.Dot, entry.Id).ToForm() };
     }
 
     [Fact]
