@@ -30,5 +30,15 @@ internal sealed class EpochFile(string dataDirectory, string name = "gossip.epoc
     public void Write(string epoch, string seal = "") =>
         PrivateFile.Write(FilePath, $"{epoch}\n{seal}".Trim(), replaces: true);
 
+    /// <summary>Deletes the file durably, if it exists.</summary>
+    public void Delete()
+    {
+        if (File.Exists(FilePath))
+        {
+            File.Delete(FilePath);
+            NativeFile.FlushFolder(Path.GetDirectoryName(FilePath)!);
+        }
+    }
+
     private string[] Lines() => File.Exists(FilePath) ? File.ReadAllLines(FilePath) : [];
 }

@@ -111,6 +111,59 @@ public sealed class PostgresFaultTests(PostgresServer server)
     }
 
     [StoreFact]
+    [Row("G6")]
+    public async Task A_crashed_node_keeps_its_log_and_positions_only_on_an_untouched_database()
+    {
+        var file = _directory.File(PostgresRunMark.FileName);
+        await using (var store = await OpenAsync())
+        {
+            await CommitAsync(store, 1);
+        }
+
+        var kept = await CrashAsync(() => Task.CompletedTask);
+        Assert.Equal(1UL, kept.OwnIncarnation);
+        Assert.Empty(kept.PositionGaps);
+
+        // A logical restore writes each row again.
+        var restored = await CrashAsync(() => QueryAsync("UPDATE gossip.meta SET value = value"));
+        Assert.Null(restored.OwnIncarnation);
+        var gap = Assert.Single(restored.PositionGaps);
+
+        var restarted = await CrashAsync(RestartAsync);
+        Assert.True(restarted.PositionGaps.Last > gap.Last);
+
+        // Commits to another server must not be forgotten if the first one is reached again.
+        await using var open = await OpenAsync();
+        await QueryAsync(EndOthers);
+        await open.TryWriteAsync(default);
+        Assert.True(File.Exists(file));
+        await RestartAsync();
+        await open.TryWriteAsync(default);
+        Assert.False(File.Exists(file));
+
+        async Task RestartAsync()
+        {
+            await server.KillAsync();
+            await server.StartAsync();
+        }
+
+        async Task<TopicRecord> CrashAsync(Func<Task> meanwhile)
+        {
+            string mark;
+            await using (await OpenAsync())
+            {
+                mark = await File.ReadAllTextAsync(file);
+            }
+
+            await File.WriteAllTextAsync(file, mark);
+            await QueryAsync("DELETE FROM gossip.meta WHERE key = 'epoch'");
+            await meanwhile();
+            await using var next = await OpenAsync();
+            return await next.LoadAsync(Cluster.Topic, 1, default);
+        }
+    }
+
+    [StoreFact]
     public async Task An_event_of_a_topic_actor_survives_a_crash_without_synchronous_commit()
     {
         // Otherwise the server would write its log by itself within 200 ms.

@@ -6,7 +6,8 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 /// <remarks>
 /// A database can be put back in time without a trace. So the node goes on in its own logs only if
-/// it finds the epoch that it wrote when it stopped, both there and in its data directory.
+/// it finds the epoch that it wrote when it stopped, both there and in its data directory, or
+/// if after a crash it finds its <see cref="PostgresRunMark"/>.
 /// </remarks>
 public sealed class PostgresStore : SqlStore
 {
@@ -14,13 +15,15 @@ public sealed class PostgresStore : SqlStore
     internal const string EpochFileName = "postgres.epoch";
 
     private readonly EpochFile? _epochs;
+    private readonly PostgresRunMark? _runMark;
 
     private PostgresStore(
-        PostgresDatabase database, SqlSession writing, EpochFile? epochs, object? version,
-        string? movedReason)
+        PostgresDatabase database, PostgresWriterSession writing, EpochFile? epochs,
+        object? version, string? movedReason)
         : base(database, writing, new(), movedReason)
     {
         (_epochs, Description) = (epochs, $"{database.Name}, PostgreSQL {version}");
+        _runMark = writing.RunMark;
         if (epochs is not null)
         {
             Watch.Add(epochs.FilePath);
@@ -42,23 +45,24 @@ public sealed class PostgresStore : SqlStore
     /// <summary>As above. For a node that has run before, a new store is a lost one.</summary>
     internal static Task<PostgresStore> OpenAsync(
         string connectionString, string? dataDirectory, bool hasRunBefore,
-        CancellationToken stop) => Task.Run(
-            () => Open(
-                new(connectionString),
-                dataDirectory is null ? null : new(dataDirectory, EpochFileName),
-                hasRunBefore),
-            stop);
+        CancellationToken stop) =>
+        Task.Run(() => Open(new(connectionString), dataDirectory, hasRunBefore), stop);
 
     private protected override Task CloseAsync() => Writer.CloseAsync(session =>
     {
         Advance(session, _epochs, _epochs?.ReadSeal() ?? "");
         session.Transact(() => session.SetMeta("epoch", _epochs?.Fingerprint));
+        _runMark?.Remove();
     });
 
     private static PostgresStore Open(
-        PostgresDatabase database, EpochFile? epochs, bool hasRunBefore)
+        PostgresDatabase database, string? dataDirectory, bool hasRunBefore)
     {
-        var session = new PostgresWriterSession(database);
+        var epochs = dataDirectory is null ? null : new EpochFile(dataDirectory, EpochFileName);
+        var session = new PostgresWriterSession(database)
+        {
+            RunMark = dataDirectory is null ? null : new(dataDirectory),
+        };
         try
         {
             if (session.Scalar("SHOW server_encoding") is not ("UTF8" or "SQL_ASCII"))
@@ -70,6 +74,7 @@ public sealed class PostgresStore : SqlStore
             PostgresSchema.Migrate(session, database.Name);
             var loss = FindLoss(session, epochs, hasRunBefore);
             var moved = Enter(session, epochs, database.Name, loss ?? FindDoubt(session, epochs));
+            session.RunMark?.Write(session);
             return new(database, session, epochs, session.Scalar("SHOW server_version"), moved)
             {
                 ShowsLoss = loss is not null,
@@ -107,11 +112,11 @@ public sealed class PostgresStore : SqlStore
             ? "the database or the data directory was restored from an older copy"
         : null;
 
-    private static string? FindDoubt(SqlSession session, EpochFile? epochs) =>
-        IsAsLeft(session, epochs) || IsEmpty(session)
+    private static string? FindDoubt(PostgresWriterSession session, EpochFile? epochs) =>
+        IsAsLeft(session, epochs) || IsEmpty(session) || session.RunMark?.Matches(session) == true
             ? null
             : "nothing shows that the database is as this node left it, which is normal after a "
-                + "crash or a restore";
+                + "restore, a failover, or a crash together with the server";
 
     private static bool IsAsLeft(SqlSession session, EpochFile? epochs) =>
         session.GetMeta("epoch") is { } epoch && epoch == epochs?.Fingerprint;

@@ -29,6 +29,9 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     /// <summary>The mark of the last commit that was tried, whatever became of it.</summary>
     private string? _tried;
 
+    /// <summary>Is removed before anything is written to another server.</summary>
+    public PostgresRunMark? RunMark { get; init; }
+
     public override void Commit()
     {
         EnsureBegun(); // A reconnect looks for the mark before this one.
@@ -48,7 +51,10 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
 
         command.CommandText = "SELECT value FROM meta WHERE key = 'commit'";
         var found = (string?)command.ExecuteScalar();
-        _committed = found == _committed || found == _tried ? found : throw new StoreException(
+        var isComplete = found == _committed || found == _tried;
+        command.CommandText = PostgresRunMark.Query;
+        RunMark?.KeepOnlyFor(isComplete ? command.ExecuteScalar() : null);
+        _committed = isComplete ? found : throw new StoreException(
             StoreFault.Io,
             $"'{_name}' is not as this node left it: it lost commits, as in a failover or a "
             + "restore, or another node used it. Restart the node: peers bring the entries back.");
