@@ -10,12 +10,16 @@ namespace Gossip.Actors.Storage;
 internal sealed record FileIdentity(string Device, string Inode, string Machine)
 {
     private const string MachineFile = "/etc/machine-id";
+    private const string BootFile = "/proc/sys/kernel/random/boot_id";
+
+    /// <summary>Differs after each start of the operating system; empty when unknown.</summary>
+    public static string Boot => ReadId(BootFile);
 
     /// <summary>Reads a file's identity. Unknown parts are empty.</summary>
     public static FileIdentity Of(string path)
     {
         var (device, inode, _, _) = Stat(path);
-        return new(device, inode, ReadMachine());
+        return new(device, inode, ReadId(MachineFile));
     }
 
     /// <summary>
@@ -46,11 +50,11 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     private static bool Differs(string now, string recorded) =>
         now.Length > 0 && recorded.Length > 0 && now != recorded;
 
-    private static string ReadMachine()
+    private static string ReadId(string file)
     {
         try
         {
-            return File.Exists(MachineFile) ? File.ReadAllText(MachineFile).Trim() : "";
+            return File.Exists(file) ? File.ReadAllText(file).Trim() : "";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -84,6 +84,23 @@ public sealed class RemovedFileTests : SqliteTestBase
     }
 
     [UnixFact]
+    public async Task A_database_may_shrink_after_a_crash_that_followed_its_compaction()
+    {
+        await FillAsync(1);
+        Edit("CREATE TABLE filler AS SELECT zeroblob(1000000); DROP TABLE filler");
+        await using var killed = await OpenAsync();
+        await killed.CompactAsync(Go);
+        await using var store = await OpenAsync();
+        var length = new FileInfo(DbFile).Length;
+
+        await ExecuteAsync(store, "PRAGMA wal_checkpoint(TRUNCATE)");
+        await store.CommitAsync(Log.Append(2, 2, 1L << 50), 1, Go);
+
+        Assert.InRange(new FileInfo(DbFile).Length, 1, length - 1);
+        Assert.Null(store.Fault);
+    }
+
+    [UnixFact]
     public async Task A_node_needs_its_key_its_lock_and_the_files_of_its_actors()
     {
         await using var cluster = new Cluster();

@@ -29,6 +29,23 @@ public sealed class SqliteMovedTests : SqliteTestBase
         await killed.DisposeAsync();
     }
 
+    /// <summary>A snapshot of the disk of a running node looks the same.</summary>
+    [Fact]
+    public async Task A_reboot_begins_a_new_incarnation_only_if_the_store_was_open()
+    {
+        const string Reboot = "UPDATE meta SET value = 'earlier' WHERE key = 'boot'";
+        await FillAsync(2);
+        await using (var closed = await OpenAsync())
+        {
+            await ExecuteAsync(closed, Reboot);
+        }
+
+        await using var killed = await OpenAsync();
+        Assert.Null(killed.MovedReason);
+        await ExecuteAsync(killed, Reboot);
+        await ExpectMovedAsync("snapshot");
+    }
+
     [Fact]
     public async Task A_crash_between_store_and_epoch_file_at_opening_keeps_the_incarnation()
     {

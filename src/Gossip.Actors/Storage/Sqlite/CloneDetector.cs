@@ -14,8 +14,9 @@ namespace Gossip.Actors.Storage;
 /// before both know it. Once the store is closed the epoch file is sealed with the time at which
 /// the system last changed the store's file: restoring an old directory, however exactly, changes
 /// it after that. While the store is open it holds the same time of the epoch file. Where the
-/// system reports no such times, every opening counts as a restore. A snapshot of a disk or a
-/// virtual machine is not detected, because it restores these times too.
+/// system reports no such times, every opening counts as a restore. A snapshot of a disk restores
+/// these times too. One that was taken while the node ran looks like a loss of power, so both count
+/// as a restore. Other snapshots, and a rollback without a reboot, are not detected.
 /// </remarks>
 internal sealed class CloneDetector(SqlSession session, string file)
 {
@@ -61,6 +62,7 @@ internal sealed class CloneDetector(SqlSession session, string file)
             session.SetMeta("device", identity.Device);
             session.SetMeta("inode", identity.Inode);
             session.SetMeta("machine", identity.Machine);
+            session.SetMeta("boot", FileIdentity.Boot);
         });
         _epochs.Write(epoch);
         session.SetMeta("epoch_file", _epochs.Fingerprint);
@@ -148,7 +150,10 @@ internal sealed class CloneDetector(SqlSession session, string file)
     private string? WhyChangedSinceCrash(bool isEpochWritten) =>
         isEpochWritten && Get("epoch_file") is { } written && written != _epochs.Fingerprint
             ? "a copy that was taken while the node ran was put back"
-            : null;
+        : Get("boot") is { } boot && boot != FileIdentity.Boot
+            ? "the machine stopped while the node ran, and a loss of power cannot be told apart "
+                + "from a restored snapshot of the disk"
+        : null;
 
     private string? Get(string key) => session.GetMeta(key);
 }

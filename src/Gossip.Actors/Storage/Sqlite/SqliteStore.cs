@@ -55,7 +55,12 @@ public sealed class SqliteStore : SqlStore
             session.Files.Recover(watch);
             var detector = new CloneDetector(session, file);
             var moved = detector.Enter(found);
-            watch.Add(file, FileRole.Database);
+
+            // After a crash that followed a compaction, the next checkpoint shrinks the file.
+            var bytes = session.Scalar(
+                "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size");
+            var mayShrink = FileIdentity.Find(file)?.Length > (long)bytes!;
+            watch.Add(file, mayShrink ? FileRole.Open : FileRole.Database);
             watch.Add(file + "-wal", FileRole.Open);
             watch.Add(file + "-shm");
             watch.Add(detector.EpochPath);
