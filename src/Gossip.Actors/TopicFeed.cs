@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
@@ -8,7 +9,8 @@ namespace Gossip.Actors;
 /// Sends an ordinary actor each <see cref="DeliveredEntry"/> of a topic, in this node's order of
 /// delivery. The next one follows when the actor has answered with <see cref="Ack"/>, so its
 /// mailbox holds one entry, however far it is behind. The actor stores its own position, like its
-/// state. The feed ends with the actor, and the node.
+/// state. The feed ends with the actor, and the node. It logs an error and ends if the node refuses
+/// the position, as after a restore; watch the feed to notice that.
 /// </summary>
 public sealed class TopicFeed : ReceiveActor
 {
@@ -24,7 +26,7 @@ public sealed class TopicFeed : ReceiveActor
         Receive<DeliveredEntry>(entry => _reader.Tell(entry, Self));
         Receive<Ack>(_ => Next());
         Receive<Ended>(_ => Context.Stop(Self));
-        Receive<Status.Failure>(failure => throw failure.Cause);
+        Receive<Status.Failure>(Fail);
         Receive<Terminated>(_ => Context.Stop(Self));
     }
 
@@ -56,9 +58,22 @@ public sealed class TopicFeed : ReceiveActor
         _stop.Dispose();
     }
 
-    /// <summary>Ends the feed when its topic or store is missing; watchers see that.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() =>
-        new OneForOneStrategy(_ => Directive.Stop);
+    /// <summary>Ends the feed where a restart would fail again, at once and without end.</summary>
+    private void Fail(Status.Failure failure)
+    {
+        switch (failure.Cause)
+        {
+            case GossipException { Code: "position-ahead" } refusal:
+                Context.GetLogger().Error("The feed has ended: {0}", refusal.Message);
+                break;
+            case GossipException { Code: "stopped" }:
+                break;
+            default:
+                throw failure.Cause;
+        }
+
+        Context.Stop(Self);
+    }
 
     private void Next() => NextAsync().PipeTo(Self);
 

@@ -10,9 +10,6 @@ public static class KeyFile
 {
     public const string Name = "node.key";
 
-    /// <summary>An empty file that marks a key with which no node has run yet.</summary>
-    private const string UnusedMark = Name + ".unused";
-
     /// <summary>
     /// Most bytes that are read. A PEM of P-256 has about 250, an encrypted one 400.
     /// </summary>
@@ -28,32 +25,17 @@ public static class KeyFile
     /// <exception cref="GossipException">
     /// As above, and key-locked, key-plain, key-passphrase-wrong, passphrase-invalid.
     /// </exception>
-    public static P256Signer LoadOrCreate(string directory, Passphrase? passphrase) =>
-        LoadOrCreate(directory, Name, passphrase);
-
-    /// <summary>
-    /// As above, for a node that starts later. A new key is marked as unused. A node that finds any
-    /// other key and no store assumes that the store was lost, and begins at high positions.
-    /// </summary>
-    /// <exception cref="GossipException">As above.</exception>
-    public static P256Signer Prepare(string directory, Passphrase? passphrase)
+    public static P256Signer LoadOrCreate(string directory, Passphrase? passphrase)
     {
         var isNew = !File.Exists(Path.Combine(directory, Name));
         var keys = LoadOrCreate(directory, Name, passphrase);
         if (isNew)
         {
-            MarkUnused(directory);
+            UnusedKeyMark.Write(directory, keys.Self);
         }
 
         return keys;
     }
-
-    /// <summary>Whether the directory has a key that a node may have run with.</summary>
-    internal static bool IsUsed(string directory) => File.Exists(Path.Combine(directory, Name))
-        && !File.Exists(Path.Combine(directory, UnusedMark));
-
-    internal static void MarkUsed(string directory) =>
-        File.Delete(Path.Combine(directory, UnusedMark));
 
     internal static P256Signer LoadOrCreate(string directory, string name, Passphrase? passphrase)
     {
@@ -75,18 +57,6 @@ public static class KeyFile
 
         // A copy, because a warning about the old file does not apply to the new one.
         return Save(path, new(loaded.CopyKey()), to, replaces: true);
-    }
-
-    private static void MarkUnused(string directory)
-    {
-        try
-        {
-            PrivateFile.Write(Path.Combine(directory, UnusedMark), "", replaces: true);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Without the mark the first start only skips positions needlessly.
-        }
     }
 
     internal static P256Signer Load(string path, Passphrase? passphrase)

@@ -89,21 +89,21 @@ internal sealed class NodeResources : IAsyncDisposable
             && (directory is null || !File.Exists(Path.Combine(directory.Path, KeyFile.Name)));
         var hasLostKey = hasNewKey && directory is not null
             && File.Exists(Path.Combine(directory.Path, SqliteStore.FileName));
-        var hasRunBefore = directory is not null && parts.Signer is null
-            && KeyFile.IsUsed(directory.Path);
         IEntryStore? store = null;
         try
         {
             var own = parts.Signer as P256Signer
                 ?? (directory is null
                     ? P256Signer.Generate()
-                    : KeyFile.Prepare(directory.Path, PassphraseOf(options, parts)));
+                    : KeyFile.LoadOrCreate(directory.Path, PassphraseOf(options, parts)));
+            var hasRunBefore = directory is not null && parts.Signer is null && !hasNewKey
+                && !UnusedKeyMark.Applies(directory.Path, own.Self);
             store = parts.Store
                 ?? await OpenStoreAsync(directory?.Path, options.Database, hasRunBefore, stop)
                     .ConfigureAwait(false);
             if (directory is not null)
             {
-                KeyFile.MarkUsed(directory.Path);
+                UnusedKeyMark.Remove(directory.Path);
             }
 
             var transport = parts.Transport

@@ -21,7 +21,7 @@ internal static class NodeKey
             : null;
 
     public static OpenedKey FindOrCreate(string directory, Passphrase? passphrase) =>
-        Try(() => KeyFile.Prepare(directory, passphrase));
+        Try(() => KeyFile.LoadOrCreate(directory, passphrase));
 
     /// <summary>Re-encrypts the key with another passphrase; null: not encrypted.</summary>
     public static OpenedKey Rewrite(string directory, Passphrase? from, Passphrase? to) =>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
@@ -40,6 +41,10 @@ public sealed class LostPositionTests : SqliteTestBase
             await RefusedAsync(() => node.ReadAsync(later, lostInLater, 9, Go));
             await RefusedAsync(() => billing.AcknowledgeAsync(lost, Go));
             Assert.Equal(3, await billing.LagAsync(Go));
+#pragma warning disable CS0618 // Programs for earlier releases read it.
+            await Cluster.UntilAsync(
+                () => Task.FromResult(billing.Lag == 3), () => $"{billing.Lag}");
+#pragma warning restore CS0618
             Assert.Equal(4, (await Cluster.StatusAsync(node)).Delivered);
 
             // A stream that resumes inside an entry reads after the position before it.
@@ -58,7 +63,7 @@ public sealed class LostPositionTests : SqliteTestBase
     public async Task A_key_whose_store_is_lost_skips_positions_and_an_unused_key_does_not()
     {
         await using var cluster = new Cluster();
-        KeyFile.Prepare(cluster.DirectoryOf("a"), null).Dispose();
+        KeyFile.LoadOrCreate(cluster.DirectoryOf("a")).Dispose();
         var node = await cluster.StartAsync("a", null);
         Assert.Equal(1, await PublishAsync(node, Cluster.Topic, 1));
         await cluster.StopAsync(node);
@@ -70,6 +75,48 @@ public sealed class LostPositionTests : SqliteTestBase
 
         await RefusedAsync(() => node.ReadAsync(Cluster.Topic, 1, 9, Go));
         Assert.Equal(["0", "1"], await Cluster.ReadAllAsync(node));
+    }
+
+    [Fact]
+    public async Task A_feed_ends_when_its_position_is_refused_or_its_node_stops()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        var system = ActorSystem.Create("application", "akka.loglevel = OFF");
+        try
+        {
+            var reader = system.ActorOf(Props.Empty);
+            var waiting = TopicFeed.Attach(system, node, Cluster.Topic, reader, after: 0);
+            var refused = TopicFeed.Attach(system, node, Cluster.Topic, reader, after: 7);
+
+            Assert.True(await refused.WatchAsync().WaitAsync(TimeSpan.FromMinutes(1)));
+            await cluster.StopAsync(node);
+            Assert.True(await waiting.WatchAsync().WaitAsync(TimeSpan.FromMinutes(1)));
+        }
+        finally
+        {
+            await system.Terminate();
+        }
+    }
+
+    [UnixTheory]
+    [InlineData(KeyFile.Name)]
+    [InlineData(KeyFile.Name, UnusedKeyMark.Name)]
+    public async Task A_key_from_elsewhere_skips_positions_despite_the_mark_of_an_unused_key(
+        params string[] copied)
+    {
+        await using var cluster = new Cluster();
+        KeyFile.LoadOrCreate(Directory).Dispose();
+        KeyFile.LoadOrCreate(cluster.DirectoryOf("a")).Dispose();
+        foreach (var name in copied)
+        {
+            File.Copy(InDirectory(name), Path.Combine(cluster.DirectoryOf("a"), name), true);
+        }
+
+        var node = await cluster.StartAsync("a", null);
+        await PublishAsync(node, Cluster.Topic, 2);
+
+        await RefusedAsync(() => node.ReadAsync(Cluster.Topic, 1, 9, Go));
     }
 
     [Fact]

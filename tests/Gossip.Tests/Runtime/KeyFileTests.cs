@@ -41,7 +41,8 @@ public sealed class KeyFileTests : IDisposable
         KeyFile.LoadOrCreate(_directory).Dispose();
 
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(KeyPath));
-        Assert.Equal([KeyPath], Directory.GetFileSystemEntries(_directory));
+        Assert.Equal(
+            [KeyPath, KeyPath + ".unused"], Directory.GetFileSystemEntries(_directory).Order());
         Assert.StartsWith(
             "-----BEGIN PRIVATE KEY-----", File.ReadAllText(KeyPath), StringComparison.Ordinal);
     }
@@ -54,7 +55,8 @@ public sealed class KeyFileTests : IDisposable
 
         KeyFile.LoadOrCreate(_directory).Dispose();
 
-        Assert.Equal([KeyPath], Directory.GetFileSystemEntries(_directory));
+        Assert.Equal(
+            [KeyPath, KeyPath + ".unused"], Directory.GetFileSystemEntries(_directory).Order());
     }
 
     [UnixTheory]

@@ -60,7 +60,8 @@ public sealed class PassphraseTests : IDisposable
 
         using var plain = KeyFile.LoadOrCreate(_folder);
         Assert.Equal(did, plain.Self);
-        Assert.Equal([KeyPath], Directory.GetFileSystemEntries(_folder));
+        Assert.Equal(
+            [KeyPath, KeyPath + ".unused"], Directory.GetFileSystemEntries(_folder).Order());
         if (!OperatingSystem.IsWindows())
         {
             Assert.Equal(

@@ -6,8 +6,9 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal static class StoreLoss
 {
-    /// <summary>The reason for an empty store in a data directory that was used before.</summary>
-    public const string IsEmpty = "it is empty, although this node has run before";
+    /// <summary>The reason for an empty store of a node that may have run before.</summary>
+    public const string IsEmpty = "it is empty although the node's key is not new, which is "
+        + "expected at the first start with a key that was created elsewhere";
 
     /// <summary>Ends the own logs and skips positions. Call it in a transaction.</summary>
     public static void Assume(SqlSession session)
