@@ -22,6 +22,7 @@ jobs:
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
           && '[".ci/run"]'
           || '[".ci/run", ".ci/extended kills", ".ci/extended gates", ".ci/extended power-cuts seeds",
+          ".ci/extended agreement",
           ".ci/extended sieges budgets", ".ci/extended first-release oldest newest"]') }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.command == '.ci/run' && 40 || 360 }}

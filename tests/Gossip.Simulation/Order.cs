@@ -26,7 +26,7 @@ internal sealed class Order(SimulatedNode node, Watch watch)
             var (at, entry) = delivered;
             // A closure takes entries out of the order, and their positions with them.
             Broken.Unless(
-                at == line.Position + 1 || IsAnyClosed(topic),
+                at == line.Position + 1 || line.IsTrimmed || IsAnyClosed(topic),
                 $"node {node.Number}: position {at} follows {line.Position}");
             line.Position = at;
             Check(topic, line, entry, delivered.IsLate);
@@ -43,8 +43,10 @@ internal sealed class Order(SimulatedNode node, Watch watch)
         if (isLate)
         {
             Broken.Unless(
-                seq < head && WereLost(topic, log, seq, seq),
+                (seq < head && WereLost(topic, log, seq, seq))
+                    || watch.WasRevoked(node.Number, topic, entry.Dot),
                 $"node {node.Number}: {entry.Dot} is late after #{head}");
+            line.Heads[log] = Math.Max(head, seq);
             return;
         }
 
@@ -60,6 +62,7 @@ internal sealed class Order(SimulatedNode node, Watch watch)
                     dependency.Seq)
                     || IsClosed(topic, dependency.Log, dependency.Seq)
                     || watch.HoldsAnother(node.Number, topic, dependency)
+                    || watch.WasRevoked(node.Number, topic, new(dependency.Log, dependency.Seq))
                     || IsTakenAway(topic, dependency),
                 $"node {node.Number}: {entry.Dot} before {dependency.Log}#{dependency.Seq}");
         }
@@ -93,6 +96,13 @@ internal sealed class Order(SimulatedNode node, Watch watch)
         if (!_topics.TryGetValue(topic, out var line))
         {
             _topics[topic] = line = new();
+
+            // A restored store may begin with a past that it has delivered and trimmed already.
+            foreach (var log in node.Load(node.Topics.Single(t => t.Id == topic)).Logs)
+            {
+                line.Heads[log.Log] = log.FloorMax - 1;
+                line.IsTrimmed |= log.FloorMax > 1;
+            }
         }
 
         return line;
@@ -101,6 +111,8 @@ internal sealed class Order(SimulatedNode node, Watch watch)
     private sealed class Line
     {
         public long Position { get; set; }
+
+        public bool IsTrimmed { get; set; }
 
         public List<Entry> Entries { get; } = [];
 

@@ -60,9 +60,11 @@ public sealed partial class Watch
             Close(node, commit.Topic, record);
         }
 
-        foreach (var record in commit.Logs.Where(l => !l.Lost.IsEmpty || l.Floor > 1))
+        foreach (var record in commit.Logs
+            .Where(l => !l.Lost.IsEmpty || l.Floor > 1 || l.PolicyEnd < long.MaxValue))
         {
             var disk = DiskOf(node, commit.Topic, record.Log);
+            disk.PolicyEndMin = Math.Min(disk.PolicyEndMin, record.PolicyEnd);
             disk.EverLost = disk.EverLost.Union(record.Lost);
             disk.FloorMax = Math.Max(disk.FloorMax, record.Floor);
         }
@@ -70,6 +72,15 @@ public sealed partial class Watch
         foreach (var entry in commit.Entries)
         {
             Commit(node, commit.Topic, entry);
+        }
+
+        foreach (var entry in commit.Policies)
+        {
+            DiskOf(node, commit.Topic, entry.Header.Log).Policies.Add(entry.Id);
+            if (entry.Header.Log.Author.Equals(cluster[node].Did))
+            {
+                _authored.Add(entry.Id);
+            }
         }
     }
 
@@ -213,7 +224,8 @@ public sealed partial class Watch
         {
             var isHeld = node.Topics.Any(t => _disks.TryGetValue(
                     (node.Number, t.Id, receipt.Dot.Log), out var disk)
-                && disk.Holds(receipt.Dot, receipt.Entry));
+                && (disk.Holds(receipt.Dot, receipt.Entry)
+                    || disk.Policies.Contains(receipt.Entry)));
             Broken.Unless(
                 isHeld, $"node {node.Number} acknowledged what is not committed");
             Acknowledged[receipt.Entry] = (receipt.Dot, node.Number);

@@ -37,7 +37,7 @@ public sealed partial class Watch(Cluster cluster)
             case Signal.Received(var link, var from, var message, _):
                 var sender = node.EndOf(link)?.Other.Node;
                 Broken.Unless(
-                    sender is null || sender.Did.Equals(from),
+                    node.EndOf(link)?.Other.Did.Equals(from) is not false,
                     $"node {node.Number}: {link} speaks for another");
                 if (sender is not null)
                 {
@@ -100,6 +100,15 @@ public sealed partial class Watch(Cluster cluster)
         DiskOf(node, topic, dependency.Log).IdAt(dependency.Seq) is { } id
         && id.Hash.Prefix != dependency.IdPrefix;
 
+    /// <summary>The node's present disk has committed the entry; it may be trimmed now.</summary>
+    internal bool HasHeld(int node, Entry entry) =>
+        DiskOf(node, entry.SignedHeader.Topic, entry.Header.Log) is var disk
+        && (disk.Holds(entry.Dot, entry.Id) || disk.Policies.Contains(entry.Id));
+
+    /// <summary>The policy has revoked the slot here, even if that has become void since.</summary>
+    internal bool WasRevoked(int node, TopicId topic, Dot dot) =>
+        DiskOf(node, topic, dot.Log).PolicyEndMin <= dot.Seq;
+
     /// <summary>Nobody could serve it when this node went on.</summary>
     internal bool WasLost(int node, TopicId topic, Dot dot) =>
         DiskOf(node, topic, dot.Log).EverLost.Contains(dot.Seq);
@@ -156,7 +165,12 @@ public sealed partial class Watch(Cluster cluster)
     {
         foreach (var entry in entries)
         {
-            if (DiskOf(node.Number, topic, entry.Header.Log).IdAt(entry.Header.Seq) != entry.Id)
+            var disk = DiskOf(node.Number, topic, entry.Header.Log);
+
+            // Policy past the end of its log has no slot here: it is relayed as announcements are.
+            var isRelayed = (entry.Header.IsPolicy || entry.Header.Statement is not null)
+                && _authored.Contains(entry.Id);
+            if (!disk.Holds(entry.Dot, entry.Id) && !disk.Policies.Contains(entry.Id) && !isRelayed)
             {
                 throw new BrokenException(
                     $"node {node.Number} sent {entry.Dot} before its commit");
@@ -212,6 +226,12 @@ public sealed partial class Watch(Cluster cluster)
         private LogDigest? _told;
 
         public IntervalSet Slots { get; private set; } = IntervalSet.Empty;
+
+        /// <summary>Policy entries and key rotations: they are kept even without a slot.</summary>
+        public HashSet<EntryId> Policies { get; } = [];
+
+        /// <summary>The lowest end that the policy ever gave it; an end can rise again.</summary>
+        public long PolicyEndMin { get; set; } = long.MaxValue;
 
         public IntervalSet EverLost { get; set; } = IntervalSet.Empty;
 

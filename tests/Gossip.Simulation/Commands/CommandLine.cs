@@ -18,6 +18,9 @@ public static class CommandLine
             {
                 { IsWorker: true } => Worker.Serve(options, Console.In, output),
                 { File: { } file } => Play(file, output),
+                { Shrink: { } seed, Scenario: Agreement.Name } => AgreementShrinking.Run(
+                    options with { First = seed, Last = seed }, output),
+                { ShrinksFailures: true } => AgreementShrinking.Run(options, output),
                 { Shrink: { } seed } => Shrink(options, seed, output, errors),
                 { IsKept: true } => Kept(output, errors),
                 { IsGates: true } => await GateTable.RunAsync(
@@ -44,10 +47,18 @@ public static class CommandLine
 
     private static int Play(string file, TextWriter output)
     {
+        var script = Script.Parse(File.ReadAllLines(file));
+        if (script.Lines.FirstOrDefault() == AgreementSettings.FirstLine)
+        {
+            var broken = Scenario.FailureOf(() => Agreement.Play(script, Mutation.None));
+            output.WriteLine(broken ?? "all held");
+            return broken is null ? 0 : 1;
+        }
+
         var stage = new Stage(Mutation.None);
         var failure = Scenario.FailureOf(() =>
         {
-            foreach (var line in Script.Parse(File.ReadAllLines(file)).Lines)
+            foreach (var line in script.Lines)
             {
                 stage.Do(line);
             }

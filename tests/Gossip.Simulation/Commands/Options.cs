@@ -8,16 +8,19 @@ public sealed record Options
     public const string Usage = """
         usage: Gossip.Simulation
                  [--scenario faults|lossy|links|line|fork|stale|two-faced|stale-restore|policy|
-                             disseminate]
+                             agreement|disseminate]
                  [--nodes N] [--seeds A..B] [--processes P] [--twice] [--trace] [--json]
                  [--mutation possession-before-commit|clock-from-peer|arrival-closure|reused-number]
                Gossip.Simulation --shrink SEED [--scenario S] [--nodes N] [--mutation M]
+               Gossip.Simulation --shrink-failures [--nodes N] [--seeds A..B]
                Gossip.Simulation --file SCRIPT
                Gossip.Simulation --kept
                Gossip.Simulation --gates [--nodes N] [--seeds A..B] [--json]
           --twice       plays each seed twice and compares the traces
           --mutation    puts a bug in, and looks for the first seed that finds it
           --shrink      leaves of a failing schedule what it takes to fail; prints a script
+          --shrink-failures
+                        plays seeds of agreement, and shrinks the first that break each rule
           --file        plays a script
           --kept        plays every seed that ever failed
           --gates       prints how entries spread in networks of up to N nodes, with the bounds
@@ -41,6 +44,8 @@ public sealed record Options
     public string? Mutation { get; init; }
 
     public int? Shrink { get; init; }
+
+    public bool ShrinksFailures { get; init; }
 
     public string? File { get; init; }
 
@@ -82,6 +87,7 @@ public sealed record Options
         "--trace" => (this with { IsTraced = true }, true),
         "--twice" => (this with { IsTwice = true }, true),
         "--kept" => (this with { IsKept = true }, true),
+        "--shrink-failures" => (this with { ShrinksFailures = true }, true),
         "--gates" => (
             this with
             {

@@ -58,6 +58,17 @@ public sealed class SimulatedDisk(Cluster cluster, int node)
     /// <summary>The newest generation of a topic's machine that loaded.</summary>
     public long GenerationOf(TopicId topic) => _generations.GetValueOrDefault(topic);
 
+    /// <summary>Adds a topic; with its first commit where this node founds it.</summary>
+    public void Join(TopicRef topic, TopicCommit? first)
+    {
+        Store.JoinAsync(topic, first, default).GetAwaiter().GetResult();
+        if (first is not null)
+        {
+            _committed.Add(first);
+            Sync();
+        }
+    }
+
     /// <summary>Answers when it is durable, or why it is not.</summary>
     public void Persist(TopicCommit commit, long generation, Action<StoreException?> answer)
     {

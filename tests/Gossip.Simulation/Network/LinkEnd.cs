@@ -12,6 +12,9 @@ public sealed class LinkEnd(SimulatedNode node, Link link)
     /// <summary>The same process that opened it.</summary>
     public long Generation { get; } = node.Generation;
 
+    /// <summary>The key that its process had; a later process may have a rotated one.</summary>
+    public Did Did { get; } = node.Did;
+
     public LinkEnd Other { get; private set; } = null!;
 
     /// <summary>What this end says to the other.</summary>

@@ -14,6 +14,9 @@ public sealed class NodeRecord
 
     public Dictionary<CallId, ImmutableArray<Receipt>> Receipts { get; } = [];
 
+    /// <summary>Changes of policy: one that writes two entries is acknowledged for each.</summary>
+    public HashSet<CallId> PolicyCalls { get; } = [];
+
     /// <summary>Publishes that were told that they failed; some may be durable yet.</summary>
     public HashSet<CallId> Failed { get; } = [];
 
@@ -22,6 +25,11 @@ public sealed class NodeRecord
     public Dictionary<TopicId, StatusView.Topic> Topics { get; } = [];
 
     public Dictionary<TopicId, StatusView.Delivery> Deliveries { get; } = [];
+
+    public Dictionary<TopicId, PolicyView> Policies { get; } = [];
+
+    /// <summary>The error code of each call that was declined.</summary>
+    public Dictionary<CallId, string> Declined { get; } = [];
 
     /// <summary>Where logs are closed, as the store knows.</summary>
     public Dictionary<(TopicId Topic, LogId Log), long> Closed { get; } = [];
@@ -70,8 +78,17 @@ public sealed class NodeRecord
     {
         switch (effect)
         {
+            case Effect.Acknowledge(var call, var receipts) when PolicyCalls.Contains(call):
+                Receipts[call] = Receipts.GetValueOrDefault(call, []).AddRange(receipts);
+                break;
             case Effect.Acknowledge(var call, var receipts) when call != CallId.None:
                 Receipts.Add(call, receipts);
+                break;
+            case Effect.Decline(var call, var code, _):
+                Declined[call] = code;
+                break;
+            case Effect.Show(StatusView.Policy(var topic, var policy)):
+                Policies[topic] = policy;
                 break;
             case Effect.SyncDone(var call, var results):
                 Syncs.Add(call, results);

@@ -115,9 +115,15 @@ public sealed partial class SimulatedNode
                     serve.Link,
                     await PullPageReader.ReadAsync(store, serve, Options.Sizes, default)));
                 break;
-            case Effect.LookUpHeaders or Effect.LoadHeaders or Effect.MeasureStorage
-                or Effect.LookUpErasures or Effect.LoadErasures or Effect.ReadErasurePage
-                or Effect.LookUpPublishKey:
+            case Effect.MeasureStorage:
+                Read(inbox, async store => await Holds.ApplyAsync(
+                    (Signal.StorageMeasured)(await StoreEffects.PerformAsync(
+                        store, effect, default))!,
+                    store,
+                    default));
+                break;
+            case Effect.LookUpHeaders or Effect.LoadHeaders or Effect.LookUpPublishKey
+                or Effect.LookUpErasures or Effect.LoadErasures or Effect.ReadErasurePage:
                 Read(inbox, store => StoreEffects.PerformAsync(store, effect, default));
                 break;
             case Effect.FollowClock:
@@ -161,6 +167,7 @@ public sealed partial class SimulatedNode
 
     private void Persist(Inbox inbox, TopicCommit commit)
     {
+        Done(Holds.NoteAsync(commit, Disk.Store, default));
         Disk.Persist(commit, inbox.Generation, fault =>
         {
             if (fault is null)

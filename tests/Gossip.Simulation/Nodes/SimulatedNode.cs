@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Simulation;
 
@@ -10,11 +11,11 @@ namespace Gossip.Simulation;
 public sealed partial class SimulatedNode
 {
     private readonly Cluster _cluster;
-    private readonly ISigner _signer;
     private readonly Inboxes _inboxes;
     private readonly Dictionary<Link, LinkEnd> _links = [];
     private readonly Queue<ulong> _incarnations = [];
     private readonly SortedDictionary<long, TopicId> _publishing = [];
+    private ISigner _signer;
     private LocalNode? _self;
     private long _linksGiven;
     private long _calls;
@@ -40,6 +41,9 @@ public sealed partial class SimulatedNode
     public WallClock Clock { get; }
 
     public NodeRecord Record { get; } = new();
+
+    /// <summary>What entities have released to retention since this process started.</summary>
+    internal RetentionHolds Holds { get; private set; } = new();
 
     /// <summary>Counts the processes that this node has been.</summary>
     public long Generation { get; private set; }
@@ -81,7 +85,7 @@ public sealed partial class SimulatedNode
         _self = new(Did, _cluster.Draw.Number(), Options.Network, Address);
         _uncertain.Clear();
         _backoffs.Clear();
-        _restrictions = null;
+        (_restrictions, Holds) = (null, new());
         Clock.Skew();
         _cluster.Watch.Began(this);
         foreach (var id in Fixtures.Where(id => id is not MachineId.Topic))
@@ -147,7 +151,7 @@ public sealed partial class SimulatedNode
     /// <summary>A topic with an owner; with its first entry where this node makes it.</summary>
     public void Join(TopicRef topic, TopicCommit? first)
     {
-        Done(Disk.Store.JoinAsync(topic, first, default));
+        Disk.Join(topic, first);
         if (IsUp)
         {
             Carry(topic);
@@ -163,11 +167,25 @@ public sealed partial class SimulatedNode
         Publish(TopicId.OfPublic(new(topic)), key, payloads);
 
     /// <summary>Asks for a change of a topic's policy.</summary>
-    public void Govern(TopicRef topic, PolicyCommand wish) =>
-        Tell(new Signal.Govern(topic.Id, new(++_calls), wish));
+    public CallId Govern(TopicRef topic, PolicyCommand wish) => Call(call =>
+    {
+        Record.PolicyCalls.Add(call);
+        return new Signal.Govern(topic.Id, call, wish);
+    });
 
-    public void Erase(Entry entry) =>
-        Tell(new Signal.Erase(entry.SignedHeader.Topic, new(++_calls), entry.Dot, entry.Id));
+    public CallId Erase(Entry entry) =>
+        Call(call => new Signal.Erase(entry.SignedHeader.Topic, call, entry.Dot, entry.Id));
+
+    /// <summary>Gives up the missing entries of a log, up to this slot.</summary>
+    public CallId Skip(TopicRef topic, Dot dot) =>
+        Call(call => new Signal.Skip(topic.Id, call, dot));
+
+    /// <summary>Ends this node's logs in a topic, and names the key that follows.</summary>
+    public CallId Rotate(TopicRef topic, ISigner successor) =>
+        Call(call => new Signal.Rotate(topic.Id, call, successor));
+
+    /// <summary>Replaces the key while the node is down, as a finished rotation does.</summary>
+    public void ReplaceKey(ISigner successor) => _signer = successor;
 
     public CallId Publish(TopicId id, PublishKey? key, params byte[][] payloads) =>
         Publish(id, key, Array.ConvertAll(payloads, bytes => new Payload(bytes)));
@@ -187,12 +205,7 @@ public sealed partial class SimulatedNode
         return call;
     }
 
-    public CallId Sync(Did? peer)
-    {
-        var call = new CallId(++_calls);
-        Tell(new Signal.SyncAsked(call, peer));
-        return call;
-    }
+    public CallId Sync(Did? peer) => Call(call => new Signal.SyncAsked(call, peer));
 
     public Link NextLink() => new(++_linksGiven);
 
@@ -229,6 +242,13 @@ public sealed partial class SimulatedNode
 
     /// <summary>The topics on its disk.</summary>
     public IEnumerable<TopicRef> Topics => Done(Disk.Store.TopicsAsync(default));
+
+    private CallId Call(Func<CallId, Signal> signal)
+    {
+        var call = new CallId(++_calls);
+        Tell(signal(call));
+        return call;
+    }
 
     private ulong DrawIncarnation() =>
         _incarnations.TryDequeue(out var fixedOne) ? fixedOne : _cluster.Draw.Number();

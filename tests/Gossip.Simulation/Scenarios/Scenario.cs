@@ -73,6 +73,7 @@ public abstract class Scenario
             ["stale"] = new Stale(),
             ["policy"] = new PolicyChanges(),
             ["entities"] = new EntityPartitions(),
+            ["agreement"] = new Agreement(),
             ["forgetting"] = new Forgetting(),
             ["two-faced"] = new TwoFaced(),
             ["stale-restore"] = new StaleRestore(),

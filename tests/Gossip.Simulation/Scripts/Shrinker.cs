@@ -16,6 +16,9 @@ public sealed partial class Shrinker(Mutation mutation, Action<string> progress,
     private int _tries;
     private string _rule = "";
 
+    /// <summary>Plays a script in other words than a <see cref="Stage"/> understands.</summary>
+    public Action<Script>? Play { get; init; }
+
     /// <summary>Null when the script does not fail.</summary>
     public Shrunk? Shrink(Script script)
     {
@@ -29,7 +32,7 @@ public sealed partial class Shrinker(Mutation mutation, Action<string> progress,
         for (var before = -1; before != Size(script) && _tries < triesMax;)
         {
             before = Size(script);
-            script = WithoutNodes(script);
+            script = Play is null ? WithoutNodes(script) : script;
             script = WithoutFaults(script);
             script = WithoutActs(script);
             progress($"{script.Acts.Length} acts after {_tries} tries");
@@ -90,11 +93,11 @@ public sealed partial class Shrinker(Mutation mutation, Action<string> progress,
     private string? FailureOf(Script script)
     {
         _tries++;
-        return Scenario.FailureOf(() => script.Play(mutation));
+        return Scenario.FailureOf(() => (Play ?? (s => s.Play(mutation)))(script));
     }
 
     /// <summary>The words of a failure, without the numbers and names of this run.</summary>
-    private static string RuleOf(string failure) =>
+    public static string RuleOf(string failure) =>
         Names().Replace(failure.Split('\n', ':')[0], "_");
 
     [GeneratedRegex(@"\S*[0-9]\S*")]

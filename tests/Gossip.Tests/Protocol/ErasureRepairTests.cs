@@ -165,7 +165,7 @@ public sealed class ErasureRepairTests
         Entry[] secrets = [.. Enumerable.Range(0, count).Select(i => Publish($"secret {i}"))];
         Assert.True(_cluster.RunUntil(Patience, () => Away.Delivered(Topic).Count == count));
         Away.Crash();
-        Array.ForEach(secrets, Author.Erase);
+        Array.ForEach(secrets, secret => Author.Erase(secret));
         Entry last;
         do
         {
