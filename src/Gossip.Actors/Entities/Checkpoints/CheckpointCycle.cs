@@ -31,7 +31,8 @@ internal static class CheckpointCycle
         var mayWrite = checkpoints.Standing.Policy is { IsCheckpointer: true, IsBounded: true }
             && !isCutOff && !checkpoints.IsIncomplete;
         var repair = checkpoints.ToMerge ?? checkpoints.ToVouchFor;
-        var due = isOver && checkpoints.IsWorthwhile(period.Held)
+        var due = isOver
+            && (checkpoints.IsWorthwhile(period.Held) || checkpoints.CoversNewCut(period.Held))
             ? period.Held.Union(repair ?? Frontier.Empty)
             : repair;
         return (released, mayWrite ? due : null);

@@ -105,6 +105,14 @@ internal sealed class CheckpointIndex
         && next.Logs.Keys.Any(log =>
             Segment.FloorAt(next.HeadOf(log)) > Segment.FloorAt(Current.Frontier.HeadOf(log)));
 
+    /// <summary>
+    /// Whether a checkpoint would add the end of a log that was cut. A node that deleted this log
+    /// under a withdrawn checkpoint is never delivered its events again, so it needs a new one.
+    /// </summary>
+    public bool CoversNewCut(Frontier next) => Standing.MayHaveWithdrawn && Standing.Cuts
+        .Select(cut => new SeenLog(cut.Key, cut.Value.Seq - 1))
+        .Any(last => next.Contains(last) && !Current.Frontier.Contains(last));
+
     public void BeginPeriod(long now, long position) => _progress.Period = new(
         now, position, Read.Union(Current.Frontier), Current.Frontier, Period.Checkpointed);
 
