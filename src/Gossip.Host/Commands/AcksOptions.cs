@@ -13,14 +13,15 @@ namespace Gossip.Host.Commands;
 internal sealed class AcksOptions
 {
     private readonly Option<int> _acks = Option<int>("--acks", "N",
-        "Wait until N peers hold it too, on their disks. Exit 1 with acks-missing when there are "
-        + "fewer: it stays published, and --json says who holds it.")
+        "Also wait until N peers have stored the messages. If fewer do so in time, the command "
+        + "exits with 1 (acks-missing), but the messages stay published.")
         .Check(count => count is < 1 or > Acks.PeersMax
             ? $"--acks: 1 to {Acks.PeersMax} peers."
             : null);
 
     private readonly Option<string?> _timeout = Option<string?>("--acks-timeout", "D",
-        "How long to wait for them: 500ms, 5s, 2m. Default: the node's.").Check(TimeoutRefusal);
+        "How long to wait for --acks, such as 500ms, 5s or 2m. Default: the node's "
+        + "times.acks-timeout.").Check(TimeoutRefusal);
 
     private readonly Option<string?> _key = Option<string?>("--key", "K",
         "Makes a retry at this node safe: with the same key and input, it writes nothing and "

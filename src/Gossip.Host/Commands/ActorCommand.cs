@@ -12,15 +12,19 @@ internal static class ActorCommand
     private const string Parked = "parked";
 
     public static Command Create() => new("actor",
-        "Topic actors: classes of yours that a node gives a topic's entries (see gossip member "
-        + $"--help, --actor).\n\n{ExitCode.Explanation}")
+        CommandHelp.Of(
+            "Lists and resumes the topic actors of a node.",
+            "To run a topic actor in a node, use --actor with gossip seed or gossip member.",
+            "gossip actor list"))
     {
         List(), Resume(),
     };
 
     private static Command List() => new Command("list",
-        "Lists the topic actors that the node runs; exit 1 when one is parked: it failed several "
-        + "times on one entry and waits for you.").Asks(async call =>
+        CommandHelp.Of(
+            "Lists the topic actors that the node runs.",
+            "Exits with 1 if an actor is parked: it has stopped and waits for an operator.",
+            "gossip actor list")).Asks(async call =>
         {
             var answer = await call.ShowAsync<ActorsShape>(
                 new(HttpMethod.Get, "/actors"), answer => Print(answer.Actors, call));
@@ -88,13 +92,15 @@ internal static class ActorCommand
 
     private static Command Resume()
     {
-        var topic = Argument("TOPIC", "Whose entries it is given.");
-        var name = Argument("NAME", "As gossip actor list shows it.");
+        var topic = Argument("TOPIC", "The topic that the actor reads.");
+        var name = Argument("NAME", "The actor's name, as gossip actor list shows it.");
         var skip = Flag("--skip",
             "Skip the message that failed, for this actor and permanently. An actor that handles "
             + "whole entries skips all messages of the entry; gossip actor list says how many. "
             + "If the actor is parked because of its snapshot, discard its saved state.");
-        return new Command("resume", "Lets a parked topic actor go on.")
+        return new Command("resume", CommandHelp.Of(
+            "Resumes a parked topic actor.",
+            "gossip actor resume orders Totals --skip"))
         {
             topic, name, skip,
         }.Asks<ActorShape>(

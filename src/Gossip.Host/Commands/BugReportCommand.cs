@@ -20,11 +20,13 @@ internal static class BugReportCommand
     public static Command Create()
     {
         var file = Option<FileInfo>(
-            "--out", "FILE", "Where to write it.", new FileInfo("gossip-bugreport.json"));
+            "--out", "FILE", "The file to write.", new FileInfo("gossip-bugreport.json"));
         return new Command("bugreport",
-            "Writes the state of a node into a file that you can attach to a report. It has no "
-            + "payloads, keys or tokens; topics, identities and addresses are replaced by names "
-            + $"such as topic-1. Read it before you send it.\n\n{ExitCode.Explanation}")
+            CommandHelp.Of(
+                "Writes a node's state to a file for a bug report.",
+                "The file contains no messages, keys or tokens. Topics, identities and addresses "
+                + "are replaced by names such as topic-1. Read it before you send it.",
+                "gossip bugreport --out report.json"))
         {
             file,
         }.Asks(async call =>

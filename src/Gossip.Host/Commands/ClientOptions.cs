@@ -20,19 +20,18 @@ internal sealed class ClientOptions
     private const string Default = "http://127.0.0.1:7780";
 
     private readonly Option<string?> _api = Option<string?>("--api", "URL",
-        "The node's API, http://host:port or https://host:port. "
-        + $"Default: {ApiVariable}, else {Default}.");
+        $"The URL of the node's HTTP API. Default: {ApiVariable}, or else {Default}.");
 
     private readonly Option<DirectoryInfo?> _data = Option<DirectoryInfo?>(
-        "--data", "DIR", "Speak to the node that runs on this data directory.");
+        "--data", "DIR", "Use the node that runs on this data directory.");
 
     private readonly Option<string?> _token = Option<string?>("--token-file", "FILE",
-        "Holds the token that the node asks for; only you may read it (0600). "
-        + $"Default: {TokenFileVariable}; or {TokenVariable} is the token itself.");
+        $"A file with the API token, readable only by you (0600). Default: {TokenFileVariable}. "
+        + $"Alternatively, set {TokenVariable} to the token.");
 
     private readonly Option<string?> _authority = Option<string?>("--ca", "FILE",
-        "The node's own certificate, or its issuer's, in PEM. "
-        + $"Default: {AuthorityVariable}, else those of the system.");
+        $"A PEM file with the node's certificate or its issuer. Default: {AuthorityVariable}, or "
+        + "else the system's certificates.");
 
     public void AddTo(Command command)
     {

@@ -7,7 +7,7 @@ internal static class CommandRun
 {
     public static readonly Option<bool> Json = new("--json")
     {
-        Description = "Results, errors and logs as JSON, one object a line.",
+        Description = "Print results, errors and logs as JSON, one object per line.",
         Recursive = true,
     };
 

@@ -42,12 +42,14 @@ internal static class CompletionsCommand
 
     public static Command Create()
     {
-        var shell = Inputs.Argument("SHELL", "bash, fish or zsh.");
+        var shell = Inputs.Argument("SHELL", "The shell.");
         shell.AcceptOnlyFromAmong([.. Scripts.Keys]);
         return new Command("completions",
-            "Prints a script by which your shell completes commands. For this session: "
-            + "source <(gossip completions bash). For all: add that line to ~/.bashrc or ~/.zshrc; "
-            + "fish: gossip completions fish > ~/.config/fish/completions/gossip.fish")
+            CommandHelp.Of(
+                "Prints a completion script for a shell.",
+                "For bash or zsh, add source <(gossip completions SHELL) to ~/.bashrc or ~/.zshrc. "
+                + "For fish, save the script as ~/.config/fish/completions/gossip.fish.",
+                "gossip completions bash"))
         {
             shell,
         }.Does((result, terminal, _) =>

@@ -18,8 +18,11 @@ internal static class ConfigCommand
         var file = new Argument<FileInfo>("FILE") { Description = "The configuration file." };
         var role = Role();
         return new Command("check",
-            "Says whether a configuration file is right, with every mistake at once, and which "
-            + $"settings a node would start with here.\n\n{ExitCode.Explanation}")
+            CommandHelp.Of(
+                "Validates a configuration file.",
+                "Reports all errors at once, and prints the settings that a node would start with "
+                + "on this machine.",
+                "gossip check node.conf"))
         {
             file, role,
         }.Does((result, terminal, _) => Task.FromResult(Report(
@@ -29,10 +32,14 @@ internal static class ConfigCommand
             $"{result.GetValue(file)}", true, terminal)));
     }
 
-    public static Command Create() => new("config", "Shows how a node is configured.")
+    public static Command Create() => new("config", CommandHelp.Of(
+        "Shows settings and their defaults.",
+        "gossip config show --config node.conf"))
     {
         CreateShow(),
-        new Command("reference", "Prints every setting with its default, range and reason.")
+        new Command("reference", CommandHelp.Of(
+            "Prints every setting with its default, range and purpose.",
+            "gossip config reference"))
             .Does((_, terminal, _) =>
             {
                 terminal.Print(ConfigurationLayers.Reference.TrimEnd());
@@ -43,11 +50,13 @@ internal static class ConfigCommand
     private static Command CreateShow()
     {
         var role = Role();
-        var origin = Flag("--origin", "Say where each value came from.");
+        var origin = Flag("--origin", "Show where each value comes from.");
         var flags = new NodeFlags(NodeRole.Seed);
         var command = new Command("show",
-            "Prints the settings that a node would start with, as a file that sets them.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Prints the settings that a node would start with.",
+                "The output is a valid configuration file.",
+                "gossip config show --config node.conf --origin"))
         {
             role, origin,
         };
@@ -87,7 +96,7 @@ internal static class ConfigCommand
     /// <summary>The option by which a command reads settings as <c>seed</c> or <c>member</c> would.
     /// </summary>
     internal static Option<string> Role() =>
-        Option("--role", "seed|member", "As which command would read it.", NodeRole.Seed.Name)
+        Option("--role", "seed|member", "The command whose defaults apply.", NodeRole.Seed.Name)
             .AcceptOnly([.. Roles.Select(r => r.Name)]);
 
     internal static NodeRole RoleOf(ParseResult result, Option<string> role) =>

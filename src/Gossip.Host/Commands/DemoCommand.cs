@@ -22,17 +22,22 @@ internal static class DemoCommand
 
     public static Command Create(TimeProvider time)
     {
-        var nodes = Option("--nodes", "N", $"How many nodes, 1 to {DemoSettings.NodesMax}.", 3)
+        var nodes = Option("--nodes", "N",
+            $"The number of nodes, from 1 to {DemoSettings.NodesMax}.", 3)
             .Check(count => count is < 1 or > DemoSettings.NodesMax
                 ? $"--nodes: 1 to {DemoSettings.NodesMax}."
                 : null);
         var input = Option<FileInfo?>("--input", "FILE",
-            "The text to publish, line by line. Default: a text that comes along.");
-        var keep = Option<DirectoryInfo?>("--keep", "DIR", "Keep the nodes' data there.");
+            "A file to publish line by line. Default: a built-in text.");
+        var keep = Option<DirectoryInfo?>("--keep", "DIR",
+            "Keep the nodes' data in this directory.");
         return new Command("demo",
-            "Runs nodes here, publishes a file through all of them, kills and restarts one, cuts "
-            + "all off and heals that, then compares roots and payloads. Exit 0 only when all is "
-            + $"equal, nothing lost, nothing twice.\n\n{ExitCode.Explanation}")
+            CommandHelp.Of(
+                "Runs several nodes through a crash and a partition.",
+                "Publishes a file through all nodes, kills and restarts one, and then cuts and "
+                + "restores all connections. Exits with 0 only if all nodes have the same "
+                + "messages, with none lost or duplicated.",
+                "gossip demo --nodes 5"))
         {
             nodes, input, keep,
         }.Does(async (result, terminal, stop) =>

@@ -17,19 +17,23 @@ internal static class DiagnoseCommand
     public static Command Create(TimeProvider time)
     {
         var entry = Option<string?>("--entry", "ENTRY", TraceCommand.EntryHelp);
-        var all = Flag("--all-missing", "Every entry that the node holds and the other lacks.");
+        var all = Flag("--all-missing",
+            "Diagnose every entry that this node has and the other one lacks.");
         var to = Option<string?>(
-            "--to", "DID", "The node that lacks it. Without it: the one that is asked.");
+            "--to", "DID", "The node that lacks the entry. Default: the node whose API is used.");
         var topic = Option<string?>("--topic", "TOPIC", TraceCommand.TopicHelp);
-        var wait = Option("--wait", "SECONDS", "Time in which the entry may still come.", 0)
+        var wait = Option("--wait", "SECONDS", "How long to wait for the entry first.", 0)
             .Check(seconds => seconds < 0 ? "--wait: 0 seconds or more." : null);
         var fix = Flag("--fix",
-            "Dials the other node if it is not connected, and compares with it, then looks again. "
-            + "Changes no rights, blocks or data.");
+            "Connect to the other node, run an anti-entropy round, and check again. This changes "
+            + "no rights, blocks or data.");
         var command = new Command("diagnose",
-            "Tells why a node lacks an entry: the cause, what shows it, and who can mend it with "
-            + "which command.\n\nExit codes: 0 it has the entry, 1 the cause is found, 2 unknown, "
-            + "or usage; 3 no node could be reached, 4 the node refused.")
+            CommandHelp.Of(
+                "Explains why a node lacks an entry.",
+                "Prints the cause, the evidence, and the command that fixes it. Exits with 0 if "
+                + "the node has the entry, with 1 if a cause was found, and with 2 if the cause is "
+                + "unknown.",
+                "gossip diagnose --entry 5f1c9a20 --to DID"))
         {
             entry, all, to, topic, wait, fix,
         };

@@ -16,8 +16,11 @@ internal static class DoctorCommand
         var role = ConfigCommand.Role();
         var flags = new NodeFlags(NodeRole.Seed);
         var command = new Command("doctor",
-            "Checks what a node needs: its configuration, disk, clock, ports, peers and "
-            + "checkpoints. Give it the flags that the node gets.\n\n" + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Checks a node's configuration and environment.",
+                "Checks the settings, disk, clock, ports, peers and checkpoints. Pass the same "
+                + "options as to the node.",
+                "gossip doctor --config node.conf"))
         {
             role,
         };

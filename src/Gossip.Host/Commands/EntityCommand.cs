@@ -10,15 +10,18 @@ internal static class EntityCommand
 {
     public static Command Create()
     {
-        var topic = Argument("TOPIC", "Topic that carries its events.");
-        var type = Argument("TYPE", "Name of its class; kv for the keys of gossip kv.");
-        var id = Argument("ID", "Its id.");
+        var topic = Argument("TOPIC", "The topic that contains the entity's events.");
+        var type = Argument("TYPE", "The name of the entity type; kv for the values of gossip kv.");
+        var id = Argument("ID", "The entity's id.");
         var diff = Option<string?>("--diff", "URL",
-            "Compares with the node whose API is there, by the same token; exit 1 if they differ.");
+            "Compare with the node at this URL, using the same token. Exits with 1 if they "
+            + "differ.");
         return new Command("entity",
-            "Shows the state of a replicated entity on this node, and its newest events: who wrote "
-            + "them, and which did not know all that stands before them. Two nodes with equal "
-            + $"events have equal digests.\n\n{ExitCode.Explanation}")
+            CommandHelp.Of(
+                "Shows the state and events of a replicated entity.",
+                "Lists the newest events with their authors, and marks those that were written "
+                + "concurrently. Nodes with equal events show equal digests.",
+                "gossip entity settings kv theme"))
         {
             topic, type, id, diff,
         }.Asks(async call =>

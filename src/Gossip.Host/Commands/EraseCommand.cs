@@ -10,11 +10,15 @@ internal static class EraseCommand
     public static Command Create()
     {
         var id = Argument(
-            "ENTRY-ID", "64 hexadecimal digits, as publish and tail --json print them.");
+            "ENTRY-ID",
+                "The entry's id of 64 hexadecimal digits, as publish and tail print it with "
+                + "--json.");
         return new Command("erase",
-            "Erases the payloads of an entry, here and at every node that hears of it. Who wrote "
-            + "it may, or the topic's owner. The entry keeps its place, and shows as erased.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Erases the messages of an entry on all nodes.",
+                "Only the entry's author and the topic's owner can erase it. The entry keeps its "
+                + "place and is shown as erased.",
+                "gossip erase ENTRY-ID"))
         {
             id,
         }.Asks<ErasedShape>(

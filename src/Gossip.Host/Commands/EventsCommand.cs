@@ -11,13 +11,16 @@ internal static class EventsCommand
 {
     public static Command Create(TimeProvider time)
     {
-        var count = Option<long?>("--count", "N", "End after so many events.").Check(AtLeastOne);
+        var count = Option<long?>("--count", "N",
+            "Exit after this number of events.").Check(AtLeastOne);
         return new Command("events",
-            "Prints what happens in the node from now on, one line each: created, received, "
-            + "peer-added, peer-removed, dial-failed, exchanged, closed, partition-suspected, "
-            + "partition-healed, twin, actor-parked; and missed, with how many, when this reader "
-            + "was too slow.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Prints a node's events as they happen.",
+                "Events include created, received, peer-added, peer-removed, dial-failed, "
+                + "exchanged, closed, partition-suspected, partition-healed, twin and "
+                + "actor-parked. The event missed says how many events this command was too slow "
+                + "to read.",
+                "gossip events --count 20"))
         {
             count,
         }.Follows((result, connect, terminal, stop) =>

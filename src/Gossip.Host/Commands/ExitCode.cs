@@ -24,13 +24,12 @@ internal static class ExitCode
     public const int Aborted = 130;
 
     public const string OfNode =
-        "SIGTERM, SIGINT and SIGHUP stop the node in order: it finishes what it writes, tells its "
-        + "peers and leaves the cluster. Exit codes: 0 stopped in order, 1 it could not start, "
-        + "or a file of its data directory was removed or replaced while it ran, "
-        + "2 usage or configuration, 5 times.stop-timeout passed before everything was finished, "
-        + "130 stopped at once by a second SIGINT or SIGTERM.";
+        "SIGTERM, SIGINT and SIGHUP shut the node down cleanly: it finishes its writes, tells its "
+        + "peers and leaves the cluster. It exits with 0 after a clean shutdown, 1 if it cannot "
+        + "start or its files were removed, 5 if times.stop-timeout passed first, and 130 after a "
+        + "second SIGINT or SIGTERM.";
 
     public const string Explanation =
-        "Exit codes: 0 done, 1 the answer is no or it failed, 2 usage or configuration, "
-        + "3 no node could be reached, 4 the node refused.";
+        "Exit codes: 0 success, 1 the operation or check failed, 2 invalid usage or settings,\n"
+        + "3 no node is reachable, 4 the node refused the request.";
 }

@@ -1,10 +1,14 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 
 namespace Gossip.Host.Commands;
 
 /// <summary>The root command <c>gossip</c>, with all its subcommands.</summary>
 internal static class GossipCommand
 {
+    public const string Summary =
+        "Reliable publish/subscribe without a broker: signed topic logs, replicated by gossip.";
+
     public static Task<int> RunAsync(string[] args)
     {
         if (StandardStream.IsClosed(StandardStream.Error))
@@ -37,7 +41,17 @@ internal static class GossipCommand
     private static async Task<int> RunAsync(
         ParseResult parsed, Invocation invocation, Terminal terminal)
     {
-        if (parsed.Errors.Count > 0 && parsed.Action is not System.CommandLine.Help.HelpAction)
+        if (parsed.Action is HelpAction layout)
+        {
+            if (parsed.CommandResult.Command is RootCommand)
+            {
+                terminal.Print(CommandHelp.Overview());
+                return ExitCode.Done;
+            }
+
+            CommandHelp.Prepare(layout, parsed.CommandResult.Command);
+        }
+        else if (parsed.Errors.Count > 0)
         {
             throw CommandException.Usage(
                 $"{string.Join(" ", parsed.Errors.Select(error => error.Message))} "
@@ -60,42 +74,66 @@ internal static class GossipCommand
 
     public static RootCommand Create()
     {
-        var time = TimeProvider.System;
-        return new(
-            "A leaderless, signed, persistent topic log, replicated by gossip.\n\n"
-            + ExitCode.Explanation)
+        var root = new RootCommand(Summary) { CommandRun.Json };
+        foreach (var command in CreateGroups().SelectMany(group => group.Commands))
         {
-            CommandRun.Json,
-            NodeCommand.Create(NodeRole.Seed, time),
-            NodeCommand.Create(NodeRole.Member, time),
-            PublishCommand.Create(time),
-            TailCommand.Create(time),
-            TopicsCommand.Create(),
-            EraseCommand.Create(),
-            EventsCommand.Create(time),
-            KeyValueCommand.Create(time),
-            ActorCommand.Create(),
-            EntityCommand.Create(),
-            SubscriptionCommand.Create(),
-            TrustCommand.Create(),
-            PeersCommand.Create(),
-            StatusCommand.Create(),
-            TopCommand.Create(time),
-            LimitsCommand.Create(),
-            SyncCommand.Create(),
-            VerifyCommand.Create(time),
-            StoreCommand.Create(time),
-            TraceCommand.Create(),
-            DiagnoseCommand.Create(time),
-            ConfigCommand.CreateCheck(),
-            ConfigCommand.Create(),
-            DoctorCommand.Create(time),
-            BugReportCommand.Create(),
-            CompletionsCommand.Create(),
-            KeyCommand.Create(),
-            TokenCommand.Create(),
-            DemoCommand.Create(time),
-        };
+            root.Add(command);
+        }
+
+        return root;
+    }
+
+    /// <summary>Creates all subcommands, in the groups in which the help lists them.</summary>
+    public static (string Title, Command[] Commands)[] CreateGroups()
+    {
+        var time = TimeProvider.System;
+        return
+        [
+            ("Run nodes",
+            [
+                NodeCommand.Create(NodeRole.Seed, time),
+                NodeCommand.Create(NodeRole.Member, time),
+                DemoCommand.Create(time),
+            ]),
+            ("Messages and topics",
+            [
+                PublishCommand.Create(time),
+                TailCommand.Create(time),
+                TopicsCommand.Create(),
+                SubscriptionCommand.Create(),
+                EraseCommand.Create(),
+                KeyValueCommand.Create(time),
+                ActorCommand.Create(),
+                EntityCommand.Create(),
+            ]),
+            ("Monitor",
+            [
+                StatusCommand.Create(),
+                PeersCommand.Create(),
+                TopCommand.Create(time),
+                EventsCommand.Create(time),
+                LimitsCommand.Create(),
+            ]),
+            ("Troubleshoot",
+            [
+                DoctorCommand.Create(time),
+                DiagnoseCommand.Create(time),
+                TraceCommand.Create(),
+                SyncCommand.Create(),
+                VerifyCommand.Create(time),
+                BugReportCommand.Create(),
+            ]),
+            ("Administer",
+            [
+                ConfigCommand.CreateCheck(),
+                ConfigCommand.Create(),
+                StoreCommand.Create(time),
+                KeyCommand.Create(),
+                TokenCommand.Create(),
+                TrustCommand.Create(),
+                CompletionsCommand.Create(),
+            ]),
+        ];
     }
 
     private static string Path(Command command) =>

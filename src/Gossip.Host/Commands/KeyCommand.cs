@@ -13,15 +13,22 @@ internal static class KeyCommand
     private const string FileOption = "--passphrase-file";
 
     public static Command Create() => new Command("key",
-        $"Prints the DID of a data directory's key; exit 1 when it has none.\n\n"
-        + ExitCode.Explanation)
+        CommandHelp.Of(
+            "Shows or manages a node key.",
+            "Without a subcommand, prints the DID of a data directory's key, and exits with 1 if "
+            + "it has none.",
+            "gossip key --data DIR"))
     {
         new Command("new",
-            "Makes a key when there is none, and prints its DID; with a passphrase an encrypted "
-            + "one.").Prints(NodeKey.FindOrCreate),
+            CommandHelp.Of(
+                "Creates a node key if there is none, and prints its DID.",
+                "The key is encrypted if you give a passphrase.",
+                "gossip key new --data DIR")).Prints(NodeKey.FindOrCreate),
         Rotate(),
         Encrypt(),
-        new Command("decrypt", "Keeps a data directory's key without a passphrase again.")
+        new Command("decrypt", CommandHelp.Of(
+            "Removes the passphrase from a node key.",
+            "gossip key decrypt --data DIR --passphrase-file FILE"))
             .Prints((directory, passphrase) => Rewrite(directory, Needed(passphrase), null)),
     }.Prints((directory, passphrase) =>
         NodeKey.Find(directory, passphrase) ?? throw Missing(directory));
@@ -32,8 +39,11 @@ internal static class KeyCommand
             $"Changes the passphrase of an encrypted key to the one in this file. {FileOption} "
             + "then names the current one.");
         return new Command("encrypt",
-            "Encrypts a data directory's key with a passphrase. A running node goes on; from its "
-            + "next start it needs the passphrase (key-passphrase-file).")
+            CommandHelp.Of(
+                "Encrypts a node key with a passphrase.",
+                "A running node is not affected. From its next start, it needs the passphrase "
+                + "(key-passphrase-file).",
+                "gossip key encrypt --data DIR --passphrase-file FILE"))
         {
             next,
         }.Prints((result, directory, passphrase) => result.GetValue(next) is { } file
@@ -42,10 +52,13 @@ internal static class KeyCommand
     }
 
     private static Command Rotate() => new Command("rotate",
-        "Replaces the key of a running node: every log that it writes ends and names the new key, "
-        + "signed by both; policies and trust follow it. The old key is kept beside the new one. "
-        + "Then restart the node. What was interrupted is finished by asking again, or by the "
-        + "node's next start.")
+        CommandHelp.Of(
+            "Replaces the key of a running node.",
+            "Each of the node's logs ends with an entry that names the new key and is signed by "
+            + "both keys, so that rights and trust pass to the new key. The old key is kept beside "
+            + "it. Restart the node afterwards. An interrupted rotation is completed by running "
+            + "the command again, or by the next start.",
+            "gossip key rotate --data DIR"))
         .Asks<RotationShape>(_ => new(HttpMethod.Post, "/key/rotate"), (rotation, call) =>
         {
             call.Terminal.Print($"old      {rotation.Old}");
@@ -77,8 +90,8 @@ internal static class KeyCommand
         var data = Option(
             "--data", "DIR", "The data directory.", NodeRole.Member.Options.DataDirectory!);
         var file = Option<string?>(FileOption, "FILE",
-            "Holds the key's passphrase in its first line; only you may read it (0600). Or set "
-            + $"{NodeKey.PassphraseVariable}.");
+            "A file with the passphrase in its first line, readable only by you (0600). "
+            + $"Alternatively, set {NodeKey.PassphraseVariable}.");
         command.Options.Add(data);
         command.Options.Add(file);
         return command.Does((result, terminal, _) =>

@@ -10,24 +10,32 @@ namespace Gossip.Host.Commands;
 internal static class KeyValueCommand
 {
     public static Command Create(TimeProvider time) => new("kv",
-        "Values under keys, in a topic that several nodes carry. Each node takes reads and writes, "
-        + "also alone; the last write counts. Writes that did not know each other are shown "
-        + "together until the next one. A public topic keeps every write for ever; one with an "
-        + $"owner and --keep gets checkpoints instead.\n\n{ExitCode.Explanation}")
+        CommandHelp.Of(
+            "Reads and writes replicated values, counters and sets.",
+            "Every node accepts reads and writes, also when it is disconnected. The last write "
+            + "wins, and concurrent writes are shown together until the next write. A public topic "
+            + "keeps all writes forever; an owned topic with retention replaces old ones with "
+            + "checkpoints.",
+            "gossip kv put settings theme dark"))
     {
         Get(), Put(), Delete(), Watch(time), Count(), Members(),
     };
 
-    private static Argument<string> Topic() => Argument("TOPIC", "Topic that holds the keys.");
+    private static Argument<string> Topic() =>
+        Argument("TOPIC", "The topic that contains the keys.");
 
-    private static Argument<string> Key() => Argument("KEY", "1 to 256 bytes.");
+    private static Argument<string> Key() => Argument("KEY", "The key, of 1 to 256 bytes.");
 
     private static Command Get()
     {
         var (topic, key) = (Topic(), Key());
         var after = Option<string?>("--after", "POSITION",
-            "Waits for a write to another node: the position that its --json printed.");
-        return new Command("get", "Prints the value under a key; exit 1 when there is none.")
+            "Wait for a write that was made on another node. Pass the position that it printed "
+            + "with --json.");
+        return new Command("get", CommandHelp.Of(
+            "Prints the value under a key.",
+            "Exits with 1 if there is none.",
+            "gossip kv get settings theme"))
         {
             topic, key, after,
         }.Asks(async call =>
@@ -46,7 +54,10 @@ internal static class KeyValueCommand
         var (topic, key) = (Topic(), Key());
         var value = Argument("VALUE", "Any text.");
         return new Command("put",
-            "Writes a value under a key. A topic that the node does not carry yet is joined.")
+            CommandHelp.Of(
+                "Writes a value under a key.",
+                "The node joins the topic if it does not replicate it yet.",
+                "gossip kv put settings theme dark"))
         {
             topic, key, value,
         }.Asks(async call =>
@@ -68,7 +79,10 @@ internal static class KeyValueCommand
     {
         var (topic, key) = (Topic(), Key());
         return new Command("del",
-            "Removes the value under a key; what another node writes at the same time stays.")
+            CommandHelp.Of(
+                "Removes the value under a key.",
+                "A value that another node writes concurrently is kept.",
+                "gossip kv del settings theme"))
         {
             topic, key,
         }.Asks<KeyShape>(
@@ -79,9 +93,11 @@ internal static class KeyValueCommand
     private static Command Watch(TimeProvider time)
     {
         var (topic, key) = (Topic(), Key());
-        var count = Option<long?>("--count", "N", "End after so many values.")
+        var count = Option<long?>("--count", "N", "Exit after this number of values.")
             .Check(EventsCommand.AtLeastOne);
-        return new Command("watch", "Prints the value under a key, then each new one.")
+        return new Command("watch", CommandHelp.Of(
+            "Prints the value under a key, and then each new one.",
+            "gossip kv watch settings theme"))
         {
             topic, key, count,
         }.Follows(async (result, connect, terminal, stop) =>
@@ -113,11 +129,13 @@ internal static class KeyValueCommand
         var (topic, key) = (Topic(), Key());
         var number = new Argument<long?>("NUMBER")
         {
-            Description = "Is added first; may be negative.",
+            Description = "A number to add first. It can be negative.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var id = Option<string?>("--command-id", "ID", "A retry with the same one counts once.");
-        return new Command("count", "Prints the counter under a key: the sum of all that is added.")
+        var id = Option<string?>("--command-id", "ID", "An id that makes a retry count only once.");
+        return new Command("count", CommandHelp.Of(
+            "Prints a counter, or adds to it.",
+            "gossip kv count stats visits 1"))
         {
             topic, key, number, id,
         }.Asks(call => ChangeAsync<CounterShape>(
@@ -131,10 +149,12 @@ internal static class KeyValueCommand
     private static Command Members()
     {
         var (topic, key) = (Topic(), Key());
-        var add = Option<string[]>("--add", "TEXT", "Adds a member; may be repeated.");
+        var add = Option<string[]>("--add", "TEXT", "Add an element. Can be repeated.");
         var remove = Option<string[]>(
-            "--remove", "TEXT", "Removes a member, unless another node adds it at the same time.");
-        return new Command("members", "Prints the set under a key, one member a line.")
+            "--remove", "TEXT", "Remove an element, unless another node adds it concurrently.");
+        return new Command("members", CommandHelp.Of(
+            "Prints a set, one element per line, or changes it.",
+            "gossip kv members teams blue --add alice"))
         {
             topic, key, add, remove,
         }.Asks(call => ChangeAsync<SetShape>(

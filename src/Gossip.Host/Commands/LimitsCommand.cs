@@ -7,9 +7,11 @@ namespace Gossip.Host.Commands;
 internal static class LimitsCommand
 {
     public static Command Create() => new Command("limits",
-        "Shows how much of each limit is used now, and how often it was reached. Of limits that "
-        + "each peer, address or topic has for itself: the one that uses most. Rates are of the "
-        + $"last second.\n\n{ExitCode.Explanation}")
+        CommandHelp.Of(
+            "Shows how much of each limit is used.",
+            "Also counts how often each limit was reached. For a limit that applies per peer, "
+            + "address or topic, the highest use is shown. Rates cover the last second.",
+            "gossip limits"))
         .Asks<LimitsShape>(
             _ => new(HttpMethod.Get, "/limits"),
             (answer, call) => call.Terminal.Table(answer.Limits,

@@ -12,10 +12,9 @@ internal static class NodeCommand
 
         // The demo's nodes must not outlive it, even when it is killed.
         var untilInputEnds = new Option<bool>("--until-input-ends") { Hidden = true };
-        var command = new Command(role.Name, $"{role.Description}\n\n{ExitCode.OfNode}")
-        {
-            untilInputEnds,
-        };
+        var help = CommandHelp.Of(
+            role.Description, ExitCode.OfNode, $"gossip {role.Name} --data DIR --topic news");
+        var command = new Command(role.Name, help) { untilInputEnds };
         flags.AddTo(command);
         return command.Does(async (result, terminal, stop) =>
         {

@@ -9,36 +9,39 @@ namespace Gossip.Host.Commands;
 internal sealed class NodeFlags(NodeRole role)
 {
     private readonly Option<FileInfo?> _config = Option<FileInfo?>("--config", "FILE",
-        "Settings in HOCON; the environment and flags lie over them. All settings: gossip config "
-        + "reference.");
+        "A HOCON file with settings. Environment variables and options override it. To list all "
+        + "settings, run gossip config reference.");
 
     private readonly Option<bool> _memory =
-        Flag("--memory", "Keep nothing on disk: key and entries are gone at the end.");
+        Flag("--memory",
+            "Keep nothing on disk. The node key and all messages are lost when the node stops.");
 
     private readonly (string Path, Option Option)[] _settings =
     [
         ("gossip.data-directory", Option<string?>("--data", "DIR",
-            $"Holds the key and the store. Default: {role.Options.DataDirectory}")),
+            "The directory for the node key and the store. Default: "
+            + $"{role.Options.DataDirectory}")),
         ("gossip.listen", Option<string?>("--listen", "HOST:PORT",
-            "Where peers dial; port 0: any; none: only dial. Default: " + role.Options.Listen)),
+            "The address for peers. Port 0 selects a free port, and none accepts no connections. "
+            + "Default: " + role.Options.Listen)),
         ("gossip.advertise", Option<string?>("--advertise", "HOST:PORT",
-            "What peers should dial, when it differs from --listen (NAT, containers).")),
+            "The address that peers connect to, if it differs from --listen (NAT, containers).")),
         ("gossip.bootstrap", Option<string[]>("--bootstrap", "HOST:PORT",
-            "A peer to connect to; repeat for more. Default: "
+            "A peer to connect to. Can be repeated. Default: "
             + (role.Options.Bootstrap is [var address] ? address : "nobody"))),
         ("gossip.topics", Option<string[]>("--topic", "NAME",
-            "A public topic to carry, beside those in the store; repeat for more.")),
+            "A public topic to replicate in addition to the stored ones. Can be repeated.")),
         ("gossip.network", Option<string?>("--network", "NAME",
-            $"Only nodes of one network speak to each other. Default: {role.Options.Network}")),
+            "The name of the network. Only nodes with the same name connect. Default: "
+            + $"{role.Options.Network}")),
         ("gossip.api", Option<string?>("--api", "HOST:PORT",
-            "Where programs ask this node; port 0: any; beyond loopback with --tokens and TLS "
-            + $"only. Default: {role.Api}")),
+            "The address of the HTTP API. Port 0 selects a free port. Addresses other than "
+            + $"loopback need --tokens and TLS. Default: {role.Api}")),
         ("gossip.http.tokens", Option<string?>("--tokens", "FILE",
-            "Who may ask, and what (gossip token create). Without it: whoever is on this "
-            + "machine.")),
+            "The file of API tokens (see gossip token). Without it, anyone on this machine can use "
+            + "the API.")),
         ("gossip.actors", Option<string[]>("--actor", TopicActorReference.Form,
-            "A topic actor of yours to run on a topic; repeat for more. Its state comes back after "
-            + "a restart; see: gossip actor list.")),
+            "A topic actor to run. Can be repeated. Its state is restored after a restart.")),
     ];
 
     public void AddTo(Command command)

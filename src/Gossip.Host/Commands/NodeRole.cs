@@ -29,13 +29,13 @@ internal sealed record NodeRole(string Name, string Description, GossipOptions O
 
     public static readonly NodeRole Seed = new(
         "seed",
-        "Runs a node that others bootstrap from, until it is stopped.",
+        "Runs a node that other nodes connect to first.",
         new() { Listen = SeedAddress, DataDirectory = "./gossip-data/seed" },
         "127.0.0.1:7780");
 
     public static readonly NodeRole Member = new(
         "member",
-        "Runs a node that joins a seed, until it is stopped.",
+        "Runs a node that connects to a seed.",
         new()
         {
             Listen = "127.0.0.1:0",

@@ -11,23 +11,30 @@ namespace Gossip.Host.Commands;
 internal static class PeersCommand
 {
     public static Command Create() => new Command("peers",
-        "Lists the peers that the node knows: how the connection to each stands and since when, "
-        + "what the Akka cluster says of it, and what the node holds against it. The node connects "
-        + "to its peers by itself. The cluster's list may follow later: nobody joins or leaves it "
-        + "while one of its members is unreachable. Nothing is asked of a quarantined peer while "
-        + "there are others; with a banned or a blocked one there is no link. CLOCK shows how "
-        + "far the peer's clock is ahead of this node's (+) or behind it (-).\n\n"
-        + ExitCode.Explanation)
+        CommandHelp.Of(
+            "Lists, blocks or removes peers.",
+            "Shows each peer's connection, its state in the Akka cluster, and its penalties. The "
+            + "cluster's state can lag, because no node joins or leaves it while a cluster member "
+            + "is unreachable. Quarantined peers are used only if there are no others; banned and "
+            + "blocked peers are disconnected. CLOCK shows how far the peer's clock is ahead (+) "
+            + "or behind (-).",
+            "gossip peers"))
     {
         Remove(),
         Decide("pardon",
-            "Takes back what the node holds against a peer, a ban too; not a block."),
+            CommandHelp.Of(
+                "Clears a peer's penalties and its ban, but not a block.",
+                "gossip peers pardon DID")),
         Decide("block",
-            "Keeps a peer out from now on, after a restart too: its links end, it is not dialled, "
-            + "and whatever else it is known for stays.",
+            CommandHelp.Of(
+                "Disconnects a peer and refuses it until it is unblocked.",
+                "The block survives a restart, and does not change the peer's penalties.",
+                "gossip peers block DID --reason decommissioned"),
             Option<string?>(
-                "--reason", "TEXT", "Why, for whoever looks later; the peer is told, too.")),
-        Decide("unblock", "Lifts a block; what was proven against the peer still counts."),
+                "--reason", "TEXT", "The reason, which is stored and also sent to the peer.")),
+        Decide("unblock", CommandHelp.Of(
+            "Lifts a block. The peer's penalties remain.",
+            "gossip peers unblock DID")),
     }.Asks<PeersShape>(_ => new(HttpMethod.Get, "/peers"), Print);
 
     private static void Print(PeersShape answer, ClientCall call)
@@ -86,12 +93,14 @@ internal static class PeersCommand
 
     private static Command Remove()
     {
-        var address = Argument("ADDRESS", "HOST:PORT, as gossip peers shows it.");
+        var address = Argument("ADDRESS", "The peer's HOST:PORT, as gossip peers shows it.");
         return new Command("remove",
-            "Removes a dead member from the cluster's list for good, on all nodes. It is dialled "
-            + "no more, except by nodes that have it in bootstrap. If it comes back, it is a new "
-            + "member. While others are unreachable too, it is shown as down.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Removes a dead node from the Akka cluster.",
+                "Only nodes that list it in bootstrap keep connecting to it. If it returns, it "
+                + "joins as a new cluster member. It is shown as down while other cluster members "
+                + "are unreachable too.",
+                "gossip peers remove 10.0.0.3:7700"))
         {
             address,
         }.Asks<RemovedShape>(
@@ -128,7 +137,7 @@ internal static class PeersCommand
     private static Command Decide(
         string verb, string description, Option<string?>? reason = null)
     {
-        var did = Argument("DID", "As gossip peers shows it.");
+        var did = Argument("DID", "The peer's DID, as gossip peers shows it.");
         var command = new Command(verb, description) { did };
         if (reason is not null)
         {

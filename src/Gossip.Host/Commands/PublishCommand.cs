@@ -11,17 +11,19 @@ internal static class PublishCommand
     public static Command Create(TimeProvider time)
     {
         var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
-        var input = OptionalArgument("FILE", "What to publish; - or nothing: standard input.");
+        var input = OptionalArgument("FILE", "The file to publish. Default, or -: standard input.");
         var whole = Flag("--whole",
-            "The input is one payload, byte for byte. Otherwise each line is one, without its end "
-            + "(LF or CR LF); an empty line is an empty payload.");
+            "Publish the input as one message, byte for byte. Otherwise each line is a message, "
+            + "without its LF or CR LF, and an empty line is an empty message.");
         var type = Option<string?>("--content-type", "TYPE",
-            "With --whole: kept as the payload's header content-type.");
+            "With --whole, the value of the message's content-type header.");
         var terms = new AcksOptions();
         var command = new Command("publish",
-            "Publishes to a topic; done when all of it is durable on the node, and with --acks at "
-            + "so many peers too. A topic that the node does not carry yet is joined.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Publishes messages to a topic.",
+                "Exits when all messages are stored on the node's disk. The node joins the topic "
+                + "if it does not replicate it yet.",
+                "gossip publish news messages.txt --acks 1"))
         {
             topic, input, whole, type,
         };

@@ -11,8 +11,10 @@ internal static class StatusCommand
     {
         var actors = Flag("--actors", "Show the tree of the node's Akka actors instead.");
         return new Command("status",
-            "Shows who the node is and whether it is ready; exit 1 when it is not.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Shows a node's identity, readiness and counters.",
+                "Exits with 1 if the node is not ready.",
+                "gossip status"))
         {
             actors,
         }.Asks(async call =>

@@ -9,34 +9,43 @@ namespace Gossip.Host.Commands;
 /// <summary><c>gossip store</c>: backups, checks, repair and space of a data directory.</summary>
 internal static class StoreCommand
 {
-    private const string BackupHelp =
-        "Writes a data directory into one new file, as it is at one moment; its node may run "
-        + "meanwhile. The file holds the node's key too: only you may read it.";
+    private static readonly string BackupHelp = CommandHelp.Of(
+        "Writes a consistent backup of a data directory to a new file.",
+        "The node can keep running. The file contains the node key, so only you can read it.",
+        "gossip store backup backup.zip --data DIR");
 
-    private const string RestoreHelp =
-        "Makes a new data directory of a backup. Its node gets what it lacks from its peers, and "
-        + "writes its own entries in a new log. Never run it beside the node that was saved.";
+    private static readonly string RestoreHelp = CommandHelp.Of(
+        "Creates a data directory from a backup.",
+        "The restored node fetches what it lacks from its peers, and writes to a new log. "
+        + "Never run it at the same time as the original node.",
+        "gossip store restore backup.zip --data DIR");
 
-    private const string CompactHelp =
-        "Gives the space of deleted entries back to the disk. The node must be stopped, and the "
-        + "disk must have room for the entries once more.";
+    private static readonly string CompactHelp = CommandHelp.Of(
+        "Returns the space of deleted entries to the file system.",
+        "The node must be stopped, and the disk needs room for a copy of the entries.",
+        "gossip store compact --data DIR");
 
-    private const string VerifyHelp =
-        "Checks the store's file and the hashes of every entry, whether its node runs or not; "
-        + "exit 1 when something is damaged or missing. See also: gossip verify.";
+    private static readonly string VerifyHelp = CommandHelp.Of(
+        "Checks the store's file and the hashes of all entries.",
+        "The node can be running or stopped. Exits with 1 if anything is damaged or missing. "
+        + "See also gossip verify.",
+        "gossip store verify --data DIR");
 
-    private const string RepairHelp =
-        "Writes a damaged store anew with all that is intact, and keeps the old file. The node "
-        + "must be stopped; it fetches the rest from its peers, and delivers it once more.";
+    private static readonly string RepairHelp = CommandHelp.Of(
+        "Rebuilds a damaged store from what is intact.",
+        "The node must be stopped. The old file is kept. The node then fetches the rest from "
+        + "its peers and delivers it again.",
+        "gossip store repair --data DIR");
 
     public static Command Create(TimeProvider time)
     {
-        var to = Argument("FILE", "The new file.");
-        var from = Argument("FILE", "The backup.");
-        var force = Flag("--force", "Also where policies, blocks or subscriptions are lost.");
+        var to = Argument("FILE", "The file to create.");
+        var from = Argument("FILE", "The backup file.");
+        var force = Flag("--force", "Repair even if policies, blocks or subscriptions are lost.");
         return new("store",
-            "Backups, checks, repair and space of a data directory.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Backs up, restores, checks or compacts a data directory.",
+                "gossip store backup backup.zip --data DIR"))
         {
             new Command("backup", BackupHelp) { to }.Handles(time, (result, data, progress, stop) =>
             {
@@ -59,7 +68,9 @@ internal static class StoreCommand
                     GossipStoreFile.Repair(data, result.GetValue(force), progress, stop)),
                 done => $"entries {done.Entries}, {done.Missing} to be fetched from peers; the "
                     + $"file as it was: {done.Kept}"),
-            new Command("stats", "Shows what each topic holds, whether the node runs or not.")
+            new Command("stats", CommandHelp.Of(
+                "Shows the size of each topic. The node can be running or stopped.",
+                "gossip store stats --data DIR"))
                 .Shows(time, (data, _, _) => Count(data), Text),
         };
     }

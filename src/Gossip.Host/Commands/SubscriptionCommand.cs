@@ -12,17 +12,22 @@ internal static class SubscriptionCommand
     private const string Reader = "gossip subscription reset";
 
     public static Command Create() => new("subscription",
-        "Named subscriptions: consumers whose position the node keeps (see gossip tail --name).\n\n"
-        + ExitCode.Explanation)
+        CommandHelp.Of(
+            "Manages named subscriptions.",
+            "A named subscription is a consumer whose position the node stores. To read one, use "
+            + "gossip tail --name.",
+            "gossip subscription list"))
     {
         List(), Reset(), Remove(),
     };
 
     private static Command List()
     {
-        var topic = OptionalArgument("TOPIC", "Of this topic only.");
+        var topic = OptionalArgument("TOPIC", "List only this topic's subscriptions.");
         return new Command("list",
-            "Lists named subscriptions, how many entries are left for each, and who reads it.")
+            CommandHelp.Of(
+                "Lists named subscriptions with their lag and reader.",
+                "gossip subscription list news"))
         {
             topic,
         }.Asks<SubscriptionsShape>(
@@ -40,10 +45,12 @@ internal static class SubscriptionCommand
     private static Command Reset()
     {
         var position = Argument(
-            "POSITION", "It goes on after this one: a number, an event's id, start or now.");
+            "POSITION", "The position to continue after: a number, an event's id, start or now.");
         return One("reset",
-            "Moves a named subscription: what lies after POSITION comes (again). Refused while "
-            + "somebody reads it.",
+            CommandHelp.Of(
+                "Moves a named subscription to another position.",
+                "This is refused while the subscription has a reader.",
+                "gossip subscription reset news billing start"),
             [position],
             async (call, found) => await call.ShowAsync<SubscriptionShape>(
                 SubscriptionCursor.Put(SubscriptionCursor.Path(found.Topic, found.Name), new(
@@ -54,7 +61,9 @@ internal static class SubscriptionCommand
     }
 
     private static Command Remove() => One("remove",
-        "Forgets a named subscription; its topic keeps every entry.", [],
+        CommandHelp.Of(
+            "Removes a named subscription. The topic keeps its messages.",
+            "gossip subscription remove news billing"), [],
         (call, found) => call.ShowAsync<SubscriptionShape>(
             new(HttpMethod.Delete, SubscriptionCursor.Path(found.Topic, found.Name)),
             _ => call.Terminal.Print($"'{found.Name}' of '{found.Topic}' is forgotten (it stood "
@@ -67,8 +76,8 @@ internal static class SubscriptionCommand
         string verb, string description, Argument[] more,
         Func<ClientCall, SubscriptionShape, Task> act)
     {
-        var topic = Argument("TOPIC", "A topic of the node.");
-        var name = Argument("NAME", "As the list shows it.");
+        var topic = Argument("TOPIC", "The subscription's topic.");
+        var name = Argument("NAME", "The subscription's name.");
         var command = new Command(verb, description) { topic, name };
         Array.ForEach(more, command.Arguments.Add);
         return command.Asks(async call =>

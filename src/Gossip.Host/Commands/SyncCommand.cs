@@ -12,14 +12,16 @@ internal static class SyncCommand
 {
     public static Command Create()
     {
-        var peer = OptionalArgument("PEER", "A peer's DID. Without it: every connected peer.");
+        var peer = OptionalArgument("PEER", "A peer's DID. Default: all connected peers.");
         var method = Option<string?>("--method", "NAME",
             $"How to find what differs: {string.Join(", ", GossipAntiEntropyOptions.MethodNames)}. "
             + "Default: as configured.");
-        var explain = Flag("--explain", "Shows for each topic that differed how it was compared.");
+        var explain = Flag("--explain", "Show how each topic that differed was compared.");
         return new Command("sync",
-            "Runs an anti-entropy round now; exit 1 when one failed or nobody is connected.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Runs an anti-entropy round now.",
+                "Exits with 1 if a round fails or no peer is connected.",
+                "gossip sync --explain"))
         {
             peer,
             method,

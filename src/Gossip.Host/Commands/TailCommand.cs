@@ -12,25 +12,27 @@ internal static class TailCommand
     {
         var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
         var from = Option<string?>("--from", "N|start|now",
-            "After position N of this node, from the first, or only what comes. Default: start; "
-            + "with --name: where that subscription stands.");
+            "Start after position N of this node, at the first message, or with new messages only. "
+            + "Default: start, or with --name the stored position.");
         var name = Option<string?>("--name", "NAME",
-            "As a named subscription: the node remembers what was written out or, for a pipe on "
-            + "Linux, what its reader has taken, and next time it goes on there; with --from it "
-            + "moves there first. One reader at a time. See: gossip subscription list.");
+            "Read as a named subscription, which has one reader at a time. The node remembers what "
+            + "was printed or, for a pipe on Linux, what was read from it. --from moves the "
+            + "subscription first.");
         var takeOver = Flag("--take-over",
-            "With --name: end another reader of that subscription, instead of being refused while "
-            + "it reads.");
+            "With --name, disconnect the subscription's current reader instead of failing.");
         var follow = Option("--follow", null,
-            "Go on with what comes, also after the node restarts (default).", true);
-        var noFollow = Flag("--no-follow", "End at the last one.");
+            "Keep printing new messages, also after the node restarts.", true);
+        var noFollow = Flag("--no-follow", "Exit after the last stored message.");
         var count = Option<long?>("--count", "N",
-            "End after so many payloads; with --name after the entry that holds the last of them.")
+            "Exit after this number of messages, or with --name after the entry that contains the "
+            + "last of them.")
             .Check(EventsCommand.AtLeastOne);
         return new Command("tail",
-            "Prints payloads as lines: text as it is, other bytes as base64 (with --json the field "
-            + "base64 instead of data). A topic that the node does not carry yet is joined.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Prints the messages of a topic.",
+                "Prints text unchanged and other bytes as base64 (with --json, in the field base64 "
+                + "instead of data). The node joins the topic if it does not replicate it yet.",
+                "gossip tail news --from now"))
         {
             topic, from, name, takeOver, follow, noFollow, count,
         }.Follows((result, connect, terminal, stop) =>

@@ -12,9 +12,12 @@ internal static class TokenCommand
     private const string Default = "./gossip-data/api.tokens";
 
     public static Command Create() => new("token",
-        "Tokens for the API: the file holds names, scopes and hashes, never a token. A node that "
-        + "has it (--tokens FILE, gossip.http.tokens) asks everybody for one, on loopback too; "
-        + $"what changes in it counts within a second.\n\n{ExitCode.Explanation}")
+        CommandHelp.Of(
+            "Manages tokens for the HTTP API.",
+            "The token file contains names, token scopes and hashes, but never a token. A node "
+            + "that is started with it (--tokens) requires a token from every client, also on "
+            + "loopback, and notices changes to it within a second.",
+            "gossip token create --scope read,publish"))
     {
         New(), List(), Revoke(),
     };
@@ -23,16 +26,17 @@ internal static class TokenCommand
     {
         var tokens = Tokens();
         var scope = Option<string>("--scope", "SCOPE,…",
-            $"What it may do: {Scopes.Names}. Each stands alone. view only looks; read can also "
-            + "use, move and take over every named subscription.");
+            $"What the token allows: {Scopes.Names}. No scope includes another, except that read "
+            + "includes view. Only read can use, move and take over named subscriptions.");
         scope.Required = true;
         var name = Option<string?>("--name", "NAME",
-            "What it is called in the file and in refusals; never secret. Default: the next free "
-            + "of token-1, token-2 …");
+            "The token's name, which is not secret. Default: token-1, token-2 and so on.");
         var output = Option<string?>("--out", "FILE",
-            "Keep the token in a new file that only you may read (for --token-file); it is not "
-            + "printed then.");
-        return new Command("create", "Makes a token and shows it, once.")
+            "Write the token to a new file for --token-file, readable only by you, instead of "
+            + "printing it.");
+        return new Command("create", CommandHelp.Of(
+            "Creates a token and prints it once.",
+            "gossip token create --scope read,publish --name billing"))
         {
             tokens, scope, name, output,
         }.Does((result, terminal, _) =>
@@ -54,7 +58,9 @@ internal static class TokenCommand
     private static Command List()
     {
         var tokens = Tokens();
-        return new Command("list", "Lists names and scopes.") { tokens }
+        return new Command("list", CommandHelp.Of(
+            "Lists the names and scopes of the tokens.",
+            "gossip token list")) { tokens }
             .Does((result, terminal, _) =>
             {
                 var all = new TokenFile(result.GetValue(tokens)!).Read();
@@ -76,8 +82,10 @@ internal static class TokenCommand
     private static Command Revoke()
     {
         var tokens = Tokens();
-        var name = Argument("NAME", "As gossip token list shows it.");
-        return new Command("revoke", "Takes a token out of the file; nodes know within a second.")
+        var name = Argument("NAME", "The token's name.");
+        return new Command("revoke", CommandHelp.Of(
+            "Revokes a token. Nodes notice this within a second.",
+            "gossip token revoke billing"))
         {
             name, tokens,
         }.Does((result, terminal, _) =>
@@ -167,5 +175,5 @@ internal static class TokenCommand
         new(token.Name, Scopes.Show(token.Scopes).Split(','), text);
 
     private static Option<string> Tokens() =>
-        Option("--tokens", "FILE", "The file of tokens.", Default);
+        Option("--tokens", "FILE", "The token file.", Default);
 }

@@ -19,9 +19,11 @@ internal static class TopCommand
     private const string ClearRest = "\u001b[J";
 
     public static Command Create(TimeProvider time) => new Command("top",
-        "Shows a node's peers and topics on one screen, the busiest topics first, and renews it "
-        + "every second until Ctrl+C. Without a terminal it prints them once.\n\n"
-        + ExitCode.Explanation)
+        CommandHelp.Of(
+            "Shows a live view of peers and topics.",
+            "Lists the busiest topics first, and refreshes every second until you press Ctrl+C. "
+            + "Without a terminal, it prints the view once.",
+            "gossip top"))
         .Follows(async (_, connect, terminal, stop) =>
         {
             if (Console.IsOutputRedirected)

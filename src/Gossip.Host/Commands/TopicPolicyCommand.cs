@@ -13,16 +13,16 @@ namespace Gossip.Host.Commands;
 internal static class TopicPolicyCommand
 {
     private const string RefHelp =
-        "Give its ref to whoever you invite: they join with it. It lets nobody in by itself.";
+        "Invited nodes join with the topic's ref, which by itself grants no access.";
 
     /// <summary>The store deletes whole segments: see GossipRetentionOptions.</summary>
     private const string AlwaysKept = "up to 2,047 entries of each log always stay";
 
     private static readonly Argument<string> Name =
-        Argument("NAME", "A topic with an owner, as `gossip topics` lists it.");
+        Argument("NAME", "An owned topic, as label@owner.");
 
     private static readonly Argument<string> Who =
-        Argument("DID", "did:key:…, as `gossip status` prints it there.");
+        Argument("DID", "The other node's DID, as gossip status prints it there.");
 
     private static readonly Option<string> Kind =
         Option("--kind", null, "private (by invitation) or trust-gated (by score).", "private")
@@ -30,7 +30,8 @@ internal static class TopicPolicyCommand
 
     private static readonly Option<double> MinTrust =
         Option<double>(
-            "--min-trust", null, "With --kind trust-gated: the score, 0 to 1, that admits.");
+            "--min-trust", null,
+            "With --kind trust-gated, the trust score from 0 to 1 that admits a node.");
 
     private static readonly Option<double> Keep =
         Option<double>(
@@ -47,27 +48,40 @@ internal static class TopicPolicyCommand
     [
         Create(),
         new Command("policy",
-            "Who owns a topic, who may do what, and the ref to give to whom you invite.") { Name }
+            CommandHelp.Of(
+                "Shows an owned topic's members, their rights, and its ref.",
+                "gossip topics policy plans@OWNER")) { Name }
             .Asks(HttpMethod.Get, "policy", _ => null),
         Invite(),
         new Command("revoke",
-            "Takes back all that someone was admitted to. What this node holds of its logs stays; "
-            + "what it writes from now on counts nowhere.") { Name, Who }
+            CommandHelp.Of(
+                "Revokes all rights of a topic member.",
+                "The entries that this node has received from it stay. Its later entries count on "
+                + "no node.",
+                "gossip topics revoke plans@OWNER DID")) { Name, Who }
             .Asks(HttpMethod.Post, "revoke",
                 result => ApiJson.Content(new RevokeShape(result.GetValue(Who)))),
         new Command("confirm",
-            "Lets this node exchange entries with a member that it knows only from that member's "
-            + "own copy of the policy. First make sure that it has not been revoked.") { Name, Who }
+            CommandHelp.Of(
+                "Confirms a topic member that this node did not know.",
+                "Lets this node exchange entries with a member that it knows only from that "
+                + "member's own copy of the policy. First make sure that it has not been revoked.",
+                "gossip topics confirm plans@OWNER DID")) { Name, Who }
             .Asks(HttpMethod.Post, "confirm",
                 result => ApiJson.Content(new RevokeShape(result.GetValue(Who)))),
         Appoint(),
         AcceptCheckpoints(),
         new Command("take-over",
-            "This node was appointed successor: from the last policy entry that it holds on, it "
-            + "owns the topic instead of the owner, and may write. If the owner revokes this "
-            + "node, even later, the take-over is void.") { Name }
+            CommandHelp.Of(
+                "Makes this node, a successor, the owner of a topic.",
+                "It replaces the owner from the last policy entry that it has. If the owner "
+                + "revokes this node, even later, the take-over is void.",
+                "gossip topics take-over plans@OWNER")) { Name }
             .Asks(HttpMethod.Post, "take-over", _ => null),
-        new Command("terms", "Replaces a topic's terms as a whole, but for the scope.")
+        new Command("terms", CommandHelp.Of(
+            "Replaces all terms of an owned topic.",
+            "The topic scope stays unless you give one.",
+            "gossip topics terms plans@OWNER --keep-seconds 2592000"))
         {
             Name, Kind, MinTrust, Keep, KeepBytes, Scope,
         }.Asks(HttpMethod.Put, "terms", result => Terms(result, null)),
@@ -77,17 +91,20 @@ internal static class TopicPolicyCommand
     {
         var scope = Option<string?>(
             "--scope", "global|region|cluster",
-            "Which members get the topic: all, those in this node's region, or those in its "
-            + "cluster. Left out: all, or as before.");
+            "Which topic members replicate it: all, those in this node's region, or those in its "
+            + "cluster. Default: all, or unchanged.");
         scope.AcceptOnlyFromAmong("global", "region", "cluster");
         return scope;
     }
 
     private static Command Create()
     {
-        var label = Argument("LABEL", "What you call it.");
+        var label = Argument("LABEL", "The first part of the topic's name, label@owner.");
         return new Command("create",
-            $"Makes a topic that this node owns: who you invite reads and writes it. {RefHelp}")
+            CommandHelp.Of(
+                "Creates a topic that this node owns.",
+                $"Only the nodes that you invite can read and write it. {RefHelp}",
+                "gossip topics create plans"))
         {
             label, Kind, MinTrust, Keep, KeepBytes, Scope,
         }.Asks<CreatedShape>(
@@ -103,13 +120,17 @@ internal static class TopicPolicyCommand
 
     private static Command Invite()
     {
-        var isReader = Flag("--read-only", "It may not write.");
+        var isReader = Flag("--read-only", "Allow reading only.");
         var entriesMax = Option<long>(
-            "--entries-max", null, "Entries of each log that it writes; 0: no limit.");
+            "--entries-max", null,
+                "The most entries that each of its logs may have; 0 for no limit.");
         var address = Option<string?>(
             "--address", null, "host:port where other members may dial it.");
-        var checkpoints = Flag("--checkpoints", "It writes the checkpoints of entities.");
-        return new Command("invite", "Lets someone read a topic, and write it.")
+        var checkpoints = Flag("--checkpoints",
+            "Make it the node that writes the checkpoints of entities.");
+        return new Command("invite", CommandHelp.Of(
+            "Invites a node to read and write an owned topic.",
+            "gossip topics invite plans@OWNER DID"))
         {
             Name, Who, isReader, entriesMax, address, checkpoints,
         }.Asks(HttpMethod.Post, "invite", result => ApiJson.Content(new InviteShape(
@@ -120,9 +141,12 @@ internal static class TopicPolicyCommand
     private static Command Appoint()
     {
         var role = Argument(
-            "ROLE", "delegate: invites and revokes; successor: may take your place.");
+            "ROLE",
+                "A delegate can invite and revoke members. A successor can take over the topic.");
         role.AcceptOnlyFromAmong("delegate", "successor");
-        return new Command("appoint", "Lets someone write policy.") { Name, Who, role }
+        return new Command("appoint", CommandHelp.Of(
+            "Appoints a delegate or a successor.",
+            "gossip topics appoint plans@OWNER DID successor")) { Name, Who, role }
             .Asks(HttpMethod.Post, "appoint", result => ApiJson.Content(
                 new AppointShape(result.GetValue(Who), result.GetValue(role))));
     }
@@ -136,9 +160,11 @@ internal static class TopicPolicyCommand
             "The last resort: lets this class go on without the old entries that this node lacks. "
             + "Their events then count on no node, unless its checkpoint contains them.");
         return new Command("accept-checkpoints",
-            "Restores checkpoints of entities that a fork or a revocation has cut off. Run it on "
-            + "the owner or the checkpointer. A checkpoint can set any state, so first see in "
-            + "`gossip doctor` who wrote or offered it.")
+            CommandHelp.Of(
+                "Restores checkpoints that a fork or a revocation has cut off.",
+                "Run it on the owner or the checkpointer. A checkpoint can set any state of an "
+                + "entity, so first check with gossip doctor who wrote or offered it.",
+                "gossip topics accept-checkpoints plans@OWNER"))
         {
             Name, from, skip,
         }.Asks<CheckpointsShape>(

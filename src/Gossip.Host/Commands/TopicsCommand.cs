@@ -18,10 +18,13 @@ internal static class TopicsCommand
     public static Command Create()
     {
         var closed = Flag("--closed",
-            "Lists every closed log of every topic instead: forked, ended, rotated, or revoked.");
+            "List the closed logs of all topics instead: forked, ended, rotated or revoked.");
         var command = new Command("topics",
-            "Lists the topics that the node carries. Nodes with equal roots have equal entries, "
-            + $"but for those that retention deleted.\n\n{ExitCode.Explanation}")
+            CommandHelp.Of(
+                "Lists, joins, creates and administers topics.",
+                "Without a subcommand, lists the topics that the node replicates. Nodes with equal "
+                + "roots have equal entries, apart from those that retention deleted.",
+                "gossip topics"))
         {
             closed, Join(), Show(), End(), Skip(),
         };
@@ -78,10 +81,13 @@ internal static class TopicsCommand
 
     private static Command Join()
     {
-        var name = Argument("NAME", "A public topic's name, or the ref of one with an owner.");
+        var name = Argument("NAME",
+            "A public topic's name, or the ref of an owned topic (label@owner/id).");
         var isPublic = Flag("--public",
             "Joins the public topic even if NAME is the label of an owned topic on the node.");
-        return new Command("join", "Carries a topic from now on.")
+        return new Command("join", CommandHelp.Of(
+            "Starts replicating a topic.",
+            "gossip topics join news"))
         {
             name, isPublic,
         }.Asks<JoinShape>(
@@ -94,9 +100,12 @@ internal static class TopicsCommand
 
     private static Command Show()
     {
-        var name = Argument("NAME", "A topic that the node carries.");
+        var name = Argument("NAME", "A topic that the node replicates.");
         return new Command("show",
-            "Everything about one topic as JSON: compare two nodes with diff.")
+            CommandHelp.Of(
+                "Prints the state of one topic as JSON.",
+                "You can compare the output of two nodes with diff.",
+                "gossip topics show news"))
         {
             name,
         }.Asks<JsonNode>(
@@ -106,12 +115,14 @@ internal static class TopicsCommand
 
     private static Command Skip()
     {
-        var name = Argument("NAME", "A topic that the node carries.");
+        var name = Argument("NAME", "A topic that the node replicates.");
         var slot = Argument("SLOT", "The missing entry, as gossip diagnose prints it: LOG#NUMBER.");
         return new Command("skip",
-            "Skips the missing entries of a log up to a slot, so that this node delivers what "
-            + "waits for them. Use it when all their copies are destroyed. An entry that arrives "
-            + "after all is delivered late.")
+            CommandHelp.Of(
+                "Skips missing entries whose copies are all destroyed.",
+                "Skips a log's missing entries up to a slot, so that this node delivers the "
+                + "entries that wait for them. An entry that arrives after all is delivered late.",
+                "gossip topics skip news SLOT"))
         {
             name, slot,
         }.Asks<SkippedShape>(
@@ -123,11 +134,13 @@ internal static class TopicsCommand
 
     private static Command End()
     {
-        var name = Argument("NAME", "A topic that the node carries.");
+        var name = Argument("NAME", "A topic that the node replicates.");
         return new Command("end",
-            "Ends this node's own log in a topic, for good: a last, signed entry says so, and "
-            + "nobody waits for more of it. What was published stays. A later publish begins a new "
-            + "log.")
+            CommandHelp.Of(
+                "Permanently ends this node's log in a topic.",
+                "A final signed entry tells other nodes not to expect more. Published messages "
+                + "stay, and a later publish begins a new log.",
+                "gossip topics end news"))
         {
             name,
         }.Asks<EndShape>(

@@ -11,19 +11,21 @@ namespace Gossip.Host.Commands;
 internal static class TraceCommand
 {
     public const string EntryHelp =
-        "Its id, as publish and tail --json print it, or the beginning of one; or LOG#SEQ.";
+        "The entry's id or its beginning, as publish and tail print it with --json, or LOG#SEQ.";
 
     public const string TopicHelp =
-        "Where to ask for an entry that the node lacks, if it carries many topics.";
+        "The topic to search if the node lacks the entry and has many topics.";
 
     public static Command Create()
     {
         var entry = Argument("ENTRY", EntryHelp);
         var topic = Option<string?>("--topic", "TOPIC", TopicHelp);
         return new Command("trace",
-            "Tells what became of an entry at the node and at its peers: when it came, from whom "
-            + "and how, and whether readers have it; exit 1 when nobody holds it.\n\n"
-            + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Shows how an entry reached each node.",
+                "Shows when the entry arrived, from which peer, and whether it was delivered. "
+                + "Exits with 1 if no node has it.",
+                "gossip trace 5f1c9a20"))
         {
             entry,
             topic,

@@ -10,29 +10,34 @@ namespace Gossip.Host.Commands;
 internal static class TrustCommand
 {
     public static Command Create() => new("trust",
-        "Attestations: signed, public words about whom a node trusts, and the scores that follow. "
-        + "A score is 0.7 × what the viewpoint itself says + 0.3 × the mean over those whom it "
-        + $"trusts and who speak of the subject.\n\n{ExitCode.Explanation}")
+        CommandHelp.Of(
+            "Manages attestations and shows trust scores.",
+            "An attestation is a signed, public statement that one node trusts another. A score is "
+            + "0.7 × the viewpoint's own attestation + 0.3 × the mean of the attestations of the "
+            + "nodes that it trusts.",
+            "gossip trust show"))
     {
         Add(), Remove(), Show(), Explain(),
     };
 
     private static Command Add()
     {
-        var did = Argument("DID", "Whom to trust.").Check(Refusal);
+        var did = Argument("DID", "The node to trust.").Check(Refusal);
         var weight = new Argument<double>("WEIGHT")
         {
-            Description = "How far: 0.000001 to 1, in steps of 0.000001.",
+            Description = "The weight, from 0.000001 to 1, in steps of 0.000001.",
         }.Check(value => TrustWeight.TryOf(value, out var exact) && !exact.IsWithdrawn
             ? null
             : "WEIGHT: 0.000001 to 1. To withdraw: gossip trust remove.");
         var note = Option("--note", "TEXT",
-            $"Why, for people: public, at most {Attestation.NoteBytesMax} bytes.", "")
+            $"A public note of at most {Attestation.NoteBytesMax} bytes.", "")
             .Check(text => Attestation.IsNote(text)
                 ? null
                 : $"--note: at most {Attestation.NoteBytesMax} bytes of text.");
         return new Command("add",
-            "Says how far the node trusts another; replaces what it said before.")
+            CommandHelp.Of(
+                "Attests trust in a node, replacing any earlier attestation.",
+                "gossip trust add did:key:zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169 0.8"))
         {
             did, weight, note,
         }.Asks<EdgeShape>(
@@ -46,8 +51,13 @@ internal static class TrustCommand
 
     private static Command Remove()
     {
-        var did = Argument("DID", "Whom not to trust any more.").Check(Refusal);
-        return new Command("remove", "Withdraws what the node said of another.") { did }
+        var did = Argument("DID", "The node to stop trusting.").Check(Refusal);
+        return new Command("remove", CommandHelp.Of(
+            "Withdraws an attestation.",
+            "gossip trust remove did:key:zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169"))
+        {
+            did,
+        }
             .Asks<EdgeShape>(
                 result => new(HttpMethod.Delete, $"/trust/{result.GetValue(did)}"),
                 edge => $"no longer trusts {edge.To}");
@@ -56,9 +66,11 @@ internal static class TrustCommand
     private static Command Show()
     {
         var from = From();
-        var limit = Option("--limit", "N", "How many at most, 1 to 1000.", 100);
+        var limit = Option("--limit", "N", "The most nodes to list, from 1 to 1000.", 100);
         return new Command("show",
-            "Lists everyone who is trusted from a viewpoint, the most trusted first.")
+            CommandHelp.Of(
+                "Lists trusted nodes, starting with the highest score.",
+                "gossip trust show --limit 10"))
         {
             from, limit,
         }.Asks<TrustedShape>(
@@ -81,10 +93,12 @@ internal static class TrustCommand
 
     private static Command Explain()
     {
-        var did = Argument("DID", "Whose score.").Check(Refusal);
+        var did = Argument("DID", "The node whose score to explain.").Check(Refusal);
         var from = From();
         return new Command("explain",
-            "Says how far someone is trusted, by which words, and how that is computed.")
+            CommandHelp.Of(
+                "Shows how a node's trust score is computed.",
+                "gossip trust explain did:key:zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169"))
         {
             did, from,
         }.Asks<TrustShape>(
@@ -118,7 +132,9 @@ internal static class TrustCommand
             .TrimEnd();
 
     private static Option<string?> From() => Option<string?>(
-        "--from", "DID", "Whose viewpoint. Default: the node's own.").Check(Refusal);
+        "--from", "DID",
+            "The node from whose viewpoint scores are computed. Default: this "
+            + "node.").Check(Refusal);
 
     private static string? Refusal(string? text) =>
         text is null || Did.TryParse(text, out _, out var reason) ? null : $"'{text}': {reason}";

@@ -13,13 +13,16 @@ internal static class VerifyCommand
 {
     public static Command Create(TimeProvider time)
     {
-        var topic = OptionalArgument("TOPIC", "A topic that the node carries. Without it: all.");
+        var topic = OptionalArgument("TOPIC", "The topic to check. Default: all topics.");
         var peer = Option<string?>(
-            "--peer", "DID", "Compares with this peer. Without it: with all that are connected.");
+            "--peer", "DID", "Compare with this peer only. Default: all connected peers.");
         return new Command("verify",
-            "Reads all entries back from the disk, checks their hashes, signatures and order, and "
-            + "compares with peers; exit 1 when something is damaged, missing or different. Takes "
-            + "all cores, for about a minute per million entries.\n\n" + ExitCode.Explanation)
+            CommandHelp.Of(
+                "Checks all stored entries and compares them with peers.",
+                "Reads every entry from the disk and checks its hashes, signature and order. Exits "
+                + "with 1 if anything is damaged, missing or different. It uses all cores for "
+                + "about a minute per million entries.",
+                "gossip verify news"))
         {
             topic,
             peer,
