@@ -1,0 +1,53 @@
+using System.Text.RegularExpressions;
+using Gossip.Host.Api;
+using Gossip.Host.Tests.Compatibility;
+using Gossip.Tests;
+
+namespace Gossip.Host.Tests.Api;
+
+/// <summary>The pages of error codes and metrics list what the program has.</summary>
+[Row("F12")]
+public sealed partial class ReferencePageTests
+{
+    [Fact]
+    public void Every_error_code_of_the_library_is_listed_with_its_status()
+    {
+        var page = SourceTree.Read("docs/error-codes.md");
+        Assert.DoesNotContain(
+            ErrorCodes.Statuses,
+            code => !page.Contains($"| `{code.Key}` | {code.Value} |", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Every_other_listed_code_is_one_of_the_HTTP_API()
+    {
+        var host = string.Concat(SourceTree.CSharp
+            .Where(file => file.StartsWith("src/Gossip.Host/", StringComparison.Ordinal))
+            .Select(SourceTree.Read));
+        var listed = Code().Matches(SourceTree.Read("docs/error-codes.md"))
+            .Select(match => match.Groups[1].Value).Except(ErrorCodes.Statuses.Keys).ToList();
+        Assert.NotEmpty(listed);
+        Assert.DoesNotContain(
+            listed, code => !host.Contains($"\"{code}\"", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_page_of_metrics_lists_those_that_a_node_serves()
+    {
+        var served = (await MetricSurface.ListAsync())
+            .Select(item => Served().Match(item)).Where(match => match.Success)
+            .Select(match => match.Groups[1].Value);
+        var listed = Listed().Matches(SourceTree.Read("docs/metrics.md"))
+            .Select(match => match.Groups[1].Value);
+        Assert.Equal(served.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
+    }
+
+    [GeneratedRegex(@"(?m)^\| `([a-z-]+)` \|")]
+    private static partial Regex Code();
+
+    [GeneratedRegex(@"^/metrics (\w+): ")]
+    private static partial Regex Served();
+
+    [GeneratedRegex(@"`(gossip_\w+)")]
+    private static partial Regex Listed();
+}
