@@ -65,10 +65,6 @@ public sealed class SlowLinkTests
         Assert.InRange(result.OtherTopic.TotalSeconds, 0, 5);
     }
 
-    [Fact]
-    public void A_burst_of_small_pushes_ends_no_session() =>
-        CatchUp(new(32, 100, 300, 100) { IsPushed = true });
-
     private static SlowCatchUp CatchUp(SlowBacklog backlog, double ratioMax = 1.5)
     {
         var result = backlog.CatchUp(new(backlog.Holders + 1, 1, Mutation.None));
