@@ -203,7 +203,10 @@ internal static class BenchmarkCommand
             "budgets" => Budgets.NodesUnlessSaid,
             _ => 5,
         },
-        Seconds = result.GetValue(Seconds),
+        Seconds = result.GetValue(Case) == "slow-link"
+            && result.GetResult(Seconds) is { Implicit: true }
+                ? SlowLink.DefaultSeconds
+                : result.GetValue(Seconds),
         WarmUp = result.GetValue(WarmUp),
         Repetitions = result.GetValue(Repetitions),
         Size = result.GetValue(Size),

@@ -9,6 +9,9 @@ namespace Gossip.Benchmarks.Cases;
 /// </summary>
 internal sealed class SlowLink : ICase
 {
+    /// <summary>A backlog of this many seconds outweighs the handshake.</summary>
+    public const double DefaultSeconds = 60;
+
     private static readonly TimeProvider Time = TimeProvider.System;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -36,6 +39,8 @@ internal sealed class SlowLink : ICase
         await UntilAsync(async () =>
             (observed = await receiver.AskAsync("observed"))["ms"]!.AsArray().Count > 0);
 
+        var sent = await CounterAsync(holder, "entries-served")
+            + await CounterAsync(holder, "entries-pushed");
         var seconds = Time.GetElapsedTime(
             holderProxy.FirstConnected!.Value, (long)received["last"]!).TotalSeconds;
         report.Add(new()
@@ -49,7 +54,7 @@ internal sealed class SlowLink : ICase
             ["seconds"] = Math.Round(seconds, 1),
             ["ratio"] = Math.Round(seconds * rate / wireBytes, 2),
             ["other_topic_ms"] = Math.Round((double)observed["ms"]![0]!),
-            ["copies"] = await CounterAsync(holder, "entries-served") - count,
+            ["copies"] = sent - (count + 1), // One entry is on the other topic.
             ["disconnects"] = (int)observed["disconnects"]!,
             ["pulls_expired"] = await CounterAsync(receiver, "pulls-expired"),
         });
