@@ -39,6 +39,13 @@ public sealed partial class SamplesTests
             """ },
         { "events", "Received an entry of the seed" },
         { "hosting", "2 words in the host" },
+        { "manual", """
+            published at 1 and 2
+            read 5 messages, from hello
+            read 5 messages, from hello
+            5 words, {"Total":2}
+            2 lines in the cart
+            """ },
         { "monitoring", "gossip.ready 1\ngossip.peers.connected 0" },
         { "named-subscription", """
             billed one
@@ -92,24 +99,46 @@ public sealed partial class SamplesTests
         Gossip.Samples.Samples.All.Keys.Order(StringComparer.Ordinal),
         Expected.Select(row => (string)row[0]));
 
+    /// <summary>
+    /// upgrading.md is left out because it shows code for earlier releases. The program in
+    /// README.md is compiled and run by .ci/package.
+    /// </summary>
     [Fact]
     [Row("G17")]
-    public void The_code_of_a_page_is_that_of_a_sample()
+    public void Every_code_block_of_the_manual_is_compiled_in_a_sample()
     {
-        string[] samples =
-        [
-            .. SourceTree.CSharp
-                .Where(file => file.StartsWith("tests/samples/", StringComparison.Ordinal))
-                .Select(file => SourceTree.Unindented(SourceTree.Read(file))),
-        ];
-        var shown = CodeBlock().Matches(SourceTree.Read("docs/distributed-pubsub.md"));
-        Assert.NotEmpty(shown);
-        Assert.All(shown, block => Assert.Contains(
-            samples,
-            sample => sample.Contains(
-                SourceTree.Unindented(block.Groups[1].Value), StringComparison.Ordinal)));
+        var files = SourceTree.Files.ToArray();
+        var samples = files
+            .Where(file => file.StartsWith("tests/samples/", StringComparison.Ordinal)
+                && file.EndsWith(".cs", StringComparison.Ordinal))
+            .Select(file => $"\n{SourceTree.Unindented(SourceTree.Read(file))}")
+            .ToArray();
+        var blocks = (
+            from page in files
+            where page.StartsWith("docs/", StringComparison.Ordinal)
+                && page.EndsWith(".md", StringComparison.Ordinal)
+                && page != "docs/upgrading.md"
+            from block in CodeBlock().Matches(SourceTree.Read(page))
+            select (Page: page, Code: SourceTree.Unindented(block.Groups[1].Value))).ToArray();
+
+        Assert.NotEmpty(blocks);
+        Assert.All(blocks, block => Assert.True(
+            samples.Any(sample => Contains(sample, block.Code)),
+            $"No file in tests/samples contains this code of {block.Page}:\n{block.Code}"));
     }
+
+    /// <summary>
+    /// Compares whole lines. The using directives need not be next to the rest of the code, so that
+    /// a page can show the body of a method as a complete program.
+    /// </summary>
+    private static bool Contains(string sample, string code) =>
+        UsingDirective().Matches(code).Select(directive => directive.Value)
+            .Append(UsingDirective().Replace(code, "").TrimStart('\n'))
+            .All(part => sample.Contains($"\n{part}", StringComparison.Ordinal));
 
     [GeneratedRegex("```csharp\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex CodeBlock();
+
+    [GeneratedRegex("^using [A-Za-z.]+;\n", RegexOptions.Multiline)]
+    private static partial Regex UsingDirective();
 }

@@ -26,6 +26,7 @@ public static class Samples
         ["errors"] = ErrorsSample.RunAsync,
         ["events"] = EventsSample.RunAsync,
         ["hosting"] = HostingSample.RunAsync,
+        ["manual"] = Manual.ManualSample.RunAsync,
         ["monitoring"] = MonitoringSample.RunAsync,
         ["named-subscription"] = NamedSubscriptionSample.RunAsync,
         ["peer-source"] = PeerSourceSample.RunAsync,

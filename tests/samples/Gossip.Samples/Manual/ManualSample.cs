@@ -1,0 +1,24 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Samples.Manual;
+
+/// <summary>Runs the examples of the pages in docs/ that need only a node and one peer.</summary>
+public static class ManualSample
+{
+    public static async Task RunAsync(TextWriter output, CancellationToken stop)
+    {
+        await using var peer = await Samples.StartAsync(stop);
+        await peer.JoinAsync(new TopicName("orders"), stop);
+        await HostingPage.WithoutHostAsync(
+            new() { Listen = null, Bootstrap = [peer.Address!] },
+            PublishingPage.RegisterTypes(),
+            async node =>
+            {
+                var topic = await PublishingPage.PublishAsync(node, output, stop);
+                await SubscribingPage.ReadAsync(node, topic, output, stop);
+                await TopicActorsPage.AttachAsync(node, topic, output, stop);
+                await EntitiesPage.SendAsync(node, output, stop);
+            },
+            stop);
+    }
+}
