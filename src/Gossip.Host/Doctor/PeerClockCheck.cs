@@ -1,5 +1,4 @@
 using Gossip.Host.Api;
-using Gossip.Host.Client;
 using Gossip.Host.Commands;
 
 namespace Gossip.Host.Doctor;

@@ -244,7 +244,7 @@ public sealed class ClusterMembershipTests
         b = await StartAtAsync("b", "a:1", "c:1");
 
         // Longer than a first attempt to join takes, which only c could answer.
-        await Task.Delay(TimeSpan.FromSeconds(4));
+        await Task.Delay(TimeSpan.FromSeconds(4), TimeProvider.System);
         var stayer = Akka.Cluster.Cluster.Get(c.System).SelfUniqueAddress;
         Assert.DoesNotContain(MembersOf(b), member => member.UniqueAddress == stayer);
         Assert.Equal("up", c.Status().Cluster);

@@ -92,9 +92,12 @@ internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
         search.Asked = answer.Length == 0
             ? IntervalSet.Empty
             : search.Asked.Within(answer.Max(entry => entry.Dot.Seq) + 1, Dot.SeqMax);
-        if (answer.Count(Recover) > 0)
+        foreach (var entry in answer)
         {
-            search.Awaited = topic.Next;
+            if (Recover(entry))
+            {
+                search.Awaited = topic.Next;
+            }
         }
         else
         {
