@@ -33,7 +33,9 @@ internal static class CheckpointCheck
     private static Finding Judge(CheckpointShape checkpoint)
     {
         var name = $"checkpoint {checkpoint.Id} of {checkpoint.Type} in '{checkpoint.Topic}'";
-        var accept = ShellCommand.Format("gossip topic accept-checkpoints", [checkpoint.Topic]);
+        var accept = ShellCommand.Format(
+            "gossip topic accept-checkpoints", [checkpoint.Topic],
+            ShellCommand.Option("--from", $"{checkpoint.Author}"));
         return checkpoint switch
         {
             { State: "withdrawn" } => new(

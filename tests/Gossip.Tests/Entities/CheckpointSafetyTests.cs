@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Entities;
+using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Entities;
@@ -163,6 +164,20 @@ public sealed class CheckpointSafetyTests : IDisposable
         Assert.All([_owner, _member], node => Assert.Equal(
             ("aX", false), (node.Order, node.Checkpoints.IsIncomplete)));
         Assert.DoesNotContain(CheckpointState.Withdrawn, await StatesAsync(_member));
+    }
+
+    [Fact]
+    public async Task A_members_offer_for_another_class_is_not_accepted_along_with_a_checkpoint()
+    {
+        var stored = CheckpointAndTrim(_first);
+        _owner.Revoked = [new(_first.Node.Log, Floor + 2)];
+        await _owner.RebuildAsync(stored);
+        _other.Node.Publish(CheckpointPayload.Write("Account", Checkpoint.None with { Id = 9 }), 1);
+        _owner.Node.Receive(_other.Node.Delivered);
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(() => _owner.AcceptAsync());
+        Assert.Contains($"{_other.Node.Log.Author}", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(1, await _owner.AcceptAsync(from: _first.Node.Log.Author));
     }
 
     [Fact]

@@ -61,25 +61,27 @@ internal sealed class CheckpointCatalog(IEntryStore store)
 
     /// <summary>Returns the withdrawn or offered checkpoint of each class that has one.</summary>
     /// <param name="view">The topic as it is now.</param>
-    /// <param name="from">Whose log it must be in; null: any, if there is only one.</param>
+    /// <param name="from">Whose log it must be in; null: any, if all have the same.</param>
     /// <param name="stop">Cancels the reads.</param>
-    /// <exception cref="GossipException">entity-checkpoint: there are several.</exception>
+    /// <exception cref="GossipException">entity-checkpoint: they differ.</exception>
     public async Task<StoredCheckpoint[]> ToAcceptAsync(
         CheckpointView view, Did? from, CancellationToken stop)
     {
         await ScanCutLogsAsync(view, stop).ConfigureAwait(false);
         await ScanAsync(_ => true, stop).ConfigureAwait(false);
-        var classes = Withdrawn.Concat(Offered)
+        var authors = Withdrawn.Concat(Offered)
             .Where(one => from is null || one.Log.Author.Equals(from))
-            .GroupBy(one => one.Log.Author).SelectMany(BestOfEachClass)
-            .GroupBy(one => one.Type).ToArray();
-        return classes.FirstOrDefault(all => all.DistinctBy(one => one.Digest).Count() > 1)
-            is { } several
-            ? throw new GossipException(
+            .GroupBy(one => one.Log.Author, (_, all) => BestOfEachClass(all).ToArray()).ToArray();
+
+        // Any writer can make up an offer, also for a class of which nobody else offers one.
+        var first = authors.FirstOrDefault([]);
+        var contents = first.Select(one => (one.Type, one.Digest)).ToHashSet();
+        return authors.All(all => contents.SetEquals(all.Select(one => (one.Type, one.Digest))))
+            ? first
+            : throw new GossipException(
                 "entity-checkpoint",
-                $"There are different checkpoints of {several.Key}. Name the member whose "
-                + $"checkpoint you trust: {string.Join(", ", several.Select(c => c.Log.Author))}.")
-            : [.. classes.Select(all => all.First())];
+                "Members hold different checkpoints. Name the member whose checkpoints you trust: "
+                + $"{string.Join(", ", authors.Select(all => all[0].Log.Author))}.");
     }
 
     /// <summary>
