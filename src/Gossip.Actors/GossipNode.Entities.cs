@@ -116,6 +116,35 @@ public sealed partial class GossipNode
     internal void Release(TopicName topic, string type, Func<LogId, long> headOf) =>
         _node.Outputs.Holds.Release(IdOf(topic), type, headOf);
 
+    /// <inheritdoc cref="RetentionHolds.WithoutClass"/>
+    internal IEnumerable<string> HoldsWithoutClass(TopicName topic) =>
+        _node.Outputs.Holds.WithoutClass(IdOf(topic));
+
+    /// <summary>
+    /// Waits until peers hold the entry at a position. Returns false if that cannot be known,
+    /// because another node wrote the entry or it is gone.
+    /// </summary>
+    /// <exception cref="AcknowledgementException">At the deadline there are too few.</exception>
+    internal async Task<bool> TryWaitForPeersAsync(
+        TopicName topic, long position, int payload, Acks acks, CancellationToken stop)
+    {
+        var id = IdOf(topic);
+        var page = await _node
+            .AskAsync(store => store.ReadDeliveredAsync(id, position - 1, 1, PageBytes, stop))
+            .ConfigureAwait(false);
+        if (page is not [var found] || found.Position != position
+            || !found.Entry.Header.Log.Author.Equals(Did))
+        {
+            return false;
+        }
+
+        ImmutableArray<Receipt> stored = [new(found.Entry.Id, found.Entry.Dot, payload, position)];
+        await _node.Outputs.ReplicationAcks
+            .HoldAsync(id, Task.FromResult(stored), new() { Acks = acks }, stop)
+            .ConfigureAwait(false);
+        return true;
+    }
+
     private IEnumerable<LogDigest> RowsOf(TopicName topic) =>
         _node.Outputs.Status.Latest<StatusView.Topic>(IdOf(topic))?.Rows.Values ?? [];
 }

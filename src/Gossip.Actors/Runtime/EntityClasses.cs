@@ -19,13 +19,24 @@ internal static class EntityClasses
 
     private static string? NameIn(Payload payload)
     {
-        var value = ValueOf(Payload.CheckpointPartHeader) is null
-            ? ValueOf(Payload.EntityHeader)
-            : ValueOf(Payload.CheckpointHeader);
+        var value = ValueOf(Payload.CheckpointPartHeader) is not null
+            ? ValueOf(Payload.CheckpointHeader)
+            : HasEvents(payload.Data.Span) ? ValueOf(Payload.EntityHeader) : null;
         return value?.Split('/', 2) is [var name, [_, ..]] && TopicActors.IsName(name)
             ? name
             : null;
 
         string? ValueOf(string key) => payload.Headers.LastOrDefault(h => h.Key == key).Value;
+    }
+
+    /// <summary>
+    /// Events are a JSON array of arrays. An application may give its own messages a header named
+    /// "entity", and those must not stop retention.
+    /// </summary>
+    private static bool HasEvents(ReadOnlySpan<byte> data)
+    {
+        var space = " \t\r\n"u8;
+        return data.TrimStart(space) is [(byte)'[', .. var rest]
+            && rest.TrimStart(space) is [(byte)'[', ..];
     }
 }

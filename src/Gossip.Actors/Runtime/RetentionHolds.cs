@@ -24,12 +24,15 @@ internal sealed class RetentionHolds
     private readonly ConcurrentDictionary<(TopicId, string), Func<LogId, long>> _released = new();
     private readonly ConcurrentDictionary<(TopicId, string), bool> _known = new();
 
+    /// <summary>The holds of each topic in which the last sweep found held segments.</summary>
+    private readonly ConcurrentDictionary<TopicId, string[]> _blocking = new();
+
     /// <summary>Creates the holds that a commit needs. Call it before the commit.</summary>
     public async Task NoteAsync(TopicCommit commit, IEntryStore store, CancellationToken stop)
     {
         var topic = commit.Topic;
-        await HoldAsync(topic, commit.Entries.SelectMany(EntityClasses.In), store, stop)
-            .ConfigureAwait(false);
+        var types = commit.Entries.Concat(commit.Restored).SelectMany(EntityClasses.In);
+        await HoldAsync(topic, types, store, stop).ConfigureAwait(false);
         if (commit.Logs.Any(log => !log.Lost.IsEmpty && IsOwned(log.Log)))
         {
             await MarkAsync(topic, RemovalMarks.AnyClass, store, stop).ConfigureAwait(false);
@@ -57,6 +60,13 @@ internal sealed class RetentionHolds
     public void Release(TopicId topic, string type, Func<LogId, long> headOf) =>
         _released[(topic, Prefix + type)] = headOf;
 
+    /// <summary>
+    /// Returns the holds that keep entries from retention, and whose class has not run since this
+    /// node started. They release nothing until an operator acts.
+    /// </summary>
+    public IEnumerable<string> WithoutClass(TopicId topic) => _blocking.GetValueOrDefault(topic, [])
+        .Where(name => !_released.ContainsKey((topic, name)));
+
     /// <summary>Marks the segments that are held as staying.</summary>
     public async Task<Signal> ApplyAsync(
         Signal.StorageMeasured measured, IEntryStore store, CancellationToken stop)
@@ -74,6 +84,7 @@ internal sealed class RetentionHolds
             await MarkAsync(topic, RemovalMarks.Of(name), store, stop).ConfigureAwait(false);
         }
 
+        _blocking[topic] = segments.Any(IsHeld) ? [.. holds.Select(hold => hold.Name)] : [];
         return new Signal.StorageMeasured(
             topic,
             [
@@ -149,13 +160,16 @@ internal sealed class RetentionHolds
     private async Task HoldAsync(
         TopicId topic, IEnumerable<string> types, IEntryStore store, CancellationToken stop)
     {
+        // The holds are read once: a writer can name another class in each payload.
+        HashSet<string>? holds = null;
         foreach (var type in types.Where(type => !_known.ContainsKey((topic, Prefix + type))))
         {
-            var holds = (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
-                .Select(reader => reader.Name).Where(IsHold).ToArray();
-            var name = holds.Length < ClassesMax || holds.Contains(Prefix + type)
+            holds ??= (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
+                .Select(reader => reader.Name).Where(IsHold).ToHashSet();
+            var name = holds.Count < ClassesMax || holds.Contains(Prefix + type)
                 ? Prefix + type
                 : AnyClass;
+            holds.Add(name);
             await MarkAsync(topic, name, store, stop).ConfigureAwait(false);
         }
     }

@@ -1,3 +1,4 @@
+using System.Text;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Entities.Testing;
 using Gossip.Actors.Protocol;
@@ -82,6 +83,39 @@ public sealed class RetentionHoldsTests : IAsyncLifetime, IDisposable
         Assert.Contains("entities/cart", await NamesAsync());
     }
 
+    [Theory]
+    [InlineData("""{"total":5}""", false)]
+    [InlineData("[1,2]", false)]
+    [InlineData("", false)]
+    [InlineData(" [\n [\"added\",{}]]", true)]
+    public async Task A_message_with_an_entity_header_is_held_only_if_it_has_events(
+        string data, bool isHeld)
+    {
+        _writer.Publish(new(Encoding.UTF8.GetBytes(data), [new("entity", "order/17")]), time: 1);
+        await _store.CommitAsync(CommitOf(), 1, default);
+        Assert.Equal(!isHeld, await CanGoAsync());
+    }
+
+    [Fact]
+    public async Task Events_that_return_after_a_void_erasure_create_a_hold()
+    {
+        var commit = CommitOf([new KeyValuePair<string, string>("entity", "cart/17")]);
+        await _holds.NoteAsync(
+            commit with { Entries = [], Restored = [.. commit.Entries] }, _store, default);
+        Assert.Equal(["entities/cart"], await NamesAsync());
+    }
+
+    [Fact]
+    public async Task A_hold_is_reported_while_it_keeps_entries_and_its_class_does_not_run()
+    {
+        await _store.CommitAsync(CommitOf([[new("entity", "cart/17")]]), 1, default);
+        await CanGoAsync(_holds);
+        Assert.Equal(["entities/cart"], _holds.WithoutClass(default));
+
+        _holds.Release(default, "cart", _ => 0);
+        Assert.Empty(_holds.WithoutClass(default));
+    }
+
     [Fact]
     public async Task Classes_beyond_the_limit_share_one_hold()
     {
@@ -94,7 +128,8 @@ public sealed class RetentionHoldsTests : IAsyncLifetime, IDisposable
 
     private TopicCommit CommitOf(params KeyValuePair<string, string>[][] headers)
     {
-        Array.ForEach(headers, some => _writer.Publish(new(new byte[1], [.. some]), time: 1));
+        var events = """[["added",{}]]"""u8.ToArray();
+        Array.ForEach(headers, some => _writer.Publish(new(events, [.. some]), time: 1));
         return new() { Topic = default, Number = 1, Entries = [.. _writer.Delivered] };
     }
 

@@ -17,7 +17,8 @@ public sealed class EntityLifeTests
     [Fact]
     public async Task Retention_removes_only_what_a_checkpoint_contains()
     {
-        await using var nodes = NewCluster();
+        using var warnings = new LoggedWarnings();
+        await using var nodes = new Cluster(new()) { Tune = Patient, Logs = warnings };
         var owner = await nodes.StartAsync("owner", Sweeping(settle: TimeSpan.FromDays(1)));
         var topic = await owner.Policies.CreateAsync("notes", new() { KeepBytes = 1 }, default);
         var plain = await owner.Policies.CreateAsync("plain", new() { KeepBytes = 1 }, default);
@@ -30,6 +31,9 @@ public sealed class EntityLifeTests
         await FillAsync(owner, plain);
         await TrimmedAsync(owner, plain);
         Assert.False(await owner.HasForgottenAsync(topic.Name, default));
+        await Cluster.UntilAsync(
+            () => Task.FromResult(warnings.With("entities/Notebook").Length == 1),
+            () => "the hold is not reported once");
 
         // What was trimmed there had no events, so a class can still start, and says so at once.
         await WriteAsync(await AttachAsync(owner, plain), "a");

@@ -71,7 +71,6 @@ public sealed class EntityTests
         carts = await AttachAsync(node);
         Assert.False(carts.TryRead<CartState>("17", out _));
         await RefusedAsync("command-conflict", carts, other);
-        await RefusedAsync("command-known", carts, command with { Acks = Acks.Peers(1) });
         var retried = await carts
             .AskAsync<EntityReply>(command with { WithPosition = true }, default);
         Assert.Equal(("1 tea", 1), ($"{retried.Value}", retried.Position!.Value.Seq));
@@ -82,6 +81,37 @@ public sealed class EntityTests
         await AskAsync(carts, new Add("milk", 1));
         await node.EraseAsync(entry.Id, default);
         await UntilAsync(carts, "1 milk");
+    }
+
+    [Fact]
+    public async Task A_retry_waits_for_peers_and_gets_the_reply_that_the_class_computes()
+    {
+        await using var nodes = new Cluster(new());
+        var ann = await nodes.StartAsync("ann", null);
+        var tickets = await ann.AttachEntitiesAsync(Cluster.Topic, new Tickets(), default);
+        var commands = Enumerable.Range(0, 3)
+            .Select(n => new EntityCommand("17", n == 2 ? "random" : "next") { CommandId = $"{n}" })
+            .ToArray();
+        foreach (var command in commands)
+        {
+            await tickets.AskAsync<string>(command, default);
+        }
+
+        await nodes.StopAsync(ann);
+        ann = await nodes.StartAsync("ann", null);
+        tickets = await ann.AttachEntitiesAsync(Cluster.Topic, new Tickets(), default);
+        var waiting = tickets.AskAsync<string>(commands[1] with { Acks = Acks.Peers(1) }, default);
+        Assert.Equal("0 to 1", await tickets.AskAsync<string>(commands[0], default));
+        Assert.False(waiting.IsCompleted);
+
+        await nodes.StartAsync("ben", null, ann);
+        Assert.Equal("1 to 2", await waiting);
+
+        // A second decision with other events would give a reply that was never true.
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => tickets.AskAsync<string>(commands[2], default));
+        Assert.Equal("command-known", refusal.Code);
+        Assert.Equal(3, await ann.CountAsync(Cluster.Topic, 0, default));
     }
 
     [Fact]
@@ -194,6 +224,18 @@ public sealed class EntityTests
         code,
         (await Assert.ThrowsAsync<GossipException>(
             () => carts.AskAsync<CartState>(command, default))).Code);
+
+    private sealed class Tickets : ReplicatedEntity<string, CartEvent, Counter>
+    {
+        protected internal override Counter Empty => default;
+
+        protected internal override Decision Decide(Counter state, string command) =>
+            Store(new Added(command == "random" ? $"{Guid.NewGuid()}" : command, 1))
+                .ThenReply(after => $"{state.Sum} to {after.Sum}");
+
+        protected internal override Counter Apply(
+            Counter state, CartEvent change, EventContext context) => state.Add(1);
+    }
 
     private sealed class DeletedByClearing : ReplicatedEntity<CartEvent[], CartEvent, Counter>
     {

@@ -26,8 +26,11 @@ internal sealed record CheckpointPayload(string Type, long Id, string? Entity, P
         string type, Checkpoint manifest, string entity, ReadOnlyMemory<byte> part) =>
         new(part, [HeaderOf(type, manifest), new(Checkpoint.PartHeader, entity)]);
 
+    /// <summary>Searches the bytes first, so that most entries are not decoded.</summary>
     public static IEnumerable<CheckpointPayload> In(Entry entry) =>
-        entry.Payloads.Select(Of).OfType<CheckpointPayload>();
+        entry.PayloadList.Span.IndexOf("checkpoint"u8) < 0
+            ? []
+            : entry.Payloads.Select(Of).OfType<CheckpointPayload>();
 
     /// <summary>Returns null for a part, and for a manifest that is malformed.</summary>
     public Checkpoint? ReadManifest() =>

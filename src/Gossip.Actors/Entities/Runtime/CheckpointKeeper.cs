@@ -13,6 +13,7 @@ namespace Gossip.Actors.Entities.Runtime;
 internal sealed class CheckpointKeeper(GossipNode node)
 {
     private readonly ConcurrentDictionary<TopicName, KeptTopic> _topics = new();
+    private readonly HashSet<(TopicName, string)> _reportedHolds = [];
 
     /// <summary>Looks at all topics with an owner at each sweep, until the node stops.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -21,6 +22,7 @@ internal sealed class CheckpointKeeper(GossipNode node)
         {
             await Task.Delay(node.Options.Retention.SweepInterval, node.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ReportHolds();
 
             // A node that was rolled back would fork its policy log if it signed before it has
             // compared the topic with a peer.
@@ -72,6 +74,23 @@ internal sealed class CheckpointKeeper(GossipNode node)
 
             return new(type, manifest!.Id, node.Did, manifest.Parts, CheckpointState.Current);
         }, stop);
+
+    /// <summary>Warns once of each hold that nothing here will release.</summary>
+    private void ReportHolds()
+    {
+        foreach (var topic in node.OwnedTopics)
+        {
+            foreach (var hold in node.HoldsWithoutClass(topic)
+                .Where(hold => _reportedHolds.Add((topic, hold))))
+            {
+                node.System.Log.Warning(
+                    "Retention removes nothing from '{0}', because it has events of an entity "
+                    + "class that does not run on this node. Run the class. If it is not used, "
+                    + "remove the subscription '{1}' with gossip subscription remove.",
+                    topic, hold);
+            }
+        }
+    }
 
     private void ThrowUnlessTrusted(TopicName topic, CheckpointView view)
     {

@@ -251,13 +251,14 @@ internal sealed class EntityIndex : IDisposable
     ];
 
     /// <summary>Where the events of a command are; null if only a checkpoint has them.</summary>
-    public EventId? FindCommand(string entity, string commandId) => _session
+    public StoredCommand? FindCommand(string entity, string commandId) => _session
         .Rows(
-            "SELECT log, seq, number & 4095 FROM change WHERE entity = ?1 AND command = ?2 "
-            + "ORDER BY number DESC LIMIT 1",
+            "SELECT log, seq, number & 4095, number >> 12 FROM change "
+            + "WHERE entity = ?1 AND command = ?2 ORDER BY number DESC LIMIT 1",
             entity, commandId)
-        .Select(row => (EventId?)new EventId(
-            _logs[row.GetInt64(0)].Digest, row.GetInt64(1), row.GetInt32(2), 0))
+        .Select(row => new StoredCommand(
+            new(_logs[row.GetInt64(0)].Digest, row.GetInt64(1), row.GetInt32(2), 0),
+            row.GetInt64(3)))
         .FirstOrDefault();
 
     /// <summary>The events of a change that is not erased.</summary>
@@ -325,3 +326,6 @@ internal sealed class EntityIndex : IDisposable
     private static UInt128 Number(SqliteDataReader row, int column) =>
         MemoryMarshal.Read<UInt128>(row.GetFieldValue<byte[]>(column));
 }
+
+/// <summary>The first event of a command, and the position of its entry.</summary>
+internal sealed record StoredCommand(EventId Id, long Position);

@@ -88,8 +88,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
 
         var content = CommandContent.HashOf(asked.Command);
         var same = Array.FindAll(stored, known => !CommandMark.Differ(known.Content, content));
-        var name = $"{_host.Type}/{live.Id}";
-        if (replied is var (reply, first) && !CommandMark.Differ(first, content))
+        if (replied is var (reply, first, acks) && !CommandMark.Differ(first, content)
+            && (acks.PeerCount >= asked.Command.Acks.PeerCount || same.Length == 0))
         {
             asked.Reply(reply);
         }
@@ -97,21 +97,53 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         {
             asked.Fail(new GossipException(
                 "command-conflict",
-                $"{name} has stored a different command with the id '{commandId}'. Nothing was "
-                + "stored: use a new id for a new command."));
-        }
-        else if (same.Any(known => known.RepliesWithState) && asked.Command.Acks.PeerCount == 0)
-        {
-            // Only a publish can wait for peers, and only Decide can compute another reply.
-            asked.Reply(new(now.State, _index.FindCommand(live.Id, commandId)));
+                $"{_host.Type}/{live.Id} has stored a different command with the id '{commandId}'. "
+                + "Nothing was stored: use a new id for a new command."));
         }
         else
         {
-            asked.Fail(
-                new GossipException("command-known", $"{name} has the events of '{commandId}'."));
+            RepeatAsync(asked.Command, same, now.State)
+                .PipeTo(asked.Sender, failure: e => new Status.Failure(e));
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// Returns the answer to an exact retry whose reply is not in memory. The index is read before
+    /// the first await, while the actor still runs this method.
+    /// </summary>
+    private async Task<object> RepeatAsync(
+        EntityCommand command, AuthorCommand[] same, TState state)
+    {
+        var stored = _index.FindCommand(command.Id, command.CommandId!);
+        object? value = same.Any(known => known.RepliesWithState) ? state
+            : stored is not null && same.Any(known => known.Content != 0)
+                ? ReplyAgain(command, stored.Id)
+            : null;
+        if (value is not null && (command.Acks.PeerCount == 0
+            || (stored is not null && same.Any(known => known.Author.Equals(_host.Node.Did))
+                && await _host.Node.TryWaitForPeersAsync(
+                    _host.Topic, stored.Position, stored.Id.Payload, command.Acks, default)
+                    .ConfigureAwait(false))))
+        {
+            return command.WithPosition ? new EntityReply(value, stored?.Id) : value;
+        }
+
+        throw new GossipException(
+            "command-known", $"{_host.Type}/{command.Id} has the events of '{command.CommandId}'.");
+    }
+
+    private object? ReplyAgain(EntityCommand command, EventId stored)
+    {
+        try
+        {
+            return _replica.ReplyAgain(command, stored);
+        }
+        catch (Exception e)
+        {
+            throw new GossipException("command-known", $"It is stored, but: {e.Message}", e);
+        }
     }
 
     private Func<TState, object> Decide(

@@ -49,6 +49,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         var self = Self;
         _erasures = host.Node.WatchErasures(
             host.Topic, () => self.Tell(new EntityMessage.ErasuresDue(IsStart: false)));
+        Release(Frontier.Empty); // From now on the hold is not reported as one without a class.
         State(Save, Restore);
         ReceiveAsync<EntityMessage.ErasuresDue>(EraseAsync);
         Receive<EntityCommand>(command => Guard(Sender, () => Take(new(command, Sender))));

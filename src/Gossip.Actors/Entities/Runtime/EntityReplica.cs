@@ -96,6 +96,29 @@ internal sealed partial class EntityReplica<TCommand, TEvent, TState>(
             : (new(Rules, changes, index.FindErased, Settled, CheckpointOf(id)), 0);
     }
 
+    /// <summary>
+    /// Computes the reply to a stored command by deciding it again on the state before it. Returns
+    /// null if that gives other events, or if a checkpoint has replaced that state.
+    /// </summary>
+    public object? ReplyAgain(EntityCommand command, EventId stored)
+    {
+        var changes = index.Read(command.Id).ToArray();
+        var at = Array.FindIndex(changes, change =>
+            change.Log == stored.Log && change.Slot == new Slot(stored.Seq, stored.Payload));
+        if (at < 0 || Settled.Contains(stored.Log, stored.Seq))
+        {
+            return null;
+        }
+
+        var decision = entity.Decide(StateAfter(changes[..at]), (TCommand)command.Command);
+        return Rules.EventsOf(changes[at]).Span.SequenceEqual(Rules.Write(decision.Events))
+            ? decision.Answer(StateAfter(changes[..(at + 1)]))
+            : null;
+
+        TState StateAfter(EntityChange[] some) => new EntityHistory<TEvent, TState>(
+            Rules, some, index.FindErased, Settled, CheckpointOf(command.Id)).Current.State;
+    }
+
     public void SaveSnapshot(string id, EntityHistory<TEvent, TState> history)
     {
         if (EntityJson.TryWrite(history.Save()) is { } data)

@@ -43,7 +43,7 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
     public void Remember(EntityCommand command, EntityReply reply)
     {
         if (command.CommandId is { } commandId
-            && _replies.TryAdd(commandId, new(reply, CommandContent.HashOf(command))))
+            && _replies.TryAdd(commandId, new(reply, CommandContent.HashOf(command), command.Acks)))
         {
             _replied.Enqueue(commandId);
             if (_replied.Count > RepliesMax)
@@ -54,8 +54,8 @@ internal sealed class LiveEntity<TEvent, TState>(string id)
     }
 }
 
-/// <summary>A reply, and the hash of the command that it answered.</summary>
-internal sealed record SentReply(EntityReply Reply, ulong Content);
+/// <summary>A reply, the hash of the command that it answered, and what that waited for.</summary>
+internal sealed record SentReply(EntityReply Reply, ulong Content, Acks Acks);
 
 /// <summary>A command, and who asked it.</summary>
 internal sealed class AskedCommand(EntityCommand command, IActorRef sender)

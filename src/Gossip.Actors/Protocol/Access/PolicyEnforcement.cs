@@ -11,7 +11,8 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
     public const string OverQuota = "Its entities need more entries than "
         + "retention.topic-bytes-max allows, or those of all topics together more than bytes-max, "
         + "so this node has stopped replicating it. Raise the quota, or add the topic to "
-        + "retention.protected.";
+        + "retention.protected. If gossip subscription lists entities/CLASS for a class that you "
+        + "do not use, remove that subscription.";
 
     /// <summary>Stops or resumes sharing the topic.</summary>
     public void FollowQuota(bool isExceeded, Outbox outbox)
