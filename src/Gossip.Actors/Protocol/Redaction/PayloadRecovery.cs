@@ -92,12 +92,15 @@ internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
         search.Asked = answer.Length == 0
             ? IntervalSet.Empty
             : search.Asked.Within(answer.Max(entry => entry.Dot.Seq) + 1, Dot.SeqMax);
+        var isRecovered = false;
         foreach (var entry in answer)
         {
-            if (Recover(entry))
-            {
-                search.Awaited = topic.Next;
-            }
+            isRecovered |= Recover(entry);
+        }
+
+        if (isRecovered)
+        {
+            search.Awaited = topic.Next;
         }
         else
         {
