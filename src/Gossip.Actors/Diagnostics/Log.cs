@@ -230,6 +230,14 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Warning, "nothing is forgotten for its age: {reason}")]
     private static partial void ForgettingSuspended(this ILogger logger, string reason);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "the erased payloads of entry {entry} in {topic} were restored from a peer, because the "
+        + "successor that erased them is no longer the owner; erase the entry again if they must "
+        + "not be kept")]
+    public static partial void PayloadsRestored(
+        this ILogger logger, EntryId entry, TopicName topic);
+
     [LoggerMessage(LogLevel.Error, "{damage}")]
     public static partial void EntryDamaged(this ILogger logger, string damage);
 

@@ -83,11 +83,14 @@ public abstract record Effect
 
     /// <summary>
     /// Looks up what is erased in these slots, and counts the erasures of these logs up to their
-    /// new ends. Answered by <see cref="Signal.ErasuresLookedUp"/>.
+    /// new ends. Also reads the tombstones that these keys signed in these logs, and looks up their
+    /// slots. Answered by <see cref="Signal.ErasuresLookedUp"/>.
     /// </summary>
     internal sealed record LookUpErasures(
-        TopicId Topic, ImmutableArray<Dot> Slots, ImmutableArray<(LogId Log, long End)> Recounts)
-        : Effect;
+        TopicId Topic,
+        ImmutableArray<Dot> Slots,
+        ImmutableArray<(LogId Log, long End)> Recounts,
+        ImmutableArray<(LogId Log, Did By)> Adopted) : Effect;
 
     /// <summary>
     /// Reads a page of a log's erasures, to compare it with a peer. Answered by
@@ -152,8 +155,9 @@ public abstract record Effect
     /// <summary>Entries up to this position can be read in delivery order.</summary>
     public sealed record Delivered(TopicId Topic, long Position) : Effect;
 
-    /// <summary>Wakes the readers of a topic in which payloads were restored.</summary>
-    internal sealed record ReportRestored(TopicId Topic) : Effect;
+    /// <summary>Warns that erased payloads were restored, and wakes the topic's readers.</summary>
+    internal sealed record ReportRestored(
+        TopicId Topic, TopicName Name, ImmutableArray<EntryId> Entries) : Effect;
 
     /// <summary>Reports the entries that a commit delivered, for metrics.</summary>
     public sealed record ReportDelivered(ImmutableArray<DeliveryPosition> Entries) : Effect;

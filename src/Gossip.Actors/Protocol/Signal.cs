@@ -119,8 +119,10 @@ public abstract record Signal
 
     /// <summary>Answer to <see cref="Effect.LookUpErasures"/>.</summary>
     internal sealed record ErasuresLookedUp(
-        TopicId Topic, ImmutableArray<ErasureSlot> Slots, ImmutableArray<ErasureTally> Recounted)
-        : Signal;
+        TopicId Topic,
+        ImmutableArray<ErasureSlot> Slots,
+        ImmutableArray<ErasureTally> Recounted,
+        ImmutableArray<Entry> Adopted) : Signal;
 
     /// <summary>Answer to <see cref="Effect.LoadErasures"/>.</summary>
     internal sealed record ErasuresLoaded(

@@ -1,3 +1,4 @@
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
@@ -88,7 +89,12 @@ internal sealed partial class EffectRunner
                 // Wakes the topic's readers: see DeliveryWatermarks.
                 _outputs.Watermarks.Advance(topic, position);
                 break;
-            case Effect.ReportRestored(var topic):
+            case Effect.ReportRestored(var topic, var name, var entries):
+                foreach (var entry in entries)
+                {
+                    _logger.PayloadsRestored(entry, name);
+                }
+
                 _outputs.Watermarks.Disturb(topic);
                 break;
             case Effect.ReportPeerHolds(var topic, var log, var link, var holder, var head):

@@ -58,9 +58,12 @@ internal static class ErasureReader
             }
         }
 
-        var slots = await store.LookUpErasuresAsync(lookup.Topic, lookup.Slots, stop)
+        var adopted = await ReadAdoptedAsync(store, lookup, stop).ConfigureAwait(false);
+        var slots = await store
+            .LookUpErasuresAsync(
+                lookup.Topic, [.. lookup.Slots.Union(adopted.Select(entry => entry.Dot))], stop)
             .ConfigureAwait(false);
-        return new Signal.ErasuresLookedUp(lookup.Topic, slots, [.. tallies.Values]);
+        return new Signal.ErasuresLookedUp(lookup.Topic, slots, [.. tallies.Values], [.. adopted]);
     }
 
     /// <summary>Reads the tombstones in those ranges of a request that differ here.</summary>
@@ -105,5 +108,26 @@ internal static class ErasureReader
 
         bool Counts(Erasure erasure) =>
             erasure.Dot.Seq < read.End && read.Signers.Contains(erasure.By);
+    }
+
+    private static async Task<List<Entry>> ReadAdoptedAsync(
+        IEntryStore store, Effect.LookUpErasures lookup, CancellationToken stop)
+    {
+        var adopted = new List<Entry>();
+        foreach (var (log, by) in lookup.Adopted)
+        {
+            for (var first = 1L; first <= Dot.SeqMax;)
+            {
+                var page = await store
+                    .ReadTombstonesAsync(
+                        lookup.Topic, log, new(first, Dot.SeqMax), WireLimits.TombstonesMax,
+                        PageBytesMax, stop)
+                    .ConfigureAwait(false);
+                adopted.AddRange(page.Where(tombstone => by.Equals(Erasure.Of(tombstone)?.By)));
+                first = page.IsEmpty ? long.MaxValue : page[^1].Dot.Seq + 1;
+            }
+        }
+
+        return adopted;
     }
 }

@@ -71,6 +71,19 @@ public sealed class KeyFloodTests
     }
 
     [Fact]
+    public void A_new_node_delivers_an_entry_that_depends_on_deleted_logs()
+    {
+        Flood();
+        var last = _cluster[0].PublishAndWait(Topic, new byte[1]);
+        Assert.Equal(Keys, _cluster[0].Find(last.Entry)!.Header.Clock.Length);
+
+        _cluster[1].Start();
+
+        Assert.True(_cluster.RunUntil(
+            Patience, () => _cluster[1].Delivered(Topic).Any(entry => entry.Id == last.Entry)));
+    }
+
+    [Fact]
     public void A_peer_of_release_50a6274_is_not_shown_deleted_logs()
     {
         var versions = new TopicVersions(Id, new(Topic), Some.Author(1));

@@ -61,6 +61,9 @@ internal sealed class ReplicaRig
     /// <summary>What was asked and refused, by code.</summary>
     public List<string> Declined { get; } = [];
 
+    /// <summary>The entries whose restored payloads it warned about.</summary>
+    public List<EntryId> Restored { get; } = [];
+
     /// <summary>Everything that this node wrote.</summary>
     public List<Entry> Written { get; } = [];
 
@@ -239,6 +242,9 @@ internal sealed class ReplicaRig
                 break;
             case Effect.Decline(_, var code, _):
                 Declined.Add(code);
+                break;
+            case Effect.ReportRestored restored:
+                Restored.AddRange(restored.Entries);
                 break;
             case Effect.Refuse(var code, _):
                 Refused[code] = Refused.GetValueOrDefault(code) + 1;

@@ -232,6 +232,10 @@ internal sealed class Permissions
     public bool Owns(Did who) =>
         Delegations.Any(s => _delegations!.IsAuthor(s, who) && IsOwnership(s));
 
+    /// <summary>Whether this is the founder's key, or one that replaced it.</summary>
+    public bool IsFounder(Did who) =>
+        Delegations.Any(s => s.Role is null && _delegations!.IsAuthor(s, who));
+
     /// <summary>As <see cref="Owns"/>, but a take-over that is void counts too.</summary>
     public bool OnceOwned(Did who) => Delegations.Any(s => _delegations!.IsAuthor(s, who)
         && (s.Role is null || _delegations.TakeOvers(s).Any()));

@@ -84,10 +84,16 @@ internal sealed class TopicPolicyLog
     public bool MayErase(LogId log, Did by)
     {
         return !Permissions.RulingOn(log).IsPolicyLog
-            && (by.Equals(log.Author)
-                || _keySuccession.Authors(log.Invitation, log.Author).Contains(by)
-                || Permissions.Owns(by));
+            && (IsAuthor(log, by) || Permissions.Owns(by));
     }
+
+    /// <summary>Whether the entry's author or the founder signed it, so it cannot become void.
+    /// </summary>
+    public bool IsFinal(Erasure erasure) =>
+        IsAuthor(erasure.Dot.Log, erasure.By) || Permissions.IsFounder(erasure.By);
+
+    private bool IsAuthor(LogId log, Did who) => who.Equals(log.Author)
+        || _keySuccession.Authors(log.Invitation, log.Author).Contains(who);
 
     /// <summary>
     /// Whether the erasure is permitted, or was while its signer's take-over stood. An entry that

@@ -7,7 +7,8 @@ namespace Gossip.Actors.Protocol;
 /// Turns statements about entries that are deleted here into tombstones. Each new peer is asked
 /// once for their headers; a peer that has such a header also has the payloads to erase.
 /// </summary>
-internal sealed class ErasedHeaderSearch(TopicState topic, EntryValidator rules)
+internal sealed class ErasedHeaderSearch(
+    TopicState topic, EntryValidator rules, RepeatedRequests requests)
 {
     /// <summary>The number of these requests, which no other pull reaches.</summary>
     public const long Request = EntryRefetch.Request - 1;
@@ -26,7 +27,11 @@ internal sealed class ErasedHeaderSearch(TopicState topic, EntryValidator rules)
         }
     }
 
-    public void Stop(Link link) => _open.Remove(link);
+    public void Stop(Link link)
+    {
+        _open.Remove(link);
+        requests.Close(link, Request);
+    }
 
     public void Take(Link link, ImmutableArray<SignedHeader> headers, Outbox outbox)
     {
@@ -35,6 +40,7 @@ internal sealed class ErasedHeaderSearch(TopicState topic, EntryValidator rules)
             return;
         }
 
+        requests.Close(link, Request);
         foreach (var header in headers.DistinctBy(header => header.Id))
         {
             if (topic.Erasures.WaitingFor(header) is { } erasure
@@ -61,7 +67,7 @@ internal sealed class ErasedHeaderSearch(TopicState topic, EntryValidator rules)
             _open[link] = slots;
             var wants = FirstOf(slots).GroupBy(dot => dot.Log, dot => dot.Seq)
                 .Select(log => WantedEntries.HeadersOf(log.Key, [.. log]));
-            outbox.Send(link, new GossipMessage.PullRequest(topic.Id, Request, [.. wants]));
+            requests.Send(link, new(topic.Id, Request, [.. wants]), outbox);
         }
     }
 }

@@ -26,6 +26,9 @@ public sealed record Erasure(Dot Dot, EntryId Entry, Did By, ReadOnlyMemory<byte
     public static EntryId StatementOf(EntryId entry) =>
         new(Hash.Of("gossip/erasure/1", entry.Hash.ToArray()));
 
+    internal static Erasure Sign(Dot dot, EntryId entry, LocalAuthor author) =>
+        new(dot, entry, author.Did, author.Signer.Sign(StatementOf(entry)));
+
     /// <summary>
     /// Whether the first sorts before the other: of two permitted erasures, every node keeps the
     /// lower one's form.

@@ -7,11 +7,17 @@ namespace Gossip.Actors.Protocol;
 /// written, while no other commit of the topic runs, so the decision sees all that is stored.
 /// </summary>
 internal sealed class ErasureCommit(
-    TopicState topic, RecentErasures recent, PendingCommit pending, ImmutableArray<LogId> recounts)
+    TopicState topic,
+    RecentErasures recent,
+    PendingCommit pending,
+    ImmutableArray<LogId> recounts,
+    ImmutableArray<(LogId Log, Did By)> adopted,
+    LocalAuthor author)
 {
     /// <summary>The ends of the logs as of this commit; the next one may move them.</summary>
     private readonly Dictionary<LogId, long> _ends = pending.ErasureSlots.Select(dot => dot.Log)
-        .Union(recounts).ToDictionary(log => log, topic.EndOf);
+        .Union(recounts).Union(adopted.Select(signer => signer.Log))
+        .ToDictionary(log => log, topic.EndOf);
 
     private readonly List<(Entry Tombstone, Erasure? Replaced)> _recorded = [];
     private readonly List<(Entry Entry, Erasure Undone)> _restored = [];
@@ -27,7 +33,8 @@ internal sealed class ErasureCommit(
     public Effect.LookUpErasures Lookup => new(
         topic.Id,
         [.. pending.ErasureSlots.OrderBy(dot => (dot.Log, dot.Seq))],
-        [.. recounts.Select(log => (log, _ends[log]))]);
+        [.. recounts.Select(log => (log, _ends[log]))],
+        adopted);
 
     /// <summary>Returns the commit with its erasures.</summary>
     public TopicCommit Complete(
@@ -40,6 +47,10 @@ internal sealed class ErasureCommit(
         _recounted = found.Recounted;
         var arriving = pending.Entries.Index().ToDictionary(e => e.Item.Dot, e => e.Index);
         var offered = pending.Tombstones.ToLookup(offer => offer.Tombstone.Dot);
+        var signedAgain = found.Adopted.ToLookup(old => old.Dot, old => old with
+        {
+            PayloadList = Erasure.Sign(old.Dot, old.Id, author).ToForm(),
+        });
         foreach (var slot in found.Slots)
         {
             var entry = arriving.TryGetValue(slot.Dot, out var at) ? pending.Entries[at] : null;
@@ -50,7 +61,8 @@ internal sealed class ErasureCommit(
                 forks.Suspect(other.SignedHeader, from, outbox);
             }
 
-            var tombstones = offered[slot.Dot].Select(offer => offer.Tombstone);
+            var tombstones = offered[slot.Dot].Select(offer => offer.Tombstone)
+                .Concat(signedAgain[slot.Dot]);
             var recorded = _recorded.Count;
             var erasure = Decide(slot, entry, tombstones, rules);
             if (erasure is not null && entry is not null)
@@ -108,7 +120,7 @@ internal sealed class ErasureCommit(
     /// <summary>Returns the erasure that applies to the entry in the slot; null if none.</summary>
     /// <param name="slot">What is stored in the slot.</param>
     /// <param name="arriving">The entry that this commit adds to it, if any.</param>
-    /// <param name="offered">Tombstones from peers.</param>
+    /// <param name="offered">Tombstones from peers, and those that this node signed again.</param>
     /// <param name="rules">Checks a stored header, which may be damaged.</param>
     private Erasure? Decide(
         ErasureSlot slot, Entry? arriving, IEnumerable<Entry> offered, EntryValidator rules)
@@ -167,12 +179,15 @@ internal sealed class ErasureCommit(
 
     /// <summary>
     /// Orders the erasures of one slot, so that all nodes keep the same one: a permitted one comes
-    /// first, then the lower entry id (two ids are a fork), then the lower form.
+    /// first, then the lower entry id (two ids are a fork), then one that no revocation can void,
+    /// then the lower form.
     /// </summary>
     private int Compare(Erasure one, Erasure other) =>
-        (!topic.Policy.Allows(one), one.Entry).CompareTo((!topic.Policy.Allows(other), other.Entry))
-            is not 0 and var order ? order
+        RankOf(one).CompareTo(RankOf(other)) is not 0 and var order ? order
         : Erasure.IsLower(one, other) ? -1
         : Erasure.IsLower(other, one) ? 1
         : 0;
+
+    private (bool, EntryId, bool) RankOf(Erasure erasure) =>
+        (!topic.Policy.Allows(erasure), erasure.Entry, !topic.Policy.IsFinal(erasure));
 }

@@ -124,15 +124,16 @@ internal sealed class ErasureIndex
     }
 
     /// <summary>The part of a commit that concerns erasures; null if it has none.</summary>
-    public ErasureCommit? Prepare(PendingCommit next)
+    public ErasureCommit? Prepare(PendingCommit next, LocalAuthor author)
     {
         next.ErasureSlots.UnionWith(next.Entries
             .Where(e => e.IsErased || Tallies.MayCover(e.Dot) || _recent.At(e.Dot).Count > 0)
             .Select(entry => entry.Dot));
         ImmutableArray<LogId> recounts = [.. next.Touched.Where(Tallies.NeedsRecount)];
-        return next.ErasureSlots.Count + recounts.Length == 0
+        var adopted = AdoptedBy(next, author.Did);
+        return next.ErasureSlots.Count + recounts.Length + adopted.Length == 0
             ? null
-            : new(_topic, _recent, next, recounts);
+            : new(_topic, _recent, next, recounts, adopted, author);
     }
 
     /// <summary>Counts what a commit has stored, and tells <see cref="VersionVectors"/>.</summary>
@@ -158,6 +159,19 @@ internal sealed class ErasureIndex
             outbox.Tell(new Signal.ErasuresChanged(_topic.Id, Tallies.Root));
         }
     }
+
+    /// <summary>
+    /// The erasures that this node's own revocation voids. A statement has no slot, so no node can
+    /// tell whether it lies before the cut. The cut is what the revoking node holds, so that node
+    /// signs the erasures that it holds again, in the commit of the revocation.
+    /// </summary>
+    private ImmutableArray<(LogId Log, Did By)> AdoptedBy(PendingCommit next, Did self) =>
+        next.BeforeOwnPolicy is not { } before
+            ? []
+            : [
+                .. Tallies.Signers.Where(signer => !_topic.Policy.MayErase(signer.Log, signer.By)
+                    && before.Owns(signer.By) && _topic.Policy.MayErase(signer.Log, self)),
+            ];
 
     private bool IsForDeletedEntry(Erasure erasure) =>
         Counts(erasure) && !_topic.Logs[erasure.Dot.Log].Holds(erasure.Dot.Seq);

@@ -6,11 +6,12 @@ namespace Gossip.Actors.Protocol;
 /// The last step of a round in one topic: if the peer showed other erasures than this node has, the
 /// round waits until they are fetched. Also answers the peers that do the same.
 /// </summary>
-internal sealed class ErasureSync(TopicState topic, EntryValidator rules, GossipOptions options)
+internal sealed class ErasureSync(
+    TopicState topic, EntryValidator rules, GossipOptions options, RepeatedRequests requests)
 {
     private readonly SortedDictionary<Link, PeerState> _peers = [];
-    private readonly ErasedHeaderSearch _headers = new(topic, rules);
-    private readonly PayloadRecovery _payloads = new(topic, rules);
+    private readonly ErasedHeaderSearch _headers = new(topic, rules, requests);
+    private readonly PayloadRecovery _payloads = new(topic, rules, requests);
     private long _requests;
 
     /// <summary>Whether the message is for <see cref="Take"/>.</summary>
@@ -109,6 +110,7 @@ internal sealed class ErasureSync(TopicState topic, EntryValidator rules, Gossip
     /// <summary>Ends the rounds that have all erasures, and starts a pull for the others.</summary>
     public void Advance(ClockReading now, Outbox outbox)
     {
+        requests.Advance(now, outbox);
         if (_peers.Count == 0)
         {
             return;

@@ -56,6 +56,10 @@ internal sealed class ErasureTallies
             ? [.. tallies.BySigner.Keys.Where(by => _topic.Policy.MayErase(log, by))]
             : [];
 
+    /// <summary>The keys that have erased in each log, whether they still may or not.</summary>
+    public IEnumerable<(LogId Log, Did By)> Signers =>
+        _logs.SelectMany(log => log.Value.BySigner.Keys.Select(by => (log.Key, by)));
+
     /// <summary>Whether the store may have a tombstone for this slot.</summary>
     public bool MayCover(Dot dot) => _logs.TryGetValue(dot.Log, out var tallies)
         && tallies.BySigner.Values.Any(tally => dot.Seq <= tally.Last);

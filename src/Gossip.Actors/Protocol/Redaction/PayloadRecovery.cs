@@ -8,7 +8,8 @@ namespace Gossip.Actors.Protocol;
 /// revoked successor. Each peer is asked once for each connection, outside any round, so rounds do
 /// not wait for payloads that nobody has. A node that gets them back passes them on.
 /// </summary>
-internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
+internal sealed class PayloadRecovery(
+    TopicState topic, EntryValidator rules, RepeatedRequests requests)
 {
     /// <summary>The number of these requests, which no other pull reaches.</summary>
     public const long Request = ErasedHeaderSearch.Request - 1;
@@ -28,7 +29,11 @@ internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
         }
     }
 
-    public void Stop(Link link) => _searches.Remove(link);
+    public void Stop(Link link)
+    {
+        _searches.Remove(link);
+        requests.Close(link, Request);
+    }
 
     /// <summary>Called when a commit is durable.</summary>
     public void Resume(PendingCommit stored, Outbox outbox)
@@ -42,7 +47,8 @@ internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
 
         if (restored.Count > 0)
         {
-            outbox.Add(new Effect.ReportRestored(topic.Id));
+            outbox.Add(new Effect.ReportRestored(
+                topic.Id, topic.Name, [.. restored.Select(entry => entry.Id)]));
         }
 
         foreach (var (link, search) in _searches)
@@ -87,6 +93,14 @@ internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
 
         Entry[] answer = [.. entries.Where(entry => entry.Dot.Log == search.Next!.Value.Log
             && search.Asked.Contains(entry.Dot.Seq))];
+        if (answer.Length == 0 && !entries.IsEmpty)
+        {
+            // This answers an earlier request, which was sent twice.
+            TakePushed(entries);
+            return;
+        }
+
+        requests.Close(link, Request);
 
         // The page may have been full, so what follows its last entry is requested again.
         search.Asked = answer.Length == 0
@@ -111,24 +125,28 @@ internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
     /// <summary>Takes entries that a peer pushed.</summary>
     public void TakePushed(ImmutableArray<Entry> entries)
     {
-        foreach (var entry in entries.Where(entry => IsRecoverable(entry.Dot)))
+        foreach (var entry in entries)
         {
-            if (topic.Next.Recovered.Values.Sum(other => (long)other.Size) < PushedBytesMax)
+            if (topic.Next.RecoveredBytes < PushedBytesMax)
             {
                 Recover(entry);
             }
         }
     }
 
-    /// <summary>The commit checks that the id is the erased one, which proves the rest.</summary>
+    /// <summary>
+    /// The commit checks that the id is the erased one. The id does not cover the signature, and
+    /// this copy is passed on, so the signature is checked here.
+    /// </summary>
     private bool Recover(Entry entry)
     {
-        if (entry.IsErased || !IsRecoverable(entry.Dot) || rules.RefusalOf(entry) is not null)
+        if (entry.IsErased || !IsRecoverable(entry.Dot) || rules.RefusalOf(entry) is not null
+            || !rules.IsSigned(entry))
         {
             return false;
         }
 
-        topic.Next.Recovered.TryAdd(entry.Id, entry);
+        topic.Next.RecoveredBytes += topic.Next.Recovered.TryAdd(entry.Id, entry) ? entry.Size : 0;
         topic.Next.ErasureSlots.Add(entry.Dot);
         return true;
     }
@@ -145,8 +163,8 @@ internal sealed class PayloadRecovery(TopicState topic, EntryValidator rules)
             return;
         }
 
-        outbox.Send(link, new GossipMessage.PullRequest(
-            topic.Id, Request, [WantedEntries.EntriesOf(search.Next!.Value.Log, search.Asked)]));
+        var wanted = WantedEntries.EntriesOf(search.Next!.Value.Log, search.Asked);
+        requests.Send(link, new(topic.Id, Request, [wanted]), outbox);
     }
 
     private void Continue(Link link, Outbox outbox)

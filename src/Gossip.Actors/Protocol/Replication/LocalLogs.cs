@@ -157,8 +157,7 @@ internal sealed class LocalLogs(
     public void Erase(Signal.Erase asked, Outbox outbox)
     {
         var (_, call, dot, entry) = asked;
-        var erasure = new Erasure(
-            dot, entry, author.Did, author.Signer.Sign(Erasure.StatementOf(entry)));
+        var erasure = Erasure.Sign(dot, entry, author);
         if (topic.Policy.Allows(erasure))
         {
             Carry(erasure, call);

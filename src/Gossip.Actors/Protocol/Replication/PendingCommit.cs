@@ -61,6 +61,12 @@ internal sealed class PendingCommit
     /// <summary>Whole copies of entries that may be erased here without permission.</summary>
     public Dictionary<EntryId, Entry> Recovered { get; } = [];
 
+    public long RecoveredBytes { get; set; }
+
+    /// <summary>The permissions before this node's own changes of the policy, if it made any.
+    /// </summary>
+    public Permissions? BeforeOwnPolicy { get; set; }
+
     /// <summary>Slots whose erasure may change; they are looked up before the commit.</summary>
     public HashSet<Dot> ErasureSlots { get; } = [];
 

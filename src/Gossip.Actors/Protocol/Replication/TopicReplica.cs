@@ -27,6 +27,7 @@ public sealed class TopicReplica : IStateMachine
     private readonly SlotTracer _tracer;
     private readonly ErasureSync _erasures;
     private readonly EntryValidator _rules;
+    private readonly LocalAuthor _author;
     private PendingCommit? _committing;
 
     /// <summary>The commit that waits for its erasures to be looked up.</summary>
@@ -51,7 +52,8 @@ public sealed class TopicReplica : IStateMachine
         _reopening = new(_topic, _ingest, _forks);
         _mesh = new(_topic.Id, options.Mesh, draw);
         _lanes = new(_topic, _mesh, rules, self.Did, options);
-        (_rules, _erasures) = (rules, new(_topic, rules, options));
+        (_rules, _author) = (rules, author);
+        _erasures = new(_topic, rules, options, new(_topic.Id, options.Times.PullTimeout));
         _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules), _erasures);
         _tracer = new(_topic, _delivery, _sync);
     }
@@ -99,6 +101,7 @@ public sealed class TopicReplica : IStateMachine
             return;
         }
 
+        _topic.Next.BeforeOwnPolicy ??= _own.Policy.HasWork ? _topic.Permissions : null;
         Write(_own.Policy, now, outbox);
         FollowPolicy(outbox); // It decides on the entries below, and under which log they go.
         _delivery.Advance(_topic.Next.Touched); // Our entries come after all that is delivered.
@@ -124,7 +127,7 @@ public sealed class TopicReplica : IStateMachine
 
         _delivery.Headers.Forget();
         var next = _topic.TakeNext();
-        next.ErasureCommit = _topic.Erasures.Prepare(next);
+        next.ErasureCommit = _topic.Erasures.Prepare(next, _author);
         if (next is { IsEmpty: true, ErasureCommit: null })
         {
             Conclude(next, now, outbox);
@@ -318,6 +321,7 @@ public sealed class TopicReplica : IStateMachine
             return;
         }
 
+        _topic.Next.BeforeOwnPolicy ??= _topic.Permissions;
         _topic.Learn(revocation);
         FollowPolicy(outbox);
         _topic.Next.Publishes.Add((revocation, publishes, 0));
