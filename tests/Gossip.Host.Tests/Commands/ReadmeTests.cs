@@ -78,7 +78,7 @@ public sealed partial class ReadmeTests
     [Row("F12")]
     public void Every_setting_of_the_configuration_page_is_one()
     {
-        var rows = SourceTree.Read("docs/configuring.md").Split("| key |")[1].Split('\n')
+        var rows = SourceTree.Read("docs/configuring.md").Split("| Setting |")[1].Split('\n')
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal));
         var keys = rows.SelectMany(row => Key().Matches(row.Split('|')[1]))
             .Select(match => match.Groups[1].Value).ToArray();
