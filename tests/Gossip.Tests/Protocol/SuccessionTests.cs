@@ -169,6 +169,65 @@ public sealed class SuccessionTests
         Assert.Equal(isVoid, rig.Delivered.Contains(guests.Dot));
     }
 
+    /// <summary>Acknowledgements of checkpoints give a successor slots before its cut.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_revoked_successor_revokes_nobody_by_forking_its_log(bool marks)
+    {
+        var members = _member.Publish("member", null, At(_invite));
+        var acknowledgement = new PolicyChange.Revocation(_heir.Did, [], [Last(members)]);
+        var first = _heir.Say(acknowledgement, null, At(_appoint));
+        var second = _heir.Say(acknowledgement, first, At(_appoint));
+        Entry[] before = [.. Start, members, first, second];
+        var revoke = RevokeOnOwnersNode(_heir, before);
+        _heir.Marks = marks;
+        var takeOver = TakeOver(_heir, _appoint, _appoint);
+        Entry[] fork = [takeOver, _heir.Say(Revocation(_invite), takeOver, At(_appoint))];
+
+        Assert.All(InSeveralOrders([.. before, revoke, .. fork]), rig =>
+        {
+            Assert.Equal(_owner.Did, rig.Policy!.Owner);
+            Assert.True(rig.Readers.Allow(_member.Did));
+            Assert.Equal([members.Dot], rig.Delivered);
+        });
+    }
+
+    [Theory]
+    [InlineData("revokes", false)]
+    [InlineData("invites", false)]
+    [InlineData("rotates", false)]
+    [InlineData("revokes", true)]
+    public void A_revoked_delegate_changes_nothing_by_forking_its_log(string how, bool hadRotated)
+    {
+        var (stranger, expelled) = (_owner.Other(new(5)), _owner.Other(new(6)));
+        var seat = _owner.Say(Appointment(_member, PolicyRole.Delegate), _appoint);
+        var brief = _member.Say(Invitation(expelled), null, At(seat));
+        var invite = _member.Say(Invitation(_guest), brief, At(seat));
+        var expel = _member.Say(Revocation(brief), invite, At(seat));
+        var guests = _guest.Publish("guest", null, At(invite));
+        Entry[] before = [.. Start, seat, brief, invite, expel, guests];
+        if (hadRotated)
+        {
+            before = [.. before, _member.Rotate(new(7), expel, At(seat), isPolicy: true)];
+        }
+
+        var revoke = RevokeOnOwnersNode(hadRotated ? _owner.Other(new(7)) : _member, before);
+        var fork = how switch
+        {
+            "revokes" => _member.Say(Revocation(invite), brief, At(seat)),
+            "invites" => _member.Say(Invitation(stranger), brief, At(seat)),
+            _ => _member.Rotate(new(5), brief, At(seat), isPolicy: true),
+        };
+
+        Assert.All(InSeveralOrders([.. before, revoke, fork]), rig =>
+        {
+            Assert.Equal([guests.Dot], rig.Delivered);
+            Assert.True(rig.Readers.Allow(_guest.Did));
+            Assert.All([stranger, expelled], who => Assert.False(rig.Readers.Allow(who.Did)));
+        });
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -374,6 +433,30 @@ public sealed class SuccessionTests
         var rig = new ReplicaRig(_owner.Topic, new(0));
         Array.ForEach(batches, batch => Array.ForEach(batch, entry => rig.Announce(entry)));
         return rig;
+    }
+
+    private Entry RevokeOnOwnersNode(PolicyWriter who, Entry[] held)
+    {
+        var owner = new ReplicaRig(_owner.Topic, new(1));
+        owner.Announce(held);
+        owner.Written.Clear();
+        owner.Govern(new PolicyCommand.Revoke(who.Did));
+        return Assert.Single(owner.Written);
+    }
+
+    /// <summary>Repeats the entries, as anti-entropy does, and checks that roots agree.</summary>
+    private List<ReplicaRig> InSeveralOrders(Entry[] entries)
+    {
+        var (rigs, random) = (new List<ReplicaRig>(), new Random(1));
+        while (rigs.Count < 12)
+        {
+            rigs.Add(Rig(entries, entries, entries));
+            rigs[^1].Restart();
+            random.Shuffle(entries);
+        }
+
+        Assert.Single(rigs.Select(rig => rig.Root).Distinct());
+        return rigs;
     }
 
     private Permissions PermissionsOf(Entry[] policy) => new TopicState(new()

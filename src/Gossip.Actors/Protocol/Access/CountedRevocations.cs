@@ -2,7 +2,7 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Decides which revocations and take-overs count. Revoking an appointee is final: nothing counts
-/// that it signs past the cut, and a revoked successor's take-over is void.
+/// that it signs past the cut or in a fork of its log, and a revoked successor's take-over is void.
 /// </summary>
 /// <remarks>
 /// Each entry is judged once, and only by the entries that were judged before it, so the definition
@@ -19,6 +19,7 @@ internal sealed class CountedRevocations
 
     /// <summary>Take-overs in effect, by the invitation of the delegation that they end.</summary>
     private readonly Dictionary<InvitationId, List<PolicyEntry>> _takeOvers = [];
+    private readonly HashSet<EntryId> _kept = [];
 
     public CountedRevocations(PolicyDelegations delegations)
     {
@@ -47,7 +48,10 @@ internal sealed class CountedRevocations
         Other,
     }
 
-    /// <summary>Whether a revocation is void that release 50a6274 counts.</summary>
+    /// <summary>
+    /// Whether release 50a6274 computes other rights, because it counts a revocation or a fork that
+    /// is void.
+    /// </summary>
     public bool IsAnyVoid { get; private set; }
 
     /// <summary>The revocations of an invitation or appointment that count.</summary>
@@ -64,6 +68,11 @@ internal sealed class CountedRevocations
     /// <summary>Whether a key that holds the delegation signed the entry.</summary>
     public bool IsBy(PolicyDelegation signer, PolicyEntry entry) =>
         _delegations.IsAuthor(signer, entry.Log.Author) || Lists(entry.Log);
+
+    /// <summary>Whether the entry is in a <see cref="KeptBranch"/>, which no fork voids.</summary>
+    public bool Keeps(PolicyEntry entry) => _kept.Contains(entry.Entry.Id);
+
+    private bool IsDisputed(PolicyEntry entry) => _delegations.IsPastFork(entry) && !Keeps(entry);
 
     private Step StepOf(PolicyDelegation signer, PolicyEntry entry) =>
         entry.Revoked.Any(invitation => _delegations.Find(invitation)?.Role == PolicyRole.Successor
@@ -97,7 +106,7 @@ internal sealed class CountedRevocations
             }
 
             isMarked |= appointment.IsMarked;
-            if (isMarked && (_delegations.IsPastFork(appointment)
+            if (isMarked && (IsDisputed(appointment)
                 || Replacing(above.Invitation).Any(takeOver => takeOver.Cuts(appointment))))
             {
                 return false;
@@ -112,7 +121,7 @@ internal sealed class CountedRevocations
     private bool IsBeforeCut(PolicyDelegation signer, PolicyEntry entry, bool isMarked) =>
         IsBy(signer, entry) && !Against(signer.Invitation)
             .Any(revocation => (isMarked || entry.IsMarked || revocation.IsMarked)
-                && revocation.Cuts(entry));
+                && (revocation.Cuts(entry) || IsDisputed(entry)));
 
     /// <summary>Whether a revoked successor ends its appointer, before its cut or after.</summary>
     private bool IsVoidTakeOver(PolicyDelegation signer, PolicyEntry entry) =>
@@ -130,6 +139,21 @@ internal sealed class CountedRevocations
         foreach (var invitation in entry.Revoked.Where(i => _delegations.IsUnder(signer, i)))
         {
             Add(_against, invitation, entry);
+            if (entry.IsMarked && _delegations.Find(invitation) is { } revoked)
+            {
+                KeepBranches(entry, revoked);
+            }
+        }
+    }
+
+    private void KeepBranches(PolicyEntry revocation, PolicyDelegation revoked)
+    {
+        foreach (var kept in revocation.Entry.Header.Clock
+            .Where(last => last.Log.Invitation == revoked.Invitation)
+            .SelectMany(last => KeptBranch.Of(last, _delegations.Entries(revoked))))
+        {
+            _kept.Add(kept.Entry.Id);
+            IsAnyVoid |= _delegations.IsPastFork(kept);
         }
     }
 

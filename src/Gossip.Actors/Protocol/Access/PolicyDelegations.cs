@@ -131,11 +131,10 @@ internal sealed class PolicyDelegations
 
     /// <summary>
     /// Whether the entry lies before any fork and the log's end, and has no gap below it, which
-    /// could hide a revocation.
+    /// could hide a revocation. A fork does not void what the signer's revocation keeps.
     /// </summary>
     private bool IsUndisputed(PolicyDelegation delegation, PolicyEntry entry) =>
-        entry.Seq <= _extentOf(entry.Log).Head
-        && !IsPastFork(entry)
+        (Revocations.Keeps(entry) || (entry.Seq <= _extentOf(entry.Log).Head && !IsPastFork(entry)))
         && IsBeforeEnd(delegation, entry);
 
     private bool IsBeforeEnd(PolicyDelegation delegation, PolicyEntry entry) =>

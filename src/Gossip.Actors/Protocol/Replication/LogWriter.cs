@@ -99,7 +99,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             Log = Log!,
             Seq = seq,
             Prev = seq == 1 ? EntryId.None : state.HeadId,
-            Clock = ClockFor(seq, delivered),
+            Clock = KeptBy(publishes) is [_, ..] kept ? kept : ClockFor(seq, delivered),
             Time = Time,
             PayloadCount = publishes.Sum(p => p.Payloads.Length),
             PayloadBytes = list.Length,
@@ -112,6 +112,11 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         };
         return (Entry.Sign(header, list, author.Signer), publishes);
     }
+
+    private ImmutableArray<CausalDependency> KeptBy(ImmutableArray<Signal.Publish> publishes) =>
+        isPolicy && publishes is [{ Payloads: [var change] }]
+            ? KeptBranch.ClockFor(change, Log!, topic.Policy)
+            : [];
 
     private ImmutableArray<Signal.Publish> TakePublishes()
     {
