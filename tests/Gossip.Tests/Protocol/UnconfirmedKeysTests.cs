@@ -41,6 +41,52 @@ public sealed class UnconfirmedKeysTests
     }
 
     [Fact]
+    public void A_key_is_unconfirmed_also_if_the_offer_that_admits_it_does_not_name_it()
+    {
+        var withheld = _owner.Say(new PolicyChange.NewTerms(new()), _inviteKnown);
+        Offer(_new, Invite(_new, withheld));
+        _rig.Tell(new Signal.FoundEqual(_owner.Topic.Id, [.. _rig.Rows]));
+
+        Offer(_new, withheld);
+
+        Assert.False(_rig.Readers.Allow(_new.Self));
+        Assert.Single(_rig.Policy!.Members, member => member.IsUnconfirmed);
+    }
+
+    [Fact]
+    public void An_unconfirmed_successor_cannot_make_a_node_join_again_to_admit_a_second_key()
+    {
+        var (heir, second) = (_owner.Other(_new), new SimulatedKeys(4).Self);
+        var appoint = _owner.Say(
+            new PolicyChange.Appointment(_new.Self, PolicyRole.Successor), _inviteKnown);
+        var seat = PolicyWriter.AdmissionOf(appoint);
+        var own = _rig.PolicyEntries.Single(entry => entry.Header.Seq == 2);
+        var takeOver = heir.Say(
+            new PolicyChange.Revocation(
+                _owner.Did, [InvitationId.None, PolicyWriter.AdmissionOf(own)],
+                [new(appoint.Header.Log, appoint.Header.Seq)]),
+            null, seat);
+        Offer(_new, appoint, takeOver);
+
+        Offer(_new, heir.Say(new PolicyChange.Invitation(second, true, 0, ""), takeOver, seat));
+
+        Assert.Contains(_rig.Policy!.Members, member => member.Did.Equals(second));
+        Assert.False(_rig.Readers.Allow(second));
+    }
+
+    [Fact]
+    public void Entries_that_the_policy_refuses_add_no_keys_to_the_store()
+    {
+        Offer(_new, _inviteNew);
+
+        Offer(_new, _owner.Other(_new).Say(
+            new PolicyChange.Invitation(new SimulatedKeys(4).Self, true, 0, ""), null,
+            PolicyWriter.AdmissionOf(_inviteNew)));
+
+        Assert.Equal(_new.Self, Assert.Single(_rig.Stored.Unconfirmed));
+    }
+
+    [Fact]
     public void An_offer_from_the_next_key_of_a_known_member_needs_no_confirmation()
     {
         var next = new SimulatedKeys(5);

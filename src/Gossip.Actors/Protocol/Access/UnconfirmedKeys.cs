@@ -14,22 +14,25 @@ internal sealed class UnconfirmedKeys(TopicState topic, IEnumerable<Did> stored)
     /// <summary>The keys with which the topic is shared.</summary>
     public ReadAccess Readers => topic.Permissions.Readers.Except(Keys);
 
-    /// <summary>Records the keys that the accepted entries of an offer name.</summary>
+    /// <summary>Records the keys that an offer names, and those that it lets read.</summary>
     /// <param name="from">The peer that made the offer.</param>
     /// <param name="accepted">The entries, in the order in which they were accepted.</param>
     /// <param name="before">The permissions before the offer.</param>
     /// <param name="self">This node.</param>
     public void Note(Did from, IEnumerable<Entry> accepted, Permissions before, Did self)
     {
-        if (!before.Readers.Allow(self) && topic.Logs.Values.All(log => log.Delivered == 0))
+        // A node that is joining takes its first policy from any peer. An unconfirmed key can make
+        // a node look like that, by revoking it and all that it has delivered.
+        if (Keys.IsEmpty && !before.Readers.Allow(self)
+            && topic.Logs.Values.All(log => log.Delivered == 0))
         {
-            return; // This node is joining: it takes its first policy from any peer.
+            return;
         }
 
         // A key that a known one names as its next key is known too.
         HashSet<Did> known = [self, .. before.Replaced.Except(Keys)];
         var named = new List<Did>();
-        foreach (var entry in accepted)
+        foreach (var entry in accepted.Where(entry => topic.Policy.Holds(entry.Id)))
         {
             var next = entry.Header.Statement?.Successor;
             if (next is not null && IsKnown(entry.Header.Log.Author))
@@ -44,6 +47,9 @@ internal sealed class UnconfirmedKeys(TopicState topic, IEnumerable<Did> stored)
 
         if (!IsKnown(from))
         {
+            // The offer may also have put an entry into effect that was held before.
+            named.AddRange(topic.Permissions.Governors);
+            named.AddRange(topic.Permissions.Invited.Select(invitation => invitation.Author));
             Change(Keys.Union(named.Where(key => !IsKnown(key))));
         }
 
