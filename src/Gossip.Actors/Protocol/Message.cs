@@ -176,7 +176,11 @@ public abstract record GossipMessage
         long Next) : GossipMessage;
 
     /// <summary>Digests of the sender's logs that grew: one digest covers many entries.</summary>
-    public sealed record Heads(TopicId Topic, ImmutableArray<LogDigest> Rows) : GossipMessage;
+    public sealed record Heads(TopicId Topic, ImmutableArray<LogDigest> Rows) : GossipMessage
+    {
+        /// <summary>Whether it also says that the receiver's bytes are arriving.</summary>
+        internal bool IsReceipt { get; init; }
+    }
 
     /// <summary>Says which entries the sender wants pushed. See README.md, "The mesh".</summary>
     public abstract record MeshControl(TopicId Topic) : GossipMessage;

@@ -44,6 +44,7 @@ public static class Routing
     {
         Signal.Frame(var link, _) => To(new MachineId.Session(link)),
         Signal.FramePart(var link, _) => To(new MachineId.Session(link)),
+        Signal.ForeignFrame(var link) => To(new MachineId.Session(link)),
         Signal.LinkCheckDue(var link) => To(new MachineId.Session(link)),
         Signal.LinkClosed(var link, _) => To(new MachineId.Session(link)),
         Signal.LivenessDue(var link) => To(new MachineId.Session(link)),

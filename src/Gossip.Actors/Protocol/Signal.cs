@@ -40,6 +40,10 @@ public abstract record Signal
     /// <summary>So many more bytes have arrived of a frame that is not complete yet.</summary>
     internal sealed record FramePart(Link Link, int Bytes) : Signal;
 
+    /// <summary>The frame whose parts were reported is complete, and was not for the session.
+    /// </summary>
+    internal sealed record ForeignFrame(Link Link) : Signal;
+
     /// <summary>The connection is gone.</summary>
     public sealed record LinkClosed(Link Link, string Reason) : Signal;
 

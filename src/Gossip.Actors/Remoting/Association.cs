@@ -24,6 +24,7 @@ internal sealed partial class Association : AssociationHandle
     private readonly MessageFilter _filter;
     private readonly CancellationTokenSource _stop = new();
     private Task _reading = Task.CompletedTask;
+    private bool _hasReportedParts;
 
     public Association(
         PeerConnections connections, long number, IConnection connection, AkkaAddress remote,
@@ -133,6 +134,7 @@ internal sealed partial class Association : AssociationHandle
                     await ReceiveBodyAsync(pdu, isAllowed).ConfigureAwait(false);
                 }
 
+                EndParts(isForSession: pdu.IsSessionMessage && isAllowed);
                 if (isAllowed)
                 {
                     listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
@@ -193,6 +195,7 @@ internal sealed partial class Association : AssociationHandle
     /// </summary>
     private void OnPart(int bytes, IHandleEventListener listener)
     {
+        _hasReportedParts = true;
         foreach (var link in _links)
         {
             link.OnPartReceived(bytes);
@@ -203,6 +206,23 @@ internal sealed partial class Association : AssociationHandle
         {
             listener.Notify(new InboundPayload(Heartbeat));
         }
+    }
+
+    /// <summary>
+    /// A session never gets the frames of other actors. It would take them for incomplete, and so
+    /// a fast link for a slow one, on which a dead peer is noticed much later.
+    /// </summary>
+    private void EndParts(bool isForSession)
+    {
+        if (_hasReportedParts && !isForSession)
+        {
+            foreach (var link in _links)
+            {
+                link.OnForeignFrame();
+            }
+        }
+
+        _hasReportedParts = false;
     }
 
     private void OnSlowed(LimitKind limit) =>

@@ -126,6 +126,9 @@ internal sealed partial class PeerLink(
     /// <summary>Called on the reader's thread while a large frame is arriving.</summary>
     public void OnPartReceived(int bytes) => _session.Tell(new Signal.FramePart(id, bytes));
 
+    /// <summary>Called on the reader's thread if that frame was for another actor.</summary>
+    public void OnForeignFrame() => _session.Tell(new Signal.ForeignFrame(id));
+
     /// <summary>Whether the peer was silent for too long.</summary>
     public bool IsSilent => _isSilent;
 

@@ -219,8 +219,21 @@ internal sealed class MessageDecoder(
             proofs.DrainToImmutable());
     }
 
-    private GossipMessage.Heads Heads(ReadOnlyMemory<byte> body) =>
-        new(Resolve(body), RowDecoder.Rows(body, Proto.Heads.RowsFieldNumber, ref _rowsLeft));
+    private GossipMessage.Heads Heads(ReadOnlyMemory<byte> body)
+    {
+        var (topic, isReceipt) = (Resolve(body), false);
+        var reader = new ProtobufReader(body);
+        while (reader.Next())
+        {
+            if (reader.Field == Proto.Heads.IsReceiptFieldNumber)
+            {
+                isReceipt = reader.Varint != 0;
+            }
+        }
+
+        var rows = RowDecoder.Rows(body, Proto.Heads.RowsFieldNumber, ref _rowsLeft);
+        return new(topic, rows) { IsReceipt = isReceipt };
+    }
 
     private GossipMessage.PeersResponse PeersResponse(ReadOnlyMemory<byte> body)
     {

@@ -168,7 +168,11 @@ internal static class MessageEncoder
 
     private static Proto.Frame Of(GossipMessage.Heads heads, TopicTokens? names)
     {
-        var message = new Proto.Heads { Topic = Token(heads.Topic, names) };
+        var message = new Proto.Heads
+        {
+            Topic = Token(heads.Topic, names),
+            IsReceipt = heads.IsReceipt,
+        };
         message.Rows.AddRange(heads.Rows.Select(Of));
         return new() { Heads = message };
     }

@@ -10,7 +10,7 @@ public static class MissedGoals
         new()
         {
             [("disseminate", 25, "hops_p99")] = 5,
-            [("glomers-3e", 25, "messages_mean")] = 16.4,
+            [("glomers-3e", 25, "messages_mean")] = 16.1,
             [("wire-bytes", 25, "wire_bytes_mean")] = 1.4,
             [("wire-bytes-two-sources", 25, "wire_bytes_mean")] = 2.65,
             [("covert-flash-20", 1000, "first_p99_ms")] = 440,

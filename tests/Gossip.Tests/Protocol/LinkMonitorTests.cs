@@ -104,6 +104,52 @@ public sealed class LinkMonitorTests
         }
     }
 
+    [Fact]
+    public void Pages_grow_on_a_fast_link_although_the_disk_of_the_peer_is_slow()
+    {
+        var (requested, answered, pings) = (0, 0, 0);
+        _monitor.AddRoundTrip(TimeSpan.FromMilliseconds(1));
+        for (var tick = 1; tick <= 300; tick++)
+        {
+            while (requested - answered < PullWindow.Pages)
+            {
+                Request(++requested, 4096);
+            }
+
+            _now = _now with { Elapsed = _now.Elapsed + TimeSpan.FromMilliseconds(100) };
+            _monitor.Check(_now, _outbox);
+            for (; pings < _sent.OfType<GossipMessage.Ping>().Count(); pings++)
+            {
+                _monitor.TakeFrame(
+                    10, new GossipMessage.Pong(LinkProgress.ProbeToken), _now, _outbox);
+            }
+
+            // The peer reads one page at a time, in 700 ms whatever its size.
+            if (tick % 7 == 0)
+            {
+                Answer(Requests[answered++], TimeSpan.Zero);
+            }
+        }
+
+        Assert.Equal(512 * 1024, _monitor.PageBytes);
+    }
+
+    [Fact]
+    public void Heads_carry_the_receipts_of_a_link_that_is_not_slow()
+    {
+        Run(() =>
+        {
+            _monitor.Send(new GossipMessage.Heads(Entry.Header.Topic, []), _now, _outbox);
+            _monitor.TakeFrame(100_000, null, _now, _outbox);
+        });
+
+        Assert.Empty(_sent.OfType<GossipMessage.Pong>());
+        var receipts = _sent.OfType<GossipMessage.Heads>().Where(heads => heads.IsReceipt);
+        Assert.InRange(receipts.Count(), 9, 10);
+        _monitor.TakeFrame(10, receipts.First(), _now, _outbox);
+        Assert.Contains(_outbox.Drain(), effect => effect is Effect.ExtendSendDeadlines);
+    }
+
     /// <summary>Runs for 20 seconds, and returns the delays reported in the second half.</summary>
     private int Run(Action eachSecond)
     {

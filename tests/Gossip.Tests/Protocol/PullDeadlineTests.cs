@@ -83,6 +83,21 @@ public sealed class PullDeadlineTests
     }
 
     [Fact]
+    public void A_slow_peer_cannot_keep_its_slots_by_answering_with_one_entry()
+    {
+        _rig.Tell(new Signal.Subscribed(Other, Some.Author(2), Topic, true));
+        Offer(Slow, 20);
+        Offer(Other, 20);
+        var seconds = 0;
+        DelayUntil(() => ++seconds > 20);
+        Assert.Empty(Requests(Other));
+
+        Answer(Slow, Requests(Slow).Single(), 4096, _entries[0]);
+
+        Assert.Equal(19, Assert.Single(Requests(Other)).Wants.Single().Entries.Slots);
+    }
+
+    [Fact]
     public void A_pull_that_is_delayed_without_end_expires_after_an_hour()
     {
         Offer(Slow, 100);

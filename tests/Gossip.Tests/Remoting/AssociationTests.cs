@@ -54,6 +54,22 @@ public sealed class AssociationTests
         Assert.Equal((10, 10), (granted, connection.Extensions));
     }
 
+    [Fact]
+    [Row("G19")]
+    public async Task A_session_learns_that_a_frame_for_another_actor_is_complete()
+    {
+        var (association, connection, _) = await StartAsync();
+        var (link, session) =
+            (new PeerLink(new(1), connection.Peer, "peer", ActorRefs.Nobody, new()), new Session());
+        link.Open(session);
+        Assert.True(link.TryUse(association));
+
+        connection.PartReceived!(1448);
+        connection.Receive([0x12, 0x02, 0x08, 0x03]); // A heartbeat of Akka.Remote.
+
+        await session.IsFrameComplete.WaitAsync(TimeSpan.FromSeconds(20));
+    }
+
     /// <summary>Returns when the association has read what the peer sends at first.</summary>
     private static async Task<(Association, Connection, Listener)> StartAsync()
     {
@@ -81,7 +97,7 @@ public sealed class AssociationTests
         : IConnection, IProgressConnection
     {
         private readonly TaskCompletionSource _isRead = new();
-        private readonly TaskCompletionSource<ReadOnlyMemory<byte>?> _end = new();
+        private readonly TaskCompletionSource<ReadOnlyMemory<byte>?> _next = new();
         private readonly Queue<byte[]> _frames = new(
         [
             RemotePduWriter.Associate(address, 2),
@@ -102,7 +118,10 @@ public sealed class AssociationTests
 
         public void ExtendWriteDeadline() => Extensions++;
 
-        public void End() => _end.SetResult(null);
+        public void End() => _next.SetResult(null);
+
+        /// <summary>Delivers one more frame, and then ends.</summary>
+        public void Receive(byte[] frame) => _next.SetResult(new ReadOnlyMemory<byte>(frame));
 
         public ValueTask<ReadOnlyMemory<byte>?> ReceiveAsync(CancellationToken stop)
         {
@@ -111,14 +130,32 @@ public sealed class AssociationTests
                 return new(frame);
             }
 
-            _isRead.TrySetResult();
-            return new(_end.Task);
+            return _isRead.TrySetResult() ? new(_next.Task) : default;
         }
 
         public ValueTask SendAsync(
             IReadOnlyList<OutboundFrame> frames, CancellationToken stop) => default;
 
         public ValueTask DisposeAsync() => default;
+    }
+
+    private sealed class Session : Akka.Actor.MinimalActorRef
+    {
+        private readonly TaskCompletionSource _isFrameComplete = new();
+
+        public Task IsFrameComplete => _isFrameComplete.Task;
+
+        public override Akka.Actor.ActorPath Path => ActorRefs.Nobody.Path;
+
+        public override Akka.Actor.IActorRefProvider Provider => throw new NotSupportedException();
+
+        protected override void TellInternal(object message, Akka.Actor.IActorRef sender)
+        {
+            if (message is Signal.ForeignFrame)
+            {
+                _isFrameComplete.SetResult();
+            }
+        }
     }
 
     private sealed class Listener : IHandleEventListener

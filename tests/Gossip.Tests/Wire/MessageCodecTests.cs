@@ -24,6 +24,18 @@ public sealed class MessageCodecTests
         }
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Heads_say_whether_they_are_a_receipt(bool isReceipt)
+    {
+        var heads = new GossipMessage.Heads(Samples.Topic, []) { IsReceipt = isReceipt };
+
+        var read = Read(MessageCodec.Encode(heads, Samples.Names()));
+
+        Assert.Equal(isReceipt, Assert.IsType<GossipMessage.Heads>(read.Message).IsReceipt);
+    }
+
     /// <summary>
     /// Peers of other versions are on the wire too: these frames never change. Only a new kind of
     /// message adds a line.

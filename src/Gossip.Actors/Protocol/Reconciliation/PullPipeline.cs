@@ -39,6 +39,9 @@ internal sealed class PullPipeline(GossipOptions options, bool ignoresPageLimit)
 
     public IReadOnlyList<PendingPull> Running => _running;
 
+    /// <summary>Whether the last answer took longer than the pull timeout.</summary>
+    public bool WasSlow { get; private set; }
+
     /// <summary>Whether another request may be sent now.</summary>
     public bool HasRoom => _running.Count == 0
         || (IsMeasured && _running.Count < PullWindow.Pages && _running[^1].IsBacklog);
@@ -96,6 +99,7 @@ internal sealed class PullPipeline(GossipOptions options, bool ignoresPageLimit)
         _running[(index + 1)..].ForEach(later => Renew(later, now));
         var pull = _running[index];
         _running.RemoveAt(index);
+        WasSlow = now - pull.Began > Timeout;
         return pull;
     }
 

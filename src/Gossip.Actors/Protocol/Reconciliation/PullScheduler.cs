@@ -190,7 +190,10 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
             return; // Called for every signal.
         }
 
-        foreach (var (link, offers) in _sources.Where(source => !source.Value.IsIdle))
+        // Slow peers come last. One that imitates a slow link could otherwise keep its slots
+        // without end, by answering each request with one entry just in time.
+        foreach (var (link, offers) in _sources.Where(source => !source.Value.IsIdle)
+            .OrderBy(source => source.Value.Pipeline.WasSlow))
         {
             var requested = new RequestedSlots(
                 from holder in _offers

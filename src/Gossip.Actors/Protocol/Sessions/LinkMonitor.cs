@@ -40,6 +40,9 @@ internal sealed class LinkMonitor(
             case GossipMessage.AntiEntropy { IsInitiator: true, Step: RoundStep.Summary }:
                 _roundBegan = now.Elapsed;
                 break;
+            case GossipMessage.Heads heads when _progress.TryAttachReceipt(now, outbox):
+                message = heads with { IsReceipt = true };
+                break;
             case GossipMessage.ErasureRequest request:
                 _erasures.Add(request.Topic, now.Elapsed);
                 CheckIn(_progress.CheckInterval, now, outbox);
@@ -83,6 +86,9 @@ internal sealed class LinkMonitor(
             case GossipMessage.Pong(var token)
                 when token is LinkProgress.ReceiptToken or LinkProgress.SlowReceiptToken:
                 _progress.TakeReceipt(token != LinkProgress.ReceiptToken, now.Elapsed, outbox);
+                break;
+            case GossipMessage.Heads { IsReceipt: true }:
+                _progress.TakeReceipt(isSlow: false, now.Elapsed, outbox);
                 break;
             case GossipMessage.Pong(LinkProgress.ProbeToken) when _progress.Probed is { } probed:
                 _progress.TakeProbeAnswer(now.Elapsed);

@@ -42,6 +42,7 @@ internal sealed class LinkProgress(
 
     private readonly RateFloor _floor = new();
     private TimeSpan? _lastStep;
+    private TimeSpan? _lastInboundStep;
     private TimeSpan? _lastSlowStep;
     private TimeSpan? _lastSlowReceipt;
     private TimeSpan? _frameBegan;
@@ -98,6 +99,22 @@ internal sealed class LinkProgress(
         outbox.Add(new Effect.ExtendSendDeadlines(link));
     }
 
+    /// <summary>
+    /// Returns whether a message that is being sent anyway should also be a receipt. On a link that
+    /// is not slow, that saves the receipts that would be messages of their own.
+    /// </summary>
+    public bool TryAttachReceipt(ClockReading now, Outbox outbox)
+    {
+        var isDue = !IsSlow(now.Elapsed) && now.Elapsed - _lastInboundStep < SilenceMax
+            && _lastInboundStep > _lastReceipt && now.Elapsed - _lastReceipt >= ReceiptInterval;
+        if (isDue)
+        {
+            RecordReceipt(now.Elapsed, outbox);
+        }
+
+        return isDue;
+    }
+
     /// <summary>Keeps the deadlines of both sides from passing in a pause of the link.</summary>
     public void BridgePause(ClockReading now, Outbox outbox)
     {
@@ -141,7 +158,7 @@ internal sealed class LinkProgress(
             return false;
         }
 
-        _lastStep = now.Elapsed;
+        (_lastStep, _lastInboundStep) = (now.Elapsed, now.Elapsed);
         if (now.Elapsed - _frameBegan >= SlowFrameTime || now.Elapsed - Probed >= CheckInterval)
         {
             _lastSlowStep = now.Elapsed;
@@ -151,22 +168,29 @@ internal sealed class LinkProgress(
         return true;
     }
 
+    private bool IsSlow(TimeSpan now) => now - _lastSlowStep < PauseMax;
+
     private bool IsReceivingSlowly(TimeSpan now) =>
-        now - _lastSlowStep < PauseMax && (_frameBegan is not null || IsBackedUp(now));
+        IsSlow(now) && (_frameBegan is not null || IsBackedUp(now));
 
     private void SendReceipt(ClockReading now, Outbox outbox)
     {
-        var isSlow = now.Elapsed - _lastSlowStep < PauseMax;
+        var isSlow = IsSlow(now.Elapsed);
         var since = now.Elapsed - (_lastReceipt ??= now.Elapsed - ReceiptInterval);
         if (isSlow
             ? since >= ReceiptInterval
             : since >= ReceiptIntervalMax || now.Elapsed - LastSent >= SilenceMax)
         {
-            (_lastReceipt, LastSent) = (now.Elapsed, now.Elapsed);
             send(new GossipMessage.Pong(isSlow ? SlowReceiptToken : ReceiptToken), outbox);
-
-            // The peer's own receipts may be waiting behind the bytes that are arriving.
-            outbox.Add(new Effect.ExtendSendDeadlines(link));
+            RecordReceipt(now.Elapsed, outbox);
         }
+    }
+
+    private void RecordReceipt(TimeSpan now, Outbox outbox)
+    {
+        (_lastReceipt, LastSent) = (now, now);
+
+        // The peer's own receipts may be waiting behind the bytes that are arriving.
+        outbox.Add(new Effect.ExtendSendDeadlines(link));
     }
 }

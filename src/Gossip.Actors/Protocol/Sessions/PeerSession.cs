@@ -47,10 +47,13 @@ public sealed class PeerSession(
                 }
 
                 break;
+            case Signal.ForeignFrame when _state is State.Established:
+                Monitor.TakeFrame(0, null, now, outbox);
+                break;
             case Signal.LinkCheckDue when _state is State.Established:
                 Monitor.Check(now, outbox);
                 break;
-            case Signal.FramePart or Signal.LinkCheckDue:
+            case Signal.FramePart or Signal.ForeignFrame or Signal.LinkCheckDue:
                 break;
             case Signal.Send(_, GossipMessage.Goodbye(var code, var reason)):
                 Part(code, reason, outbox);

@@ -36,6 +36,7 @@ internal sealed class PullPacer(
         {
             Release(pull);
             _lastAnswer = now.Elapsed;
+            Window.AddServiceTime(pull.ServiceTime);
             Window.Add(answer, now.Elapsed - pull.SentAt, pull.DeliveredBefore);
             SendQueued(ignoresWindow: false, now, outbox);
         }
@@ -50,6 +51,7 @@ internal sealed class PullPacer(
     {
         foreach (var pull in _sent.Values.Where(pull => pull.SentAt < probed))
         {
+            pull.ServiceTime = probed - pull.SentAt;
             Release(pull);
         }
 
@@ -144,6 +146,9 @@ internal sealed class PullPacer(
         public bool WasDelayed { get; set; }
 
         public TimeSpan SentAt { get; set; }
+
+        /// <summary>Time for which a probe has shown that the peer had no answer yet.</summary>
+        public TimeSpan ServiceTime { get; set; }
 
         public long DeliveredBefore { get; set; }
 

@@ -26,6 +26,7 @@ internal sealed class PullWindow(GossipLimitOptions sizes)
     private static readonly TimeSpan QueueTime = TimeSpan.FromSeconds(1);
 
     private TimeSpan _roundTrip = RoundTripMax;
+    private TimeSpan _serviceTime;
     private long _entryBytes = PageBytesMin;
 
     /// <summary>The size of the window.</summary>
@@ -46,6 +47,13 @@ internal sealed class PullWindow(GossipLimitOptions sizes)
     public void AddRoundTrip(TimeSpan sample) =>
         _roundTrip = sample < _roundTrip ? sample : _roundTrip;
 
+    /// <summary>
+    /// Records how long the peer took to read a page; zero if that was not measured. Smaller pages
+    /// would not shorten that time, so the window allows for it.
+    /// </summary>
+    public void AddServiceTime(TimeSpan sample) =>
+        _serviceTime = sample > _serviceTime ? sample : _serviceTime * 7 / 8;
+
     /// <summary>Estimates the bytes of the answer to a request for so many entries.</summary>
     public long Estimate(long entries) => AnswerBytes + Math.Min(
         Math.Min(entries, int.MaxValue) * _entryBytes,
@@ -65,7 +73,7 @@ internal sealed class PullWindow(GossipLimitOptions sizes)
         }
 
         AddRoundTrip(elapsed);
-        var horizon = 3 * _roundTrip + QueueTime;
+        var horizon = 3 * _roundTrip + 2 * _serviceTime + QueueTime;
         var rate = (Delivered - deliveredBefore) / Math.Max(elapsed.TotalSeconds, 0.001);
         var target = (long)(rate * horizon.TotalSeconds);
         if (target > Bytes)

@@ -18,7 +18,8 @@ public sealed class RejectedSession(Link link, Did proven, string? dialedAddress
                 outbox.Add(new Effect.Credit(link, frame.Cost));
                 break;
             case Signal.Send or Signal.TopicCarried or Signal.LinkClosed or Signal.LivenessDue
-                or Signal.FramePart or Signal.ResendState or Signal.Stopping:
+                or Signal.FramePart or Signal.ForeignFrame or Signal.ResendState
+                or Signal.Stopping:
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);
