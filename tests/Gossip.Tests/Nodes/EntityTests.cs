@@ -227,10 +227,14 @@ public sealed class EntityTests
 
     private sealed class Tickets : ReplicatedEntity<string, CartEvent, Counter>
     {
+        private static int _drawn;
+
         protected internal override Counter Empty => default;
 
+        private static string Draw() => $"ticket {Interlocked.Increment(ref _drawn)}";
+
         protected internal override Decision Decide(Counter state, string command) =>
-            Store(new Added(command == "random" ? $"{Guid.NewGuid()}" : command, 1))
+            Store(new Added(command == "random" ? Draw() : command, 1))
                 .ThenReply(after => $"{state.Sum} to {after.Sum}");
 
         protected internal override Counter Apply(
