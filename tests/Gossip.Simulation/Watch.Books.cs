@@ -173,7 +173,8 @@ public sealed partial class Watch
         }
 
         Broken.Unless(
-            disk.IdAt(seq) is not { } held || (held == entry.Id && seq < disk.FloorMax),
+            disk.IdAt(seq) is not { } held
+                || (seq < disk.FloorMax && (held == entry.Id || TwoFaced.Contains(log.Author))),
             $"node {node} wrote over {entry.Dot}, which it had first");
         disk.Add(seq, entry.Id);
         if (log.Author.Equals(cluster[node].Did))

@@ -116,7 +116,8 @@ internal sealed class AgreementCheck(AgreementWorld world, FinalState state)
     private IEnumerable<string> Erasures()
     {
         var erased = Acknowledged
-            .Where(a => a.Operation.Target is not null && state.Counts(a.Entry))
+            .Where(a => a.Operation.Target is not null && state.Counts(a.Entry)
+                && !IsForkedBelowFloors(a.Entry))
             .Select(a => a.Operation.Target!).ToHashSet();
         foreach (var entry in world.Written)
         {
@@ -152,7 +153,7 @@ internal sealed class AgreementCheck(AgreementWorld world, FinalState state)
         {
             var mustApply = state.Counts(entry)
                 && !world.Operations.Any(other => entry.Equals(other.Target))
-                && !IsGivenUp(entry);
+                && !IsGivenUp(entry) && !IsForkedBelowFloors(entry);
             if (operation.Kind == Occurrence.Commanded && states is [var text, ..]
                 && text.Count(operation.Label!) is var times
                 && (times > 1 || (times == 0 && mustApply)))
@@ -172,7 +173,8 @@ internal sealed class AgreementCheck(AgreementWorld world, FinalState state)
             || invitation == state.Rights.OwnersAdmission;
         if (isFounders)
         {
-            return state.Rights.Appointed.Any(a => a.Role == PolicyRole.Successor && a.MayAct);
+            return state.Rights.Appointed.Any(a => a.Role == PolicyRole.Successor && a.MayAct)
+                || (world.Restored.Contains(holder) && world.HasRotated(holder));
         }
 
         var grant = world.EntryOf(invitation.Id).Header.Log;
@@ -194,6 +196,11 @@ internal sealed class AgreementCheck(AgreementWorld world, FinalState state)
         && state.Members.Any(member => !Holds(member, entry))
         && Acknowledged.Any(a => a.Operation.Kind == Occurrence.TakenOver
             && state.Rights.SuccessionOf(a.Operation.Node!.Did) is null);
+
+    /// <summary>Whether it contradicts an entry that retention had removed from every peer.
+    /// </summary>
+    private bool IsForkedBelowFloors(Entry entry) =>
+        state.IsPastFork(entry) && !state.Members.All(member => Holds(member, entry));
 
     private bool Holds(SimulatedNode node, Entry entry) =>
         state.At(node).Logs.GetValueOrDefault(entry.Header.Log)?.Holds(entry.Header.Seq) is true

@@ -74,6 +74,8 @@ internal sealed class AgreementWorld : IDisposable
         ? "nobody"
         : _keys[key].Node.Number + new string('\'', _keys[key].Rotations);
 
+    public bool HasRotated(SimulatedNode node) => _keys[node.Did].Rotations > 0;
+
     public ISigner NextKeyOf(SimulatedNode node)
     {
         var next = new SimulatedKeys(_keys.Count);

@@ -11,10 +11,12 @@ internal sealed class FinalState
     private readonly AgreementWorld _world;
     private readonly Dictionary<SimulatedNode, TopicState> _topics;
     private readonly Dictionary<LogId, long> _closures;
+    private readonly Dot[] _forks;
 
     public FinalState(AgreementWorld world)
     {
         _world = world;
+        _forks = [.. world.Written.CountBy(e => e.Dot).Where(n => n.Value > 1).Select(n => n.Key)];
         var records = world.Cluster.Nodes.ToDictionary(n => n, n => n.Load(world.Topic));
         _topics = records.ToDictionary(r => r.Key, r => new TopicState(r.Value));
         var logs = records.Values.SelectMany(record => record.Logs).GroupBy(l => l.Log).ToArray();
@@ -47,6 +49,13 @@ internal sealed class FinalState
     /// <summary>Whether a fork or an end closes the entry's log before it.</summary>
     public bool IsPastClosure(Entry entry) =>
         entry.Header.Seq >= _closures.GetValueOrDefault(entry.Header.Log, long.MaxValue);
+
+    /// <summary>
+    /// Whether its author has signed two entries for its slot or an earlier one. If retention has
+    /// removed one of them everywhere, no closure shows that.
+    /// </summary>
+    public bool IsPastFork(Entry entry) => _forks.Any(
+        fork => fork.Log == entry.Header.Log && fork.Seq <= entry.Header.Seq);
 
     /// <summary>Whether a member's present disk has committed it, trimmed since or not.</summary>
     public bool HasReachedMember(Entry entry) =>

@@ -53,6 +53,7 @@ public enum Occurrence
 
     // Steps that an operator had to take at the end.
     MemberConfirmed,
+    RotatedKeyInvited,
     DestroyedEntrySkipped,
     CheckpointAccepted,
     CheckpointerReplaced,

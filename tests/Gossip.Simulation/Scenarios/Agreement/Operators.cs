@@ -11,7 +11,7 @@ internal sealed class Operators(AgreementWorld world)
     /// <summary>Takes the least harmful step that applies, if any does.</summary>
     public void Help(FinalState state)
     {
-        if (!ConfirmMembers(state) && !SkipDestroyed(state)
+        if (!ConfirmMembers(state) && !InviteNewKeys(state) && !SkipDestroyed(state)
             && state.Members.Any(IsIncomplete)
             && state.Members.FirstOrDefault(m => m.Did.Equals(state.Rights.Owner)) is { } owner)
         {
@@ -33,6 +33,29 @@ internal sealed class Operators(AgreementWorld world)
         }
 
         return unconfirmed.Count > 0;
+    }
+
+    /// <summary>
+    /// Two nodes that rotated their keys while they could not reach each other are strangers, to
+    /// whom neither may show the topic. Without a member between them, the owner invites again.
+    /// </summary>
+    private bool InviteNewKeys(FinalState state)
+    {
+        bool Knows(SimulatedNode node, SimulatedNode other) =>
+            state.At(node).Permissions.Readers.Allow(other.Did);
+        var strangers = (
+            from owner in state.Members
+            where owner.Did.Equals(state.Rights.Owner) && world.HasRotated(owner)
+            from member in state.Members
+            where world.HasRotated(member) && !Knows(owner, member) && !Knows(member, owner)
+            select (owner, member)).Take(1).ToList();
+        foreach (var (owner, member) in strangers)
+        {
+            Govern(owner, PolicyChanges.Invite(member));
+            Note(Occurrence.RotatedKeyInvited, owner);
+        }
+
+        return strangers.Count > 0;
     }
 
     /// <summary>Skips entries that others wait for, where a restore has left no copy.</summary>
@@ -74,7 +97,7 @@ internal sealed class Operators(AgreementWorld world)
         {
             ReplaceCheckpointer(owner, checkpointer, complete);
         }
-        else if (IsIncomplete(owner))
+        else if (world.Occurred.GetValueOrDefault(Occurrence.MissingEventsSkipped) < 2)
         {
             keeper.SkipMissing();
             Note(Occurrence.MissingEventsSkipped, owner);
