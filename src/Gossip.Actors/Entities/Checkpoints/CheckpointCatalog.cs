@@ -39,7 +39,7 @@ internal sealed class CheckpointCatalog(IEntryStore store)
         !Standing.IsGranted(one.Log) && Standing.IsOfMember(one.Log)
         && !Standing.IsWithdrawn(one.Source) && !IsReplaced(one));
 
-    /// <summary>Returns the acknowledgement to sign, and the checkpoints to copy.</summary>
+    /// <summary>Returns the change of policy to sign, and the checkpoints to copy.</summary>
     public async Task<(PolicyCommand? Acknowledge, StoredCheckpoint[] Copies)> DutiesAsync(
         CheckpointView view, Did self, CancellationToken stop)
     {
@@ -56,7 +56,9 @@ internal sealed class CheckpointCatalog(IEntryStore store)
                 .GroupBy(one => one.Log, (log, all) => new LastSlot(log, all.Max(one => one.Last)))
                 .Take(PolicyChange.Revocation.LogsMax),
         ];
-        return (slots.IsEmpty ? null : new PolicyCommand.Acknowledge(slots), [.. Copies()]);
+        PolicyCommand? command =
+            slots.IsEmpty ? GrantFor(self) : new PolicyCommand.Acknowledge(slots);
+        return (command, [.. Copies()]);
     }
 
     /// <summary>Returns the withdrawn or offered checkpoint of each class that has one.</summary>
@@ -198,6 +200,17 @@ internal sealed class CheckpointCatalog(IEntryStore store)
 
     private IAsyncEnumerable<Entry> EntriesOf(StoredCheckpoint one, CancellationToken stop) =>
         store.ScanAsync(_view.Topic, one.Log, one.First, one.Last, stop);
+
+    /// <summary>
+    /// An owner by succession names itself checkpointer if nobody else could copy a valid
+    /// checkpoint that was cut off. Nodes that use it would otherwise keep other states.
+    /// </summary>
+    private PolicyCommand.Invite? GrantFor(Did self) =>
+        Standing.Policy is { MayCheckpoint: false } policy && self.Equals(policy.Owner)
+        && !policy.Members.Any(member => member.Right == "checkpointer")
+        && Withdrawn.Any(one => Standing.IsValid(one.Source))
+            ? new(self, true, 0, "") { Checkpoints = true }
+            : null;
 
     /// <summary>
     /// A node that may write checkpoints copies the valid ones. Another member offers those that
