@@ -4,8 +4,9 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Policy entries for keys that a change of owner left without the right to read: the replaced
-/// owner, a revoked successor, and those whom it invited. No session shares the topic with them, so
-/// without a notice they would keep acknowledging writes that reach nobody.
+/// owner, a successor whose appointment is void or revoked, and those whom a revoked one invited.
+/// No session shares the topic with them, so without a notice they would keep acknowledging writes
+/// that reach nobody.
 /// </summary>
 internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySuccession keys)
 {
@@ -28,7 +29,8 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
 
     /// <summary>
     /// Whether an offered entry is taken although its author may not read here. A replaced owner
-    /// and a rival successor still sign appointments, take-overs and revocations that can count.
+    /// and a rival successor still sign appointments, take-overs and revocations that can count,
+    /// and their second entry for a slot proves a fork.
     /// The rotation of a key whose rights are void says where to send its notice.
     /// </summary>
     public bool Accepts(Entry entry, EntryValidator rules)
@@ -36,12 +38,10 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
         var (log, isRotation) = (entry.Header.Log, entry.Header.Statement is not null);
         var seat = delegations.Find(
             log.Invitation == delegations.OwnersAdmission ? InvitationId.None : log.Invitation);
-        if (seat is { Role: not PolicyRole.Delegate } && !delegations.IsRevoked(seat.Invitation))
+        if (seat is { Role: not PolicyRole.Delegate } && PrecedesItsRevokers(seat))
         {
             return keys.Holders(log.Invitation, seat.Author).Contains(log.Author)
-                && (isRotation || (rules.RefusalOf(entry) is null
-                    && PolicyEntry.Of(entry)
-                        is { Change: PolicyChange.Appointment } or { Revoked.IsEmpty: false }));
+                && (isRotation || (rules.RefusalOf(entry) is null && CanCount(seat, entry)));
         }
 
         return isRotation && delegations.All.Where(IsRevokedSuccessor).SelectMany(GrantsOf)
@@ -50,13 +50,17 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
                 && keys.Authors(grant.Id, grant.To).Count < RotatedKeysMax);
     }
 
+    private bool CanCount(PolicyDelegation seat, Entry entry) =>
+        PolicyEntry.Of(entry) is { Change: PolicyChange.Appointment } or { Revoked.IsEmpty: false }
+        || delegations.Entries(seat).Any(held => held.Entry.Dot == entry.Dot);
+
     private IEnumerable<(Did To, Entry Entry)> Of(PolicyDelegation seat)
     {
         var replaced =
             from to in keys.Holders(seat.Invitation, seat.Author)
             where delegations.IsTakenOver(seat)
-            from entry in delegations.Revocations.Replacing(seat.Invitation).SelectMany(WithProof)
-                .Concat(Revocations)
+                || (seat.Role == PolicyRole.Successor && !delegations.IsAppointed(seat))
+            from entry in EndsFrom(seat).SelectMany(WithProof).Concat(Revocations)
             select (to, entry);
         return replaced.Concat(
             from entry in RevocationsOf(seat)
@@ -64,6 +68,29 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
             from to in keys.Holders(grant.Id, grant.To)
             select (to, entry));
     }
+
+    /// <summary>
+    /// The take-overs that end this delegation or one above it, and the entries that show a fork
+    /// before one of their appointments.
+    /// </summary>
+    private IEnumerable<PolicyEntry> EndsFrom(PolicyDelegation seat)
+    {
+        var takeOvers = delegations.Revocations.Replacing(seat.Invitation);
+        return seat is { Appointer: { } above, Entry: { } appointment }
+            ? takeOvers.Concat(EndsFrom(above)).Concat(delegations.Entries(above).Where(entry =>
+                entry.Log == appointment.Log && entry.Seq <= appointment.Seq
+                && delegations.IsPastFork(entry)))
+            : takeOvers;
+    }
+
+    /// <summary>
+    /// Whether only rivals that were appointed later have revoked it, or nobody. If it has revoked
+    /// them too, it wins; both sides must be able to find that out.
+    /// </summary>
+    private bool PrecedesItsRevokers(PolicyDelegation seat) =>
+        delegations.Revocations.Against(seat.Invitation).All(revocation =>
+            delegations.Find(revocation.Log.Invitation) is { Role: PolicyRole.Successor } rival
+            && (seat.Depth, seat.Invitation).CompareTo((rival.Depth, rival.Invitation)) < 0);
 
     private bool IsRevokedSuccessor(PolicyDelegation seat) =>
         seat.Role == PolicyRole.Successor && delegations.IsRevoked(seat.Invitation);

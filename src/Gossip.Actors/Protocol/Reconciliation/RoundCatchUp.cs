@@ -182,11 +182,14 @@ internal sealed class RoundCatchUp(
                 && !_open.Keys.Any(l => topic.IsPolicyLog(l)));
     }
 
-    /// <summary>True when both hold the same up to the end: what differs lies past it.</summary>
+    /// <summary>
+    /// True when both hold the same up to the end, apart from floors: what differs lies past it.
+    /// </summary>
     private static bool IsSameUpToEnd(LogDigest digest, LogDigest mine) =>
         digest.ClosedAt == mine.ClosedAt
         && digest.HasHeadId(mine.HeadIdPrefix)
-        && digest.Holdings.Equals(mine.Holdings)
+        && digest.Holdings.Head == mine.Holdings.Head
+        && digest.Holdings.Islands.IsEmpty
         && mine.Holdings.Islands.IsEmpty;
 
     private bool HoldsAll(LogDigest mine, LogDigest theirs) =>

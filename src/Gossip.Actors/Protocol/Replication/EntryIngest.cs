@@ -187,7 +187,7 @@ internal sealed class EntryIngest(
             return false;
         }
 
-        if (own.IsOurs(header.Log))
+        if (own.MayBecomeOurs(header.Log))
         {
             // Our own entry, which we lack: this store is older than what we once told others.
             own.Renounce(outbox);

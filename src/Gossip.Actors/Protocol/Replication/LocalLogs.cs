@@ -33,6 +33,11 @@ internal sealed class LocalLogs(
 
     public bool IsOurs(LogId log) => log == Content.Log || log == Policy.Log;
 
+    /// <summary>Whether this node would write the log if the policy gave it that invitation.
+    /// </summary>
+    public bool MayBecomeOurs(LogId log) =>
+        log.Incarnation == _incarnation && log.Author.Equals(author.Did);
+
     /// <summary>
     /// Continues under the incarnation that the store remembers, if that is safe.
     /// </summary>

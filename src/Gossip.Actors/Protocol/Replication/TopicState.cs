@@ -79,7 +79,8 @@ internal sealed class TopicState
     public bool IsPolicyLog(LogId log) => Permissions.RulingOn(log).IsPolicyLog;
 
     /// <summary>The first slot of a log that does not count; beyond every slot, if none.</summary>
-    public long EndOf(LogId log) => _logs.GetValueOrDefault(log)?.End ?? long.MaxValue;
+    public long EndOf(LogId log) =>
+        _logs.GetValueOrDefault(log)?.End ?? Permissions.RulingOn(log).End;
 
     /// <summary>The state of a log, which begins now if nothing of it was held.</summary>
     public LogState LogOf(LogId log)

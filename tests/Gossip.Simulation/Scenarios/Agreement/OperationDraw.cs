@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Simulation.Scripts;
 
@@ -280,7 +281,7 @@ internal sealed class OperationDraw
     private SimulatedNode? Owner() =>
         Any(Nodes.Where(node => node.Did.Equals(_world.PolicyAt(node)?.Owner)));
 
-    private IEnumerable<MemberView> MembersAt(int node) =>
+    private ImmutableArray<MemberView> MembersAt(int node) =>
         _world.PolicyAt(_world.Cluster[node])?.Members ?? [];
 
     private string? By(Func<PolicyView, bool> may, Func<int, string?> operation) =>
