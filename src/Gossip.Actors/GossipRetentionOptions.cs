@@ -4,9 +4,9 @@ namespace Gossip.Actors;
 
 /// <summary>
 /// Limits on stored entries, in addition to each topic's policy. New entries are always stored, and
-/// the oldest are removed: by the thousand, so up to 2,047 of each log stay; in a public topic,
-/// only of the eight logs that were written last. Entries that wait for delivery, disputed entries
-/// and policies are kept, too. System topics are never trimmed.
+/// the oldest are removed: by the thousand, so up to 2,047 of each log stay (but see
+/// <see cref="DeleteIdleLogs"/>). Entries that wait for delivery, disputed entries and policies are
+/// kept, too. System topics are never trimmed.
 /// </summary>
 public sealed record GossipRetentionOptions
 {
@@ -47,6 +47,13 @@ public sealed record GossipRetentionOptions
     /// without an owner also protects every owned topic that has it as its label.
     /// </summary>
     public IReadOnlyList<TopicRef> Protected { get; init; } = [];
+
+    /// <summary>
+    /// Whether the logs of a public topic can be deleted completely, except for the eight that were
+    /// written last. This keeps a flood of new keys from filling the disk. It is off by default,
+    /// because a node of release 50a6274 that missed such a log waits for its entries.
+    /// </summary>
+    public bool DeleteIdleLogs { get; init; }
 
     /// <summary>
     /// Time between two searches for entries to remove; each reads one row per thousand entries.

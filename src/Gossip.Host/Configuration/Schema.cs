@@ -121,6 +121,7 @@ internal static class Schema
         new("retention.grace", Duration("0", "365 d")),
         new("retention.clock-grace", Duration("1 m", "365 d")),
         new("retention.protected", ListOf<TopicRef>(Topic)),
+        new("retention.delete-idle-logs", Switch),
         new("retention.sweep-interval", Duration("100 ms", "1 h")),
         new("retention.entity-settle", Duration("100 ms", "365 d")),
         new("entities.wait-for-peers", Switch),

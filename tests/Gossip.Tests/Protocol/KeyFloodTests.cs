@@ -24,6 +24,7 @@ public sealed class KeyFloodTests
             Retention = new()
             {
                 TopicBytesMax = Quota,
+                DeleteIdleLogs = true,
                 Grace = TimeSpan.FromSeconds(2),
                 SweepInterval = TimeSpan.FromSeconds(1),
             },

@@ -67,7 +67,8 @@ internal sealed class TopicRetention(
         _logs.Clear();
         _going.Clear();
         Bytes = segments.Sum(s => s.Bytes);
-        var idle = segments.Where(s => s.IdleFloor > 0 && topic.Name.IsPublic)
+        var idle = segments
+            .Where(s => s.IdleFloor > 0 && retention.DeleteIdleLogs && topic.Name.IsPublic)
             .OrderByDescending(s => (s.Newest, s.Log)).Skip(RecentLogsKept).ToHashSet();
         foreach (var log in segments
             .Select(s => idle.Contains(s) ? s with { CanGo = true } : s with { IdleFloor = 0 })

@@ -29,9 +29,25 @@ internal static class RetentionRows
         {
             Retention = s.Options.Retention with { BytesMax = 1 },
         })),
+        new("retention.delete-idle-logs", "on", "2 of 10 logs go", s => ShrinkIdle(s.Options)),
         new("retention.sweep-interval", "3 s", "3000", s =>
             $"{Start(s.Options).OfType<Effect.After>().Single().Delay.TotalMilliseconds}"),
     ];
+
+    /// <summary>Ten idle logs of one entry each, far above their quota.</summary>
+    private static string ShrinkIdle(GossipOptions options)
+    {
+        using var author = P256Signer.Generate();
+        var topic = new TopicRetention(options.Retention with { TopicBytesMax = 1 }, News, default);
+        Segment[] segments =
+        [
+            .. from number in Enumerable.Range(1, 10)
+               let log = new LogId(author.Self, (ulong)number, InvitationId.None)
+               select new Segment(log, 0, 1, 10, number) { IdleFloor = 2 },
+        ];
+        topic.Fill([.. segments], new(TimeSpan.Zero, Now));
+        return $"{topic.Shrink(new ClockReading(TimeSpan.FromDays(1), Now))} of 10 logs go";
+    }
 
     private static Effect[] Start(GossipOptions options)
     {
