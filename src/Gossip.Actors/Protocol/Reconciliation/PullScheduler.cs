@@ -366,7 +366,7 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
                 offers.Announced.Remove(log);
             }
             else if (MayAsk(log, isPolicyFirst)
-                && slots.Except(requested.Of(log)) is { IsEmpty: false } free)
+                && slots.Except(Taken(log, requested)) is { IsEmpty: false } free)
             {
                 offers.Last = log;
                 lacking.Add((log, free));
@@ -380,6 +380,19 @@ internal sealed class PullScheduler(TopicState topic, GossipOptions options, Lan
         var room = offers.Pipeline.PageEntries;
         wants.AddRange(Share(lacking, room));
         return (wants.DrainToImmutable(), lacking.Sum(log => log.Slots.Slots) > room);
+    }
+
+    /// <summary>
+    /// The slots of a log that must not be requested now. Entries that were given up are delivered
+    /// as they arrive, so they are requested one page at a time, which keeps them in order.
+    /// </summary>
+    private IntervalSet Taken(LogId log, RequestedSlots requested)
+    {
+        var taken = requested.Of(log);
+        return topic.Logs.GetValueOrDefault(log)?.Lost is { IsEmpty: false } lost
+            && !lost.Intersect(taken).IsEmpty
+                ? taken.Union(lost)
+                : taken;
     }
 
     /// <summary>
