@@ -70,7 +70,10 @@ public sealed class Agreement : Scenario
 
                 OccurrenceCount.Add(world, AgreementEnding.Reach(world));
             });
-            foreach (var occurrence in Enum.GetValues<Occurrence>())
+
+            // A count of 0 shows a gap in the draws. Operators' steps are listed only if needed.
+            foreach (var occurrence in Enum.GetValues<Occurrence>()
+                .Where(kind => kind < Occurrence.MemberConfirmed).Union(world.Occurred.Keys))
             {
                 trial.Figures[FigureOf(occurrence)] = world.Occurred.GetValueOrDefault(occurrence);
             }

@@ -37,16 +37,20 @@ internal sealed class Operators(AgreementWorld world)
 
     /// <summary>
     /// Two nodes that rotated their keys while they could not reach each other are strangers, to
-    /// whom neither may show the topic. Without a member between them, the owner invites again.
+    /// whom neither may show the topic. Without a member between them, the owner invites the
+    /// new key. That is also the only way to tell a former owner that knows no member's key.
     /// </summary>
     private bool InviteNewKeys(FinalState state)
     {
         bool Knows(SimulatedNode node, SimulatedNode other) =>
-            state.At(node).Permissions.Readers.Allow(other.Did);
+            state.At(node).Permissions is var rights
+            && (rights.Readers.Allow(other.Did) || rights.Replaced.Contains(other.Did));
+        bool IsUntold(SimulatedNode node) => node.Did.Equals(state.At(node).Permissions.Owner)
+            && !state.Members.Any(member => Knows(node, member));
         var strangers = (
             from owner in state.Members
             where owner.Did.Equals(state.Rights.Owner) && world.HasRotated(owner)
-            from member in state.Members
+            from member in state.Members.Union(world.Cluster.Nodes.Where(IsUntold))
             where world.HasRotated(member) && !Knows(owner, member) && !Knows(member, owner)
             select (owner, member)).Take(1).ToList();
         foreach (var (owner, member) in strangers)
