@@ -63,6 +63,12 @@ public abstract record StatusView
         ImmutableArray<Dot> Revoked) : StatusView
     {
         public ImmutableArray<LostView> Lost { get; init; } = [];
+
+        /// <summary>The first slot of a log that does not count; beyond all slots, if none.
+        /// </summary>
+        internal long EndOf(LogId log) => Closures.Where(c => c.Log == log).Select(c => c.Slot)
+            .Concat(Revoked.Where(dot => dot.Log == log).Select(dot => dot.Seq))
+            .Append(long.MaxValue).Min();
     }
 
     /// <summary>

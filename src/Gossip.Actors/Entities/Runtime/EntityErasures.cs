@@ -15,12 +15,14 @@ internal static class EntityErasures
     /// </summary>
     /// <param name="store">Holds the tombstones.</param>
     /// <param name="topic">The topic of the entities.</param>
+    /// <param name="delivery">Says where logs end; null before the topic has started.</param>
     /// <param name="changed">Where to look; null for everywhere, as after a start.</param>
     /// <param name="erase">Takes one erasure.</param>
     /// <param name="stop">Cancels the reads.</param>
     public static async Task ApplyAsync(
         IEntryStore store,
         TopicId topic,
+        StatusView.Delivery? delivery,
         IEnumerable<(LogId Log, SeqRange Slots)>? changed,
         Action<Erasure> erase,
         CancellationToken stop)
@@ -29,10 +31,15 @@ internal static class EntityErasures
             .Select(log => (log, new SeqRange(1, Dot.SeqMax)));
         foreach (var (log, slots) in changed)
         {
+            // Only some nodes know of an erasure past the end, and it would change their order.
+            var end = delivery?.EndOf(log) ?? long.MaxValue;
             await foreach (var erasure in ErasureReader
                 .ReadAllAsync(store, topic, log, slots, stop).ConfigureAwait(true))
             {
-                erase(erasure);
+                if (erasure.Dot.Seq < end)
+                {
+                    erase(erasure);
+                }
             }
         }
     }

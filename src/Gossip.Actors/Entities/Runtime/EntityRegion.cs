@@ -134,7 +134,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             return;
         }
 
-        foreach (var erasure in Erasure.In(entry.Entry))
+        foreach (var erasure in Erasure.In(entry.Entry).Where(erasure =>
+            !(erasure.Dot.Seq >= _host.Node.DeliveryOf(_host.Topic)?.EndOf(erasure.Dot.Log))))
         {
             // Anybody can write that an entry is erased: it is, if the topic has erased it.
             if (await _host.Node.FindAsync(erasure.Entry, stop).ConfigureAwait(true)
@@ -179,7 +180,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             BeginIndex();
             await _host.Node
                 .ReadStoreAsync(_host.Topic, (store, topic) => EntityErasures.ApplyAsync(
-                    store, topic, due.IsStart ? null : changed,
+                    store, topic, _host.Node.DeliveryOf(_host.Topic), due.IsStart ? null : changed,
                     erasure => Update(_replica.Erase(erasure.Dot, erasure.Entry)), _stopped.Token))
                 .ConfigureAwait(true);
         }

@@ -63,9 +63,11 @@ internal sealed class AgreementCheck(AgreementWorld world, FinalState state)
         {
             foreach (var member in state.Members)
             {
-                var floor = state.At(member).Logs.GetValueOrDefault(entry.Header.Log)?.Floor ?? 1;
-                if (state.Counts(entry) ? !Holds(member, entry) && entry.Header.Seq >= floor
-                    : Holds(member, entry))
+                // A cut lowers a floor again, but peers may have trimmed what lies below it too.
+                var log = state.At(member).Logs.GetValueOrDefault(entry.Header.Log);
+                var isTrimmed = entry.Header.Seq < log?.Floor
+                    || (HasTrimmed(member, entry) && log!.Lost.Contains(entry.Header.Seq));
+                if (Holds(member, entry) ? !state.Counts(entry) : state.Counts(entry) && !isTrimmed)
                 {
                     yield return $"entries differ: node {member.Number}, {_names.Of(entry.Dot)}";
                 }

@@ -118,8 +118,8 @@ internal sealed class SimulatedRegion(Cluster cluster, SimulatedKeeper keeper) :
         {
             _hasNewErasures = false;
             Done(EntityErasures.ApplyAsync(
-                store, _topic, null, erasure => _replica.Erase(erasure.Dot, erasure.Entry),
-                default));
+                store, _topic, keeper.Delivery, null,
+                erasure => _replica.Erase(erasure.Dot, erasure.Entry), default));
         }
     }
 
