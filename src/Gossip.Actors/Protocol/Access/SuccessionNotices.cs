@@ -60,7 +60,8 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
             from to in keys.Holders(seat.Invitation, seat.Author)
             where delegations.IsTakenOver(seat)
                 || (seat.Role == PolicyRole.Successor && !delegations.IsAppointed(seat))
-            from entry in EndsFrom(seat).SelectMany(WithProof).Concat(Revocations)
+            let notice = EndsFrom(seat).SelectMany(WithProof).Concat(Revocations)
+            from entry in IsReplacedOwner(seat) ? notice.SelectMany(WithEarlier) : notice
             select (to, entry);
         return replaced.Concat(
             from entry in RevocationsOf(seat)
@@ -91,6 +92,19 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
         delegations.Revocations.Against(seat.Invitation).All(revocation =>
             delegations.Find(revocation.Log.Invitation) is { Role: PolicyRole.Successor } rival
             && (seat.Depth, seat.Invitation).CompareTo((rival.Depth, rival.Invitation)) < 0);
+
+    private bool IsReplacedOwner(PolicyDelegation seat) => delegations.IsTakenOver(seat)
+        && delegations.IsAppointed(seat) && !delegations.IsRevoked(seat.Invitation);
+
+    /// <summary>
+    /// The entry and those before it in its log, because nothing counts above a gap. Only a
+    /// replaced owner is told that much: it could take the topic back and read them anyway.
+    /// </summary>
+    private IEnumerable<Entry> WithEarlier(Entry entry) =>
+        (delegations.Find(entry.Header.Log.Invitation) is { } seat ? delegations.Entries(seat) : [])
+            .Where(earlier => earlier.Log == entry.Header.Log && earlier.Seq < entry.Header.Seq)
+            .Select(earlier => earlier.Entry)
+            .Append(entry);
 
     private bool IsRevokedSuccessor(PolicyDelegation seat) =>
         seat.Role == PolicyRole.Successor && delegations.IsRevoked(seat.Invitation);
