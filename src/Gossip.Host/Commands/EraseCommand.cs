@@ -17,7 +17,7 @@ internal static class EraseCommand
             CommandHelp.Of(
                 "Erases the messages of an entry on all nodes.",
                 "Only the entry's author and the topic's owner can erase it. The entry keeps its "
-                + "place and is shown as erased.",
+                + "place in the log, without its messages.",
                 "gossip erase ENTRY-ID"))
         {
             id,

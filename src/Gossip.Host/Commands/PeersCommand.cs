@@ -79,9 +79,14 @@ internal static class PeersCommand
             < 172_800_000 => ("h", 3_600_000.0),
             _ => ("d", 86_400_000.0),
         };
-        return peer.ClockOffset is { } offset
-            ? $"{(long)Math.Round(offset / milliseconds):+0;-0;0}{unit}"
-            : "-";
+        return peer.ClockOffset switch
+        {
+            null => "-",
+
+            // The estimate includes the delay of the hello, which is seconds on a busy machine.
+            > -5000 and < 5000 => "<5s",
+            { } offset => $"{(long)Math.Round(offset / milliseconds):+0;-0}{unit}",
+        };
     }
 
     private static string ClusterOf(PeerShape peer) => peer.Member switch

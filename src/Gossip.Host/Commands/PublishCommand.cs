@@ -86,9 +86,11 @@ internal static class PublishCommand
                     Summarize(false);
                 }
 
-                throw new CommandException(
-                    e.ExitCode, e.Code,
-                    $"{e.Message} {SoFar(e.ExitCode == ExitCode.Unreachable)}");
+                // "Published here … 0 payloads were acknowledged" would contradict itself.
+                var soFar = e is AcksMissingException && _payloads == 0
+                    ? ""
+                    : $" {SoFar(e.ExitCode == ExitCode.Unreachable)}";
+                throw new CommandException(e.ExitCode, e.Code, e.Message + soFar);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {

@@ -10,7 +10,7 @@ public sealed class PeerClockTests
 {
     [Theory]
     [InlineData(null, "-", null)]
-    [InlineData(-3L, "0s", "ok")]
+    [InlineData(-3L, "<5s", "ok")]
     [InlineData(30_000L, "+30s", "ok")]
     [InlineData(-300_000L, "-5min", "warning")]
     [InlineData(400 * 86_400_000L, "+400d", "warning")]
