@@ -22,7 +22,7 @@ internal sealed class EntryIngest(
         int bytes,
         Outbox outbox)
     {
-        foreach (var proof in proofs.Where(p => _accessCheck.Allows(p.First.Header, outbox)))
+        foreach (var proof in proofs.Where(p => _accessCheck.Allows(LowerOf(p), outbox)))
         {
             forks.Examine(proof, outbox);
         }
@@ -124,6 +124,11 @@ internal sealed class EntryIngest(
     /// <summary>Gives slots to verified policy entries whose log has been reopened.</summary>
     public void Readmit(Entry[] entries, Outbox outbox) =>
         Array.ForEach(entries, entry => Admit(default, entry, isSigned: true, outbox));
+
+    /// <summary>The other header may lie past the log's end, and still prove a fork before it.
+    /// </summary>
+    private static Header LowerOf(ClosureProof proof) =>
+        (proof.Second.Header.Seq < proof.First.Header.Seq ? proof.Second : proof.First).Header;
 
     /// <summary>Whether judging it will most likely get as far as its signature.</summary>
     private bool IsExpected(Entry entry) =>
