@@ -47,7 +47,7 @@ public sealed class NewcomerTests : IDisposable
         Assert.Contains("\nP12 ", answer, StringComparison.Ordinal);
 
         var advice = answer.Split("gossip ", 2)[1].Split('\n')[0];
-        await GossipProcess.RunAsync([.. advice.Split(' '), "--api", seed.Api]);
+        Assert.Equal(ExitCode.Done, (await GossipProcess.RunAsync(advice.Split(' '))).Code);
         (code, answer, _) = await GossipProcess.RunAsync([.. question, "--wait", "60"]);
         Assert.True(code == ExitCode.Done, answer);
         await UntilAsync(async () => await RootAsync(seed) == await RootAsync(member));
