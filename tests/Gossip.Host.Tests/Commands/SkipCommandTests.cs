@@ -26,13 +26,23 @@ public sealed class SkipCommandTests
                 () => "the entry is not stored");
         }
 
-        var (_, output, _) = await RunAsync("diagnose", "--entry", $"{log[1].Id}");
-        Assert.Contains("gossip topics skip news", output, StringComparison.Ordinal);
+        var output = "";
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                (_, output, _) = await RunAsync("diagnose", "--entry", $"{log[1].Id}");
+                return output.Contains("gossip topics skip news", StringComparison.Ordinal);
+            },
+            () => output);
         Assert.Equal(ExitCode.Usage, (await SkipAsync("nonsense")).Code);
         Assert.Equal(ExitCode.Refused, (await SkipAsync(log[1].Dot.Name)).Code);
 
         Assert.Equal(ExitCode.Done, (await SkipAsync(log[0].Dot.Name)).Code);
 
+        // The entry's header may have to be read first, so delivery can take another commit.
+        await Cluster.UntilAsync(
+            async () => (await Cluster.ReadAllAsync(rig.Node)).Count > 0,
+            () => "the entry is not delivered");
         var delivered = await rig.Node.ReadAsync(new TopicName("news"), 0, 9, default);
         Assert.Equal(log[1], Assert.Single(delivered).Entry);
 
