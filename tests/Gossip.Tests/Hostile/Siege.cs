@@ -27,8 +27,14 @@ internal sealed class Siege : IAsyncDisposable
         siege.Target = await siege._cluster.StartAsync("target", with);
         siege.Honest = await siege._cluster.StartAsync("honest", null, siege.Target);
         await siege.GoesOnAsync();
+        await siege.ShowsAsync(siege._published);
         return siege;
     }
+
+    /// <summary>The status follows a moment after an entry can be read from the store.</summary>
+    public Task ShowsAsync(long entries) => Cluster.UntilAsync(
+        async () => (await Cluster.StatusAsync(Target)).Statistics.Entries >= entries,
+        () => $"the status shows fewer than {entries} entries");
 
     public long Counter(string name) => Target.Status().Counters[name];
 
