@@ -10,6 +10,13 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed record GossipOptions
 {
+    // GossipRetentionOptions, which every instance creates, registers the list of topics.
+    static GossipOptions()
+    {
+        SettingConverter.RegisterListOf<Did>();
+        SettingConverter.RegisterListOf<ScopedTopic>();
+    }
+
     /// <summary>
     /// Name of the network. Hellos and entries carry it, so a test entry never enters production.
     /// </summary>

@@ -10,6 +10,8 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed record GossipRetentionOptions
 {
+    static GossipRetentionOptions() => SettingConverter.RegisterListOf<TopicRef>();
+
     /// <summary>
     /// Longest age of an entry, counted from its arrival here. Zero: no limit, the default, because
     /// removal without being asked for would surprise.

@@ -27,11 +27,26 @@ internal abstract class SettingConverter : TypeConverter
         ITypeDescriptorContext? context, CultureInfo? culture, object value) =>
         value is string text ? Read(text) : base.ConvertFrom(context, culture, value);
 
+    /// <summary>
+    /// Lets a single value stand for a list of one, as in <c>Retention__Protected=orders</c>. The
+    /// binder would ignore it. A list type can get a converter only at run time.
+    /// </summary>
+    public static void RegisterListOf<T>() => TypeDescriptor.AddAttributes(
+        typeof(IReadOnlyList<T>), new TypeConverterAttribute(typeof(OfList<T>)));
+
     protected abstract object Read(string text);
 
     /// <summary>Splits <c>TOPIC=VALUE</c>. The value is empty if the text has none.</summary>
     protected static (string Topic, string Value) Split(string text) =>
         text.LastIndexOf('=') is > 0 and var end ? (text[..end], text[(end + 1)..]) : (text, "");
+
+    internal sealed class OfList<T> : SettingConverter
+    {
+        /// <summary>An empty JSON array arrives as empty text.</summary>
+        protected override object Read(string text) => text.Length == 0
+            ? Array.Empty<T>()
+            : [(T)TypeDescriptor.GetConverter(typeof(T)).ConvertFromInvariantString(text)!];
+    }
 
     internal sealed class OfTopic : SettingConverter
     {

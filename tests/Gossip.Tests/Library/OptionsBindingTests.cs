@@ -32,6 +32,7 @@ public sealed class OptionsBindingTests
 
     [Theory]
     [InlineData(""" "Retention": { "Protected": ["a", "my orders"] }""", "protected", "index 1")]
+    [InlineData(""" "Retention": { "Protected": "a,b" }""", "protected", "index 0")]
     [InlineData(""" "Topics": ["plans@me"]""", "topics", "index 0")]
     [InlineData(""" "Members": ["did:key:zz"]""", "members", "DID")]
     [InlineData(""" "TopicScopes": ["orders=clustr"]""", "orders", "region or cluster")]
@@ -46,10 +47,21 @@ public sealed class OptionsBindingTests
         Assert.Contains(why, refusal, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void A_strict_binder_reports_a_single_value_in_place_of_a_list() =>
-        Assert.Throws<InvalidOperationException>(
-            () => Bind(""" "Retention": { "Protected": "orders" }""", isStrict: true));
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_single_value_is_a_list_of_one(bool isStrict)
+    {
+        var options = Bind(
+            """
+            "Topics": [], "TopicScopes": "orders=cluster", "Retention": { "Protected": "orders" }
+            """,
+            isStrict);
+
+        Assert.Empty(options.Topics);
+        Assert.Equal("orders=cluster", $"{Assert.Single(options.TopicScopes)}");
+        Assert.Equal(new TopicRef("orders"), Assert.Single(options.Retention.Protected));
+    }
 
     [Fact]
     public void Json_NET_still_writes_a_scoped_topic_as_an_object() => Assert.Equal(
