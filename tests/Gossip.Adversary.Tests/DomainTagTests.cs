@@ -14,8 +14,8 @@ public sealed partial class DomainTagTests
     private static readonly Dictionary<string, (int Times, string Why)> Untagged = new()
     {
         ["Protocol/Identity/Hash.cs"] = (2, "the two functions that all others call"),
-        ["Protocol/Message.cs"] = (1, "a link's name of a topic, over two fresh nonces; compared "
-            + "on one link only, never signed, never stored"),
+        ["Protocol/GossipMessage.cs"] = (1, "a link's name of a topic, over two fresh nonces; "
+            + "compared on one link only, never signed, never stored"),
         ["Protocol/Replication/LogWriter.cs"] = (
             1, "the payloads' hash: a field of a header, whose id is tagged"),
         ["Protocol/Access/TopicCreation.cs"] = (1, "as in LogWriter.cs"),
