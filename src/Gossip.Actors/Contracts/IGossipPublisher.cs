@@ -1,0 +1,49 @@
+namespace Gossip.Actors;
+
+/// <summary>
+/// Publishes messages. It can be injected before the node has started; calls then wait for the
+/// node. Thread-safe.
+/// </summary>
+public interface IGossipPublisher
+{
+    /// <summary>Publishes a message. It is on this node's disk when the task completes.</summary>
+    /// <param name="topic">Name of the topic. A public topic is joined on first use.</param>
+    /// <param name="message">
+    /// A string, bytes, or an object whose runtime type is registered in
+    /// <see cref="MessageTypes"/>.
+    /// </param>
+    /// <param name="options">Acknowledgements, idempotency key and headers.</param>
+    /// <param name="cancellationToken">Ends the wait. The message may still be published.</param>
+    /// <exception cref="AcknowledgementException">
+    /// The message is published, but fewer peers than requested have confirmed it.
+    /// </exception>
+    /// <exception cref="GossipException">The message was refused, or the store failed.</exception>
+    Task<PublishReceipt> PublishAsync<T>(
+        string topic,
+        T message,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull;
+
+    /// <summary>
+    /// Publishes messages in order, with as few commits as their size allows. If one of them is
+    /// invalid, none is published. If the store fails, the first ones may have been published.
+    /// </summary>
+    /// <param name="topic">Name of the topic. A public topic is joined on first use.</param>
+    /// <param name="messages">The messages, which may be of different runtime types.</param>
+    /// <param name="options">
+    /// Options for all of the messages. With an idempotency key, they must fit into one entry.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. Messages may still be published.</param>
+    /// <returns>One receipt for each message, in the same order.</returns>
+    /// <exception cref="AcknowledgementException">
+    /// The messages are published, but fewer peers than requested have confirmed them.
+    /// </exception>
+    /// <exception cref="GossipException">A message was refused, or the store failed.</exception>
+    Task<IReadOnlyList<PublishReceipt>> PublishManyAsync<T>(
+        string topic,
+        IEnumerable<T> messages,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull;
+}

@@ -1,0 +1,26 @@
+namespace Gossip.Actors;
+
+/// <summary>
+/// Reads messages. It can be injected before the node has started; calls then wait for the node.
+/// Thread-safe.
+/// </summary>
+public interface IGossipSubscriber
+{
+    /// <summary>
+    /// Returns the stored messages of a topic and then new ones as they arrive, in causal order.
+    /// The sequence ends when the node shuts down.
+    /// </summary>
+    /// <typeparam name="T">
+    /// A registered type or a base type of several, which selects the messages of those types; or
+    /// <see cref="string"/> or bytes, which select every message.
+    /// </typeparam>
+    /// <param name="topic">Name of the topic. A public topic is joined on first use.</param>
+    /// <param name="options">Where to start, and the name of a durable subscription.</param>
+    /// <param name="cancellationToken">Ends the subscription.</param>
+    /// <exception cref="GossipException">The topic or the start is not valid here.</exception>
+    IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
+        string topic,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull;
+}
