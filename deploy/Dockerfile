@@ -1,4 +1,4 @@
-# A node in a container, of the single file in the build's context: see docs/installing.md.
+# Builds a node image from the single-file executable in the build context. See docs/installing.md.
 FROM debian:13-slim
 RUN apt-get update \
     && apt-get install -y --no-install-recommends ca-certificates libssl3t64 libstdc++6 \
@@ -6,7 +6,7 @@ RUN apt-get update \
     && install -d -o 7700 -g 7700 -m 700 /var/lib/gossip
 COPY gossip /usr/local/bin/
 
-# The volume also has the SQLite library that the single file unpacks: all else may be read-only.
+# The executable unpacks its SQLite library into the volume, so everything else can be read-only.
 ENV GOSSIP_LISTEN=0.0.0.0:7700 \
     GOSSIP_DATA_DIRECTORY=/var/lib/gossip/node \
     DOTNET_BUNDLE_EXTRACT_BASE_DIR=/var/lib/gossip/.net

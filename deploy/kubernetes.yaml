@@ -1,13 +1,13 @@
-# Three nodes, each with a disk of its own, that find each other by name: see docs/installing.md.
+# Three nodes, each with its own volume, that find each other by DNS name. See docs/installing.md.
 apiVersion: v1
 kind: Service
 metadata:
   name: gossip
   labels: { app: gossip }
 spec:
-  # Headless: it gives each pod a name, gossip-0.gossip, that stays when its IP address changes.
+  # A headless service gives each pod a stable name, such as gossip-0.gossip.
   clusterIP: None
-  # A node that is not ready yet must find the others.
+  # A node that is not ready yet must be able to find the others.
   publishNotReadyAddresses: true
   selector: { app: gossip }
   ports:
@@ -21,7 +21,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: gossip
-  # No node needs another to start.
+  # The nodes can start in any order.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: gossip }
@@ -30,14 +30,14 @@ spec:
       labels: { app: gossip }
     spec:
       automountServiceAccountToken: false
-      # More than times.stop-timeout, so that a node may finish what it writes.
+      # This is longer than times.stop-timeout, so that the node can shut down cleanly.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
         runAsUser: 7700
         runAsGroup: 7700
         fsGroup: 7700
-        # Else each start opens the node's key to the group, and a node refuses such a key.
+        # Otherwise each start makes the node key readable by the group, and the node refuses it.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
       containers:
@@ -50,16 +50,16 @@ spec:
             - { name: GOSSIP_BOOTSTRAP, value: "gossip-0.gossip:7700,gossip-1.gossip:7700" }
             - { name: GOSSIP_NETWORK, value: production }
             - { name: GOSSIP_TOPICS, value: news }
-            # The Akka cluster needs a secret, and nothing here needs the cluster: see docs/akka.md.
+            # The Akka cluster would need a secret, and is not used here. See docs/akka.md.
             - { name: GOSSIP_CLUSTER, value: "false" }
           ports:
             - { name: peers, containerPort: 7700 }
-          # The API listens on loopback, so probes ask from inside: 0.4 s of a core each time.
+          # The API listens on loopback, so probes run inside the container (0.4 CPU-seconds each).
           readinessProbe:
             exec: { command: [gossip, status] }
             periodSeconds: 30
             timeoutSeconds: 10
-          # Exit code 3: no answer. Whatever else a node says, a restart does not mend it.
+          # Exit code 3 means that the node did not respond. A restart fixes no other failure.
           livenessProbe:
             exec: { command: [sh, -c, "gossip status || [ $? -ne 3 ]"] }
             periodSeconds: 60
