@@ -11,22 +11,24 @@ internal static class DiagnosisRules
     private const string Author = "its author";
     private const string Owner = "the topic's owner";
     private const string ThisNode = "the operator of this node";
-    private const string ThatNode = "the operator of the node that lacks it";
+    private const string ThatNode = "the operator of the node that lacks the entry";
 
     public static readonly ImmutableArray<DiagnosisRule> All =
     [
-        new("Q1", Stage.Entry, "No node that was asked has heard of this entry.", "who asks",
+        new("Q1", Stage.Entry, "No node that was asked has heard of this entry.",
+            "the person who asks",
             f => f.IsHeldSomewhere || f.IsHeardOf || f.Reports.Any(WasHeld) || IsPolicyMissing(f)
                 || f.Route.Nodes.Any(n => n.Trace.Fault is not null) ? null
-                : $"{f.Reports.Length} nodes were asked; is the id right, and the topic?"),
-        new("Q3", Stage.Entry, "The entry is in another topic.", "who asks",
+                : $"nodes asked: {f.Reports.Length}; check the entry id and the topic"),
+        new("Q3", Stage.Entry, "The entry is in another topic.", "the person who asks",
             f => f.WrongTopic is { } wrong ? $"it is in {f.Topic}, not in {wrong}" : null)
         {
             Command = f => Diagnose(f, f.Entry),
             RunsHere = _ => true,
         },
 
-        new("A4", Stage.Log, "The author wrote two histories of this log: it ends there.",
+        new("A4", Stage.Log,
+            "The log is closed because its author wrote two different histories of it.",
             Author, f => EndOf(f, "fork"))
         {
             Command = f => ShellCommand.Format("gossip publish", [f.Topic]),
@@ -34,18 +36,20 @@ internal static class DiagnosisRules
         new("A6", Stage.Log, "The entry lies after the end of its log, so it does not count.",
             Author, f => EndOf(f, "end", "rotation", "revocation", null)),
 
-        new("H1", Stage.Holder, "Only nodes that cannot be asked now hold the entry.",
+        new("H1", Stage.Holder, "Only nodes that are currently unreachable have the entry.",
             "the operator of its author, or of another node that had it",
             f => f.IsHeldSomewhere || !f.IsHeardOf || f.Reports.Any(WasHeld)
                 || f.Theirs.Refusal is not null || IsPastEnd(f) ? null
-                : $"none of {f.Reports.Length} nodes has slot {f.Route.Dot?.Seq}; the highest that "
-                    + $"one holds is {f.Reports.Max(t => t.Log?.Holdings.Last ?? 0)}"
+                : $"no node has slot {f.Route.Dot?.Seq} (nodes asked: {f.Reports.Length}); the "
+                    + "highest slot that any of them has is "
+                    + $"{f.Reports.Max(t => t.Log?.Holdings.Last ?? 0)}"
                     + HowToSkip(f, f.Route.Dot)),
-        new("H2", Stage.Holder, "The entry is deleted everywhere: retention, or a lost disk.",
+        new("H2", Stage.Holder,
+            "The entry was deleted on all nodes, by retention or by the loss of a disk.",
             Owner, f => f.IsHeldSomewhere || !f.Reports.Any(WasHeld) ? null
-                : $"nodes keep this log from slot {f.Reports.Max(t => t.Log?.Holdings.Floor ?? 1)} "
-                    + "on"),
-        new("H3", Stage.Holder, "The topic does not work at this node.",
+                : "the nodes keep this log only from slot "
+                    + $"{f.Reports.Max(t => t.Log?.Holdings.Floor ?? 1)}"),
+        new("H3", Stage.Holder, "The topic has failed on this node.",
             ThisNode,
             f => f.Here.Equals(f.Node) || f.IsHeldSomewhere ? null
                 : f.Route.Nodes.FirstOrDefault(n => n.Node.Equals(f.Here))?.Trace.Fault)
@@ -53,36 +57,37 @@ internal static class DiagnosisRules
             Command = _ => "gossip status",
         },
 
-        new("P12", Stage.Connection, "This node lets the other one in no more.", ThisNode,
+        new("P12", Stage.Connection, "This node has banned or blocked the other node.", ThisNode,
             f => f.Peer?.Reputation is { IsBarred: true } barred ? barred.BarReason : null)
         {
             Command = f => f.Peer?.Reputation.Blocked is null
                 ? $"gossip peers pardon {f.Node}"
                 : $"gossip peers unblock {f.Node}",
         },
-        new("P1", Stage.Connection, "The node does not answer at its address.", ThatNode,
+        new("P1", Stage.Connection, "The node is unreachable at its address.", ThatNode,
             f => !f.IsThere(EntryState.NotConnected) || IsBarred(f) || !HasAddress(f) ? null
                 : $"{f.Peer!.Address}: {f.Peer.LastError ?? "not connected"}"),
-        new("P2", Stage.Connection, "No way to the node is known here.", ThisNode,
+        new("P2", Stage.Connection, "This node has no address for the other node.", ThisNode,
             f => f.IsThere(EntryState.NotConnected) && !IsBarred(f) && !HasAddress(f)
                 ? "no peer has its address, and it has not connected" : null)
         {
             Command = _ => "gossip peers",
         },
 
-        new("P13", Stage.Access, "The topic is not shared with the node's region or cluster.",
+        new("P13", Stage.Access, "The topic is not replicated to the node's region or cluster.",
             ThisNode, f => f.IsThere(EntryState.OutOfScope)
-                ? "it lies outside the topic's scope" : null)
+                ? "the node is outside the topic's scope" : null)
         {
             Command = _ => "gossip config show",
             RunsHere = _ => false, // It reads files, and asks no node.
         },
-        new("S8", Stage.Access, "The topic's policy has not come to this node: it serves nobody.",
+        new("S8", Stage.Access,
+            "This node has not received the topic's policy, so it serves no peers.",
             ThisNode, f => IsPolicyMissing(f) ? f.Policy!.Problem : null),
         new("S5", Stage.Access, "The topic's policy does not let the node read.", Owner,
             f => f.MayRead || f.Policy is not { Owner: not null } || IsByTrust(f) ? null
-                : IsUnconfirmed(f) ? "it is a member that has not been confirmed here"
-                : "it is not among the members")
+                : IsUnconfirmed(f) ? "it is a topic member that has not been confirmed on this node"
+                : "it is not a member of the topic")
         {
             Command = f => ShellCommand.Format(
                 IsUnconfirmed(f) ? "gossip topics confirm" : "gossip topics invite",
@@ -90,17 +95,18 @@ internal static class DiagnosisRules
         },
         new("S6", Stage.Access, "The node is not trusted enough to read the topic.", Owner,
             f => f.MayRead || !IsByTrust(f) ? null
-                : $"the topic asks for a score of {f.Policy!.Terms!.MinTrust}")
+                : $"the topic requires a trust score of {f.Policy!.Terms!.MinTrust}")
         {
             Command = f => $"gossip trust explain {f.Node}",
         },
-        new("S1", Stage.Access, "The node does not carry the topic.", ThatNode,
+        new("S1", Stage.Access, "The node has not joined the topic.", ThatNode,
             f => f.IsThere(EntryState.NotShared) && f.MayRead
-                ? "it is connected, and did not name the topic" : null)
+                ? "it is connected but did not announce the topic" : null)
         {
             Command = f => ShellCommand.Format("gossip topics join", [f.TopicReference ?? f.Topic]),
         },
-        new("S10", Stage.Access, "The policy, as the node holds it, does not admit the author.",
+        new("S10", Stage.Access,
+            "The node's copy of the policy does not allow the author to write.",
             Owner, f => f.IsThere(EntryState.NotAdmitted)
                 ? "the author's invitation is missing there, or was revoked" : null)
         {
@@ -108,8 +114,8 @@ internal static class DiagnosisRules
             RunsHere = _ => true,
         },
 
-        Refused("V1", "payload-mismatch", "The payloads are not those that were signed."),
-        Refused("V2", "signature-wrong", "The signature is not the author's."),
+        Refused("V1", "payload-mismatch", "The messages do not match the entry's signature."),
+        Refused("V2", "signature-wrong", "The signature was not made by the author."),
         Refused("V6", "header-malformed", "The entry is malformed."),
 
         new("W1", Stage.Storage, "The node's disk is full.", ThatNode,
@@ -119,16 +125,19 @@ internal static class DiagnosisRules
         {
             Command = _ => "gossip status",
         },
-        new("K2", Stage.Storage, "The topic fails at the node, or is too busy to answer.", ThatNode,
+        new("K2", Stage.Storage,
+            "The topic has failed on the node, or is too busy to answer.", ThatNode,
             f => f.Theirs.Fault?.StartsWith("store-", StringComparison.Ordinal) == true ? null
                 : FaultOf(f, ""))
         {
             Command = _ => "gossip status",
         },
-        new("W4", Stage.Storage, "The node has deleted the entry, or began after it.", ThatNode,
+        new("W4", Stage.Storage,
+            "The node has deleted the entry, or its copy of the log starts after it.", ThatNode,
             f => f.IsThere(EntryState.Forgotten) && f.IsHeldSomewhere
-                ? $"it keeps this log from slot {f.Theirs.Log?.Holdings.Floor} on" : null),
-        new("W5", Stage.Storage, "The node gave the entry up, because no peer could serve it then.",
+                ? $"it keeps this log only from slot {f.Theirs.Log?.Holdings.Floor}" : null),
+        new("W5", Stage.Storage,
+            "The node skipped the entry because no peer could serve it at the time.",
             ThatNode, f => f.IsThere(EntryState.Lost) && f.IsHeldSomewhere
                 ? "it asks each new peer for it once" : null)
         {
@@ -136,7 +145,7 @@ internal static class DiagnosisRules
             RunsHere = _ => true,
         },
 
-        new("N2", Stage.Delivery, "The node holds the entry, but waits for one before it.",
+        new("N2", Stage.Delivery, "The node has the entry, but is waiting for an earlier one.",
             ThatNode, f => f.IsThere(EntryState.Waiting)
                 ? $"it waits for {f.Theirs.WaitsFor?.Name ?? "its turn"}"
                     + HowToSkip(f, f.Theirs.WaitsFor)
@@ -147,28 +156,30 @@ internal static class DiagnosisRules
         },
         new("N1", Stage.Delivery, "The entry is delivered, but a topic actor is parked.", ThatNode,
             f => f.IsThere(EntryState.Delivered) && f.ParkedActor is { } actor
-                ? $"{actor} failed, and gets no more entries" : null)
+                ? $"{actor} failed and receives no more entries" : null)
         {
             Command = f => ShellCommand.Format("gossip actor resume", [f.Topic, f.ParkedActor!]),
         },
 
-        new("Q7", Stage.Transfer, "Not yet: the entry is on its way.", "nobody",
+        new("Q7", Stage.Transfer, "The entry has not arrived yet, but it is on its way.", "nobody",
             f => !f.IsThere(EntryState.Missing, EntryState.Unknown) || !f.IsHeldSomewhere ? null
                 : f.Theirs.RequestedFrom is { } from ? $"the node has requested it from {from}"
-                : "the next comparison brings it")
+                : "the next anti-entropy round will transfer it")
         {
             Command = f => $"gossip sync {f.Node}",
             RunsHere = _ => true,
             IsLast = true,
         },
-        new("K5", Stage.Connection, "The node runs an earlier version, which cannot be asked.",
-            ThatNode, f => f.IsThere(EntryState.NotSupported) ? "its hello says so" : null)
+        new("K5", Stage.Connection,
+            "The node runs an earlier version that does not support this query.",
+            ThatNode, f => f.IsThere(EntryState.NotSupported)
+                ? "it did not announce support when it connected" : null)
         {
             IsLast = true,
             IsUnknown = true,
         },
         new("K7", Stage.Connection, "The node is connected, but does not answer.", ThatNode,
-            f => f.IsThere(EntryState.NotAnswered) ? "the question timed out" : null)
+            f => f.IsThere(EntryState.NotAnswered) ? "the query timed out" : null)
         {
             IsLast = true,
             IsUnknown = true,
@@ -188,7 +199,7 @@ internal static class DiagnosisRules
     private static DiagnosisRule Refused(string code, string refusal, string cause) => new(
         code, Stage.Check, cause, Author,
         f => !f.Theirs.IsHeld && f.Theirs.Refusal is { } last && last.Code == refusal
-            ? $"refused, as it came from {last.From?.ToString() ?? "a peer"}" : null);
+            ? $"the node refused the copy from {last.From?.ToString() ?? "a peer"}" : null);
 
     private static string Diagnose(DiagnosisFacts f, string entry) =>
         $"gossip diagnose{ShellCommand.Option("--entry", entry)} --to {f.Node}"

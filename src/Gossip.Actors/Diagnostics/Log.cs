@@ -6,33 +6,37 @@ namespace Gossip.Actors.Diagnostics;
 /// <summary>All log messages of a node.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(LogLevel.Information, "{did} listens on {address}, keeps entries in {store}")]
+    [LoggerMessage(LogLevel.Information,
+        "Node {did} listens on {address} and stores entries in {store}.")]
     public static partial void NodeStarted(
         this ILogger logger, string did, string address, string store);
 
-    [LoggerMessage(LogLevel.Information, "starting: {carried} of {all} topics")]
+    [LoggerMessage(LogLevel.Information,
+        "The node is starting and has opened {carried} of {all} topics.")]
     public static partial void Starting(this ILogger logger, int carried, int all);
 
     [LoggerMessage(
-        LogLevel.Error, "no peer can connect to {address}, which is tried again: {reason}")]
+        LogLevel.Error,
+        "Peers cannot connect to {address}, and the node will try again to listen there: {reason}")]
     public static partial void NotListening(this ILogger logger, string address, string? reason);
 
-    [LoggerMessage(LogLevel.Information, "peers can connect to {address} now")]
+    [LoggerMessage(LogLevel.Information, "Peers can now connect to {address}.")]
     public static partial void Listening(this ILogger logger, string address);
 
-    [LoggerMessage(LogLevel.Warning, "{source} looks for peers again in a while: {reason}")]
+    [LoggerMessage(LogLevel.Warning,
+        "Peer discovery through {source} failed and will be retried: {reason}")]
     public static partial void PeerSourceFailed(this ILogger logger, string source, string reason);
 
     [LoggerMessage(LogLevel.Information, "stopped: {reason}")]
     public static partial void NodeStopped(this ILogger logger, string reason);
 
     [LoggerMessage(LogLevel.Warning,
-        "the cluster removed this node, though it runs; it exchanges entries all the same")]
+        "The Akka cluster removed this node while it was running. Replication is not affected.")]
     public static partial void RemovedFromCluster(this ILogger logger);
 
     [LoggerMessage(LogLevel.Warning,
-        "The member {member} is in another Akka cluster, which this node can join only after a "
-        + "restart. Replication is not affected.")]
+        "The cluster member {member} is in another Akka cluster, which this node can join only "
+        + "after a restart. Replication is not affected.")]
     public static partial void InSecondCluster(this ILogger logger, string member);
 
     [LoggerMessage(LogLevel.Warning,
@@ -41,7 +45,7 @@ internal static partial class Log
         + "member with [JsonIgnore] if it is not needed.")]
     public static partial void MembersLeftOut(this ILogger logger, string type, string members);
 
-    [LoggerMessage(LogLevel.Warning, "{actor} failed and restarts in a moment: {reason}")]
+    [LoggerMessage(LogLevel.Warning, "{actor} failed and will restart shortly: {reason}")]
     public static partial void ActorFailed(
         this ILogger logger, string actor, string reason, Exception? fault);
 
@@ -49,8 +53,8 @@ internal static partial class Log
     public static partial void Refused(this ILogger logger, string code, string detail);
 
     [LoggerMessage(LogLevel.Warning,
-        "the data directory has entries and no {file}: the node is somebody new, without the old "
-        + "one's rights; to go on as before, stop it and put the old {file} back")]
+        "The data directory has entries but no {file}, so the node has a new identity without the "
+        + "rights of the old one. To keep the old identity, stop the node and restore {file}.")]
     public static partial void KeyLost(this ILogger logger, string file);
 
     [LoggerMessage(LogLevel.Warning, "{warning}")]
@@ -136,133 +140,143 @@ internal static partial class Log
 
     [LoggerMessage(
         LogLevel.Error,
-        "topic actor {name} of {topic} is parked at {position}: gossip actor resume [--skip]")]
+        "Topic actor {name} of {topic} is parked at position {position}. To continue, run: gossip "
+        + "actor resume [--skip]")]
     public static partial void TopicActorParked(
         this ILogger logger, string name, string topic, long? position, Exception fault);
 
-    [LoggerMessage(LogLevel.Warning, "topic actor {name} failed and restarts in a moment")]
+    [LoggerMessage(LogLevel.Warning, "Topic actor {name} failed and will restart shortly.")]
     public static partial void TopicActorFailed(
         this ILogger logger, string name, Exception fault);
 
     [LoggerMessage(
-        LogLevel.Warning, "topic actor {name} is replayed without its snapshot: {reason}")]
+        LogLevel.Warning, "Topic actor {name} is replayed without its snapshot: {reason}")]
     public static partial void ActorReplays(this ILogger logger, string name, string reason);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "topic actor {name} has stored data but was not started. If it was renamed, give it its "
+        "Topic actor {name} has stored data but was not started. If it was renamed, give it its "
         + "former name: under a new name it starts without its state and publishes its output "
-        + "again")]
+        + "again.")]
     public static partial void ActorAbsent(this ILogger logger, string name);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "topic {topic} has not caught up with its peers since the store was restored or replaced "
-        + "(times.key-recovery-timeout). Publishes continue; a key that is only in entries at "
-        + "those peers is not recognized until they arrive")]
+        "Topic {topic} has not caught up with its peers since the store was restored or replaced "
+        + "(times.key-recovery-timeout). Publishes continue, but an idempotency key that only "
+        + "those peers have is not recognized until their entries arrive.")]
     public static partial void KeysNotRecovered(this ILogger logger, string topic);
 
     [LoggerMessage(
         LogLevel.Information,
-        "topic actor {name} continues from its snapshot of Gossip 228347b at position {position}")]
+        "Topic actor {name} continues from its snapshot of Gossip 228347b at position {position}.")]
     public static partial void FormerStateRestored(this ILogger logger, string name, long position);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "topic actor {name} misses {count} entries: retention removed them before it came; the "
-        + "oldest left is at {oldest}")]
+        "Topic actor {name} missed entries that retention deleted before it read them (count: "
+        + "{count}). The oldest remaining entry is at position {oldest}.")]
     public static partial void ActorMisses(
         this ILogger logger, string name, long count, long oldest);
 
     [LoggerMessage(
-        LogLevel.Warning, "the snapshot of {name} is not kept, a restart replays more: {reason}")]
+        LogLevel.Warning,
+        "The snapshot of topic actor {name} was not saved, so a restart will replay more entries: "
+        + "{reason}")]
     public static partial void SnapshotFailed(this ILogger logger, string name, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "the gate of {topic} is tried again in a moment: {reason}")]
+    [LoggerMessage(LogLevel.Warning,
+        "Trust-based access to {topic} could not be updated and will be retried: {reason}")]
     public static partial void GateStuck(this ILogger logger, string topic, string reason);
 
     [LoggerMessage(
-        LogLevel.Warning, "a ban or its end is not kept, the next start may not know: {reason}")]
+        LogLevel.Warning,
+        "A change to the list of bans was not saved and may be lost at the next start: {reason}")]
     public static partial void ExclusionNotKept(this ILogger logger, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "{peer} at {address} is refused because it {advice}")]
+    [LoggerMessage(LogLevel.Warning, "Peer {peer} at {address} is refused because it {advice}")]
     public static partial void FirstReleaseRefused(
         this ILogger logger, Did peer, string address, string advice);
 
     [LoggerMessage(
         LogLevel.Information,
-        "the ban of {peer} is dropped: the first release of Gossip (commit 228347b) imposed "
-        + "such bans when it mistook the greeting of a later release for abuse")]
+        "The ban of {peer} was lifted. The first release of Gossip (commit 228347b) imposed such "
+        + "bans when it mistook the greeting of a later release for abuse.")]
     public static partial void FirstReleaseBanDropped(this ILogger logger, Did peer);
 
-    [LoggerMessage(LogLevel.Information, "connected to {peer} at {address}")]
+    [LoggerMessage(LogLevel.Information, "Connected to {peer} at {address}.")]
     private static partial void PeerAdded(this ILogger logger, string peer, string address);
 
-    [LoggerMessage(LogLevel.Information, "disconnected from {peer} at {address}: {reason}")]
+    [LoggerMessage(LogLevel.Information, "Disconnected from {peer} at {address}: {reason}")]
     private static partial void PeerRemoved(
         this ILogger logger, string peer, string address, string reason);
 
     [LoggerMessage(
-        LogLevel.Information, "cannot connect to {address}, which is tried again: {reason}")]
+        LogLevel.Information, "Cannot connect to {address} and will keep trying: {reason}")]
     private static partial void DialFailed(this ILogger logger, string address, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "{peer} stands {standing} from now on: {reason}")]
+    [LoggerMessage(LogLevel.Warning, "The reputation of {peer} is now {standing}: {reason}")]
     private static partial void PeerJudged(
         this ILogger logger, string peer, ReputationLevel standing, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "a log is closed at {slot}: {log} has two histories")]
+    [LoggerMessage(LogLevel.Warning,
+        "A log was closed at slot {slot} because it forked: {log} has two histories.")]
     private static partial void LogForked(this ILogger logger, string log, long slot);
 
-    [LoggerMessage(LogLevel.Warning, "the key of {old} is rotated: restart it to be {next}")]
+    [LoggerMessage(LogLevel.Warning,
+        "The node key of {old} was rotated. Restart the node to run as {next}.")]
     private static partial void KeyReplaced(this ILogger logger, string old, string next);
 
     [LoggerMessage(
-        LogLevel.Information, "the policy of {topic} takes away {log} from slot {slot} on")]
+        LogLevel.Information,
+        "The policy of {topic} withdraws the entries of {log} from slot {slot}.")]
     private static partial void LogRevoked(
         this ILogger logger, string topic, string log, long slot);
 
     [LoggerMessage(
         LogLevel.Information,
-        "a revocation in {topic} is void: {log} counts again from slot {slot}")]
+        "A revocation in {topic} is void, so {log} counts again from slot {slot}.")]
     private static partial void LogReopened(
         this ILogger logger, string topic, string log, long slot);
 
-    [LoggerMessage(LogLevel.Warning, "nothing is forgotten for its age: {reason}")]
+    [LoggerMessage(LogLevel.Warning, "Retention by age is suspended: {reason}")]
     private static partial void ForgettingSuspended(this ILogger logger, string reason);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "the erased payloads of entry {entry} in {topic} were restored from a peer, because the "
-        + "successor that erased them is no longer the owner; erase the entry again if they must "
-        + "not be kept")]
+        "The erased messages of entry {entry} in {topic} were restored from a peer, because the "
+        + "successor that erased them is no longer the owner. Erase the entry again if they must "
+        + "not be kept.")]
     public static partial void PayloadsRestored(
         this ILogger logger, EntryId entry, TopicName topic);
 
     [LoggerMessage(LogLevel.Error, "{damage}")]
     public static partial void EntryDamaged(this ILogger logger, string damage);
 
-    [LoggerMessage(LogLevel.Information, "{entry} is intact again")]
+    [LoggerMessage(LogLevel.Information, "Entry {entry} is intact again.")]
     public static partial void EntryRepaired(this ILogger logger, Dot entry);
 
-    [LoggerMessage(LogLevel.Information, "{log} was ended by its author before {slot}")]
+    [LoggerMessage(LogLevel.Information, "Log {log} was ended by its author before slot {slot}.")]
     private static partial void LogEnded(this ILogger logger, string log, long slot);
 
-    [LoggerMessage(LogLevel.Warning, "{peer} has been silent for long: a partition, or it is down")]
+    [LoggerMessage(LogLevel.Warning,
+        "Peer {peer} has been unreachable for a long time. It is down, or the network is "
+        + "partitioned.")]
     private static partial void PartitionSuspected(this ILogger logger, string peer);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "another process runs with this node's key, at {address}: both go on, in logs of their "
-        + "own; give each node a key of its own")]
+        "Another process at {address} uses this node's key. Both continue and write to separate "
+        + "logs. Give each node its own key.")]
     private static partial void TwinMet(this ILogger logger, string address);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "another process runs with this node's key: it writes {log}; give each node a key of its "
-        + "own")]
+        "Another process uses this node's key and writes to {log}. Give each node its own key.")]
     private static partial void TwinWrites(this ILogger logger, string log);
 
-    [LoggerMessage(LogLevel.Information, "{peer} holds the same again, after {seconds} s apart")]
+    [LoggerMessage(LogLevel.Information,
+        "Peer {peer} is in sync again after being unreachable for {seconds} s.")]
     private static partial void PartitionHealed(
         this ILogger logger, string peer, double seconds);
 }

@@ -27,7 +27,7 @@ internal ref struct DnsReader(ReadOnlySpan<byte> packet)
     {
         if (count > _packet.Length - _at)
         {
-            throw new FormatException("A packet is cut short.");
+            throw new FormatException("The packet is truncated.");
         }
 
         _at += count;
@@ -61,6 +61,6 @@ internal ref struct DnsReader(ReadOnlySpan<byte> packet)
             }
         }
 
-        throw new FormatException("A name is too long, or has no end.");
+        throw new FormatException("A name is too long or is not terminated.");
     }
 }

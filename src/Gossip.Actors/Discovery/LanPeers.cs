@@ -56,8 +56,8 @@ internal sealed class LanPeers(bool isOnAll, TimeProvider time) : IPeerSource
                 if (open.Count == 0)
                 {
                     throw new IOException(
-                        "no network of this machine takes multicast, or another program has port "
-                        + "5353 for itself: nodes on the LAN are not found");
+                        "Nodes on the LAN cannot be discovered: no network interface supports "
+                        + "multicast, or another program has exclusive use of port 5353.");
                 }
             }
         }

@@ -35,7 +35,8 @@ public readonly record struct EventId(UInt128 Log, long Seq, int Payload, int In
             && int.TryParse(payload, NumberStyles.None, culture, out var item)
             && int.TryParse(index, NumberStyles.None, culture, out var number)
                 ? new(digest, slot, item, number)
-                : throw new FormatException($"'{text}' is no event id (LOG.SEQ.PAYLOAD.INDEX).");
+                : throw new FormatException(
+                    $"'{text}' is not an event id. The format is LOG.SEQ.PAYLOAD.INDEX.");
     }
 
     public int CompareTo(EventId other) =>

@@ -37,8 +37,8 @@ public static class ReplicatedEntities
         {
             throw new GossipException(
                 "entity-topic",
-                $"Old entries of '{topic}' were removed, and entities need them all: take another "
-                + "topic, or a node that has them.");
+                $"Old entries of '{topic}' were deleted, but entities need all entries. Use "
+                + "another topic, or a node that still has them.");
         }
 
         var history = await node.HistoryAsync(topic, stop).ConfigureAwait(false);
@@ -64,7 +64,8 @@ public static class ReplicatedEntities
         ArgumentNullException.ThrowIfNull(node);
         var actor = AttachedEntities.In(node.System).Find(topic, type)
             ?? throw new GossipException(
-                "entity-unknown", $"This node runs no entities '{type}' in topic '{topic}'.");
+                "entity-unknown",
+                $"This node does not run entities of type '{type}' in topic '{topic}'.");
         return AskAsync<EntityReport>(node, actor, new EntityMessage.Inspect(id), stop);
     }
 
@@ -85,9 +86,9 @@ public static class ReplicatedEntities
         {
             throw new GossipException(
                 "entity-restarted",
-                $"The entities did not answer within {most.TotalSeconds} s, because their actor "
-                + "restarts or still reads the topic. Whether a command was stored is unknown: "
-                + "retry with the same command id.",
+                $"The entities did not answer within {most.TotalSeconds} s, because their actor is "
+                + "restarting or is still reading the topic. The command may or may not have been "
+                + "stored. Retry with the same command id.",
                 e);
         }
     }
@@ -103,9 +104,9 @@ public static class ReplicatedEntities
         {
             throw new GossipException(
                 "entity-topic",
-                $"Old entries of '{topic}' may be removed here by gossip.retention, and entities "
-                + "need them all: add it to retention.protected, or take a topic with an owner, "
-                + "who writes checkpoints.");
+                $"The settings in gossip.retention may delete old entries of '{topic}', but "
+                + "entities need all entries. Add the topic to retention.protected, or use an "
+                + "owned topic, whose owner writes checkpoints.");
         }
     }
 }

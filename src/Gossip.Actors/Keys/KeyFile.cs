@@ -69,15 +69,15 @@ public static class KeyFile
         {
             throw new GossipException(
                 "key-exposed",
-                $"{e.Message} If someone may have read the key, delete it: the node gets a new "
-                + "identity.",
+                $"{e.Message} If someone may have read the key, delete it. The node then gets a "
+                + "new identity.",
                 e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new GossipException(
                 "key-unreadable",
-                $"{path} cannot be read: {e.Message} Give this user the right to read it.",
+                $"{path} cannot be read: {e.Message} Give this user permission to read it.",
                 e);
         }
     }
@@ -103,8 +103,9 @@ public static class KeyFile
                 throw new GossipException(
                     "key-unwritable",
                     $"{path} cannot be written: " + PrivateFile.Explain(
-                        e, $"Give this user the right to write in {Path.GetDirectoryName(path)}, "
-                        + "or choose another data directory"),
+                        e,
+                        $"Give this user permission to write to {Path.GetDirectoryName(path)}, or "
+                        + "choose another data directory"),
                     e);
             }
 

@@ -38,8 +38,9 @@ internal static class KeyPem
         {
             throw new GossipException(
                 "key-locked",
-                $"{path} is encrypted. Name the file with its passphrase: key-passphrase-file (for "
-                + "gossip key: --passphrase-file), or set the variable GOSSIP_KEY_PASSPHRASE.");
+                $"{path} is encrypted. Set key-passphrase-file to the file with its passphrase "
+                + "(for gossip key: --passphrase-file), or set the variable "
+                + "GOSSIP_KEY_PASSPHRASE.");
         }
 
         if (!isEncrypted && passphrase is not null && pem.Contains("PRIVATE KEY--",
@@ -48,7 +49,7 @@ internal static class KeyPem
             throw new GossipException(
                 "key-plain",
                 $"{path} is not encrypted, although a passphrase is set. Run gossip key encrypt, "
-                + "or take the passphrase away.");
+                + "or remove the passphrase from the settings.");
         }
 
         var key = ECDsa.Create();
@@ -88,8 +89,8 @@ internal static class KeyPem
         {
             key.ImportFromEncryptedPem(pem, passphrase.TextWithByteOrderMark);
             return passphrase.Problem
-                ?? "A byte order mark was taken for a part of the passphrase, so other tools "
-                + "cannot open the key.";
+                ?? "A byte order mark was read as part of the passphrase, so other tools cannot "
+                    + "open the key.";
         }
     }
 
@@ -102,12 +103,13 @@ internal static class KeyPem
     private static GossipException Closed(string path, Passphrase passphrase, Exception why) => new(
         "key-passphrase-wrong",
         $"The passphrase does not open {path}. " + (passphrase.Problem
-            ?? "It is another one, or the file is damaged: then restore it from a backup."),
+            ?? "Check the passphrase. If it is correct, the file is damaged: restore it from a "
+                + "backup."),
         why);
 
     private static GossipException Invalid(string path, Exception why) => new(
         "key-invalid",
-        $"{path} holds no P-256 private key in PEM (PKCS#8): {why.Message} Restore it from a "
-        + "backup, or delete it: the node gets a new identity.",
+        $"{path} does not contain a P-256 private key in PEM format (PKCS#8): {why.Message} "
+        + "Restore it from a backup, or delete it to give the node a new identity.",
         why);
 }

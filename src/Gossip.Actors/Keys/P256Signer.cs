@@ -91,12 +91,12 @@ public sealed class P256Signer : ISigner, IDisposable
             var open = key.ExportParameters(includePrivateParameters: true);
             return open.Curve.IsNamed && open.Curve.Oid.Value == P256Oid
                 ? open
-                : throw new CryptographicException("It is on another curve.");
+                : throw new CryptographicException("The key uses another curve.");
         }
         catch (CryptographicException e)
         {
             throw new GossipException(
-                "key-invalid", $"A node's key is a P-256 private key: {e.Message}", e);
+                "key-invalid", $"A node key must be a P-256 private key: {e.Message}", e);
         }
     }
 

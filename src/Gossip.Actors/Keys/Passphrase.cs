@@ -50,8 +50,8 @@ public sealed class Passphrase
         : null;
 
     private string LengthProblem =>
-        $"A passphrase has {LengthMin} to {LengthMax} characters, not {_text.Length}. "
-        + "One to use: openssl rand -base64 32";
+        $"A passphrase must have {LengthMin} to {LengthMax} characters, not {_text.Length}. To "
+        + "generate one, run: openssl rand -base64 32";
 
     /// <summary>Reads the first line of a file that only its owner may read.</summary>
     /// <exception cref="GossipException">passphrase-…: with what to do.</exception>
@@ -74,8 +74,8 @@ public sealed class Passphrase
         {
             throw new GossipException(
                 "passphrase-unreadable",
-                $"The passphrase in {path} cannot be read: {e.Message} Name a file that holds it "
-                + "in its first line, with the rights 0600.",
+                $"The passphrase in {path} cannot be read: {e.Message} Specify a file with mode "
+                + "0600 that has the passphrase in its first line.",
                 e);
         }
     }

@@ -52,8 +52,8 @@ internal sealed class PendingKeyFile(string directory, Passphrase? passphrase, T
             throw new GossipException(
                 "key-unwritable",
                 $"{key} cannot be replaced: "
-                + PrivateFile.Explain(e, $"Give this user the right to write in {directory}")
-                + " Then run again: gossip key rotate.",
+                + PrivateFile.Explain(e, $"Give this user permission to write to {directory}")
+                + " Then run gossip key rotate again.",
                 e);
         }
     }

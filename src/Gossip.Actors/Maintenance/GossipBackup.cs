@@ -43,7 +43,8 @@ public static class GossipBackup
         if (File.Exists(file))
         {
             throw new GossipException(
-                "file-exists", $"'{file}' exists. Name a new file, or delete it.");
+                "file-exists",
+                $"'{file}' already exists. Choose another file name, or delete the file.");
         }
 
         var (unfinished, copy) = (file + ".new", file + ".copy");
@@ -93,7 +94,8 @@ public static class GossipBackup
         {
             throw new GossipException(
                 "directory-not-empty",
-                $"'{dataDirectory}' is not empty. Name a new directory, or move it away.");
+                $"'{dataDirectory}' is not empty. Choose another directory, or move this one "
+                + "away.");
         }
 
         var unfinished = dataDirectory + ".new";
@@ -111,7 +113,8 @@ public static class GossipBackup
         catch (InvalidDataException e)
         {
             throw new GossipException(
-                "backup-damaged", $"'{file}' is no whole backup: {e.Message}", e);
+                "backup-damaged",
+                $"'{file}' is damaged or is not a complete backup: {e.Message}", e);
         }
         finally
         {
@@ -185,7 +188,7 @@ public static class GossipBackup
             Flush(target);
             if (!expected.Contains(Line(hash, name)))
             {
-                throw new InvalidDataException($"{name} has another hash than {Hashes} says.");
+                throw new InvalidDataException($"{name} does not match its hash in {Hashes}.");
             }
         }
     }

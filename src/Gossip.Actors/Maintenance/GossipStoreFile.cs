@@ -81,7 +81,8 @@ public static class GossipStoreFile
             if (new[] { kept, SegmentFile.FolderOf(kept) }.FirstOrDefault(Path.Exists) is { } left)
             {
                 throw new GossipException(
-                    "file-exists", $"'{left}' is left from the last repair. Move it away first.");
+                    "file-exists",
+                    $"'{left}' is left over from the last repair. Move it away first.");
             }
 
             try
@@ -120,8 +121,9 @@ public static class GossipStoreFile
         Path.GetFullPath(Path.Combine(dataDirectory, SqliteStore.FileName)) is var file
         && File.Exists(file) ? file : throw new GossipException(
             "store-missing",
-            $"'{dataDirectory}' holds no {SqliteStore.FileName}. Of a node on PostgreSQL, copy "
-            + "the directory and use pg_dump, gossip topics and gossip verify.");
+            $"'{dataDirectory}' does not contain {SqliteStore.FileName}. If the node uses "
+            + "PostgreSQL, copy the directory and use pg_dump, gossip topics and gossip verify "
+            + "instead.");
 
     private static (long Entries, long Missing) Salvage(
         string file, string target, bool force, IProgress<string>? progress, CancellationToken stop)
@@ -145,9 +147,10 @@ public static class GossipStoreFile
         {
             throw new GossipException(
                 "store-corrupt",
-                $"More than entries is lost: rows of {string.Join(", ", tables)}. A revoked or "
-                + "blocked peer may be served again, subscribers begin anew, and topics have to be "
-                + "joined again. Restore a backup, or repair with --force.");
+                $"The damage is not limited to entries: rows of {string.Join(", ", tables)} are "
+                + "lost. After a repair, a revoked or blocked peer may be served again, "
+                + "subscriptions may start over, and topics may have to be joined again. Restore a "
+                + "backup, or repair with --force.");
         }
 
         progress?.Report("checking every entry");
@@ -160,15 +163,16 @@ public static class GossipStoreFile
 
     private static string? ProblemOf(SqliteSession session, string file) =>
         WriteAheadLog.HasLostCommits(file) ? "its write-ahead log has lost commits"
-        : SqliteRecount.DamagedPolicies(session).Count > 0 ? "a policy is not what was stored"
-        : SqliteRecount.DamagedTopics(session).Count > 0 ? "the name of a topic has changed"
+        : SqliteRecount.DamagedPolicies(session).Count > 0 ? "a stored policy is damaged"
+        : SqliteRecount.DamagedTopics(session).Count > 0 ? "the stored name of a topic is damaged"
         : session.Scalar("PRAGMA integrity_check(1)") is string defect and not "ok" ? defect
         : null;
 
     private static GossipException Unrepairable(string file, string why) => new(
         "store-corrupt",
-        $"'{file}' {why}, and cannot be repaired. Restore a backup; or move it away with its -wal, "
-        + "-shm and -payloads, and join the topics again: peers bring the entries back.");
+        $"'{file}' {why} and cannot be repaired. Restore a backup. Alternatively, move it away "
+        + "with its -wal, -shm and -payloads and join the topics again, so that the node fetches "
+        + "the entries from its peers.");
 
     private static T With<T>(string dataDirectory, Func<string, T> work)
     {
@@ -185,7 +189,7 @@ public static class GossipStoreFile
         }
         catch (SqliteException e) when (e.SqliteErrorCode is raw.SQLITE_NOTADB)
         {
-            throw Unrepairable(file, "has lost its first page, or is no store");
+            throw Unrepairable(file, "has lost its first page, or is not a store,");
         }
         catch (Exception e) when (e is SqliteException or FormatException)
         {

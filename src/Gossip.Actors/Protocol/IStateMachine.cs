@@ -79,5 +79,7 @@ internal static class Invariant
     }
 
     public static UnreachableException Unexpected(IStateMachine stateMachine, Signal signal) =>
-        new($"BUG! {stateMachine.GetType().Name} was sent {signal.GetType().Name}: see Routing.");
+        new(
+            $"BUG! {stateMachine.GetType().Name} cannot handle {signal.GetType().Name}. See "
+            + "Routing.");
 }

@@ -103,7 +103,8 @@ public static class Routing
         Signal.PullDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.PullExpired(var topic, _, _) => To(new MachineId.Topic(topic)),
 
-        _ => throw new UnreachableException($"BUG! Nobody hears {signal.GetType().Name}."),
+        _ => throw new UnreachableException(
+            $"BUG! No state machine handles {signal.GetType().Name}."),
     };
 
     private static MachineId Of(GossipMessage message) => message switch

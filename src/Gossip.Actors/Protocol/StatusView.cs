@@ -161,12 +161,12 @@ public sealed record PolicyView(
         permissions.WritesUnder(self) is not null,
         ours is not null && permissions.MayAct(ours),
         permissions.IsUnreadable
-            ? "An entry of the policy cannot be read by this version: the topic is closed here "
-                + "until this node is upgraded."
+            ? "This version cannot read an entry of the policy. The topic is unavailable on this "
+                + "node until you upgrade it."
             : permissions.Owner is null
-                ? "The policy has not come yet: connect to the owner, or to a member, that knows "
-                    + "of this node's invitation. If the topic is regional, only nodes of its "
-                    + "region get it (gossip.region)."
+                ? "The policy has not arrived yet. Connect to the owner, or to a topic member that "
+                    + "knows of this node's invitation. If the topic is regional, only nodes of "
+                    + "its region receive it (gossip.region)."
                 : LostOwnershipOf(permissions, self));
 
     internal PolicyView WithUnconfirmed(ImmutableSortedSet<Did> keys) => this with

@@ -34,15 +34,17 @@ internal static class MemberSecret
             return secret.Length >= Membership.SecretBytesMin
                 ? secret
                 : throw new FormatException(
-                    $"{secret.Length} bytes; at least {Membership.SecretBytesMin} are needed.");
+                    $"It must have at least {Membership.SecretBytesMin} bytes, not "
+                    + $"{secret.Length}.");
         }
         catch (Exception e) when (e is FormatException or IOException
             or UnauthorizedAccessException)
         {
             throw new GossipException(
                 "member-secret",
-                $"The members' secret in {path} cannot be used: {e.Message} Copy the file from "
-                + "another member, or name a file that does not exist: it is made.",
+                $"The cluster secret in {path} cannot be used: {e.Message} Copy the file from "
+                + "another cluster member, or specify a file that does not exist to have a new "
+                + "secret created.",
                 e);
         }
     }

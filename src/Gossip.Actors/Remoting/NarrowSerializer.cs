@@ -35,6 +35,7 @@ internal sealed class NarrowSerializer(ExtendedActorSystem system)
         }
 
         _connections?.CountDropped();
-        throw new SerializationException($"A message of the kind '{manifest}' is not read.");
+        throw new SerializationException(
+            $"Messages with the manifest '{manifest}' are not accepted.");
     }
 }

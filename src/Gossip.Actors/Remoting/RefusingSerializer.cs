@@ -18,13 +18,13 @@ internal abstract class RefusingSerializer(ExtendedActorSystem system)
     public override string Manifest(object o) => "";
 
     public override byte[] ToBinary(object obj) => throw new SerializationException(
-        $"{obj.GetType()} is not sent: no serializer is bound to it, and none that names types to "
-        + "the other side is used here. Bind one in akka.actor.serialization-bindings.");
+        $"{obj.GetType()} cannot be sent because no serializer is bound to it, and serializers "
+        + "that send type names are disabled. Bind one in akka.actor.serialization-bindings.");
 
     public override object FromBinary(byte[] bytes, string manifest)
     {
         _connections?.CountDropped();
-        throw new SerializationException("A polymorphic message is not read.");
+        throw new SerializationException("Polymorphic messages are not accepted.");
     }
 
     /// <summary>Replaces Newtonsoft.Json, which follows $type.</summary>

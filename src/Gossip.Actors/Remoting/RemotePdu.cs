@@ -134,7 +134,7 @@ internal readonly record struct RemotePdu
                 var bit = 1 << reader.Field;
                 if ((seen & bit) != 0)
                 {
-                    throw new FormatException($"Field {reader.Field} came twice.");
+                    throw new FormatException($"Field {reader.Field} occurs twice.");
                 }
 
                 seen |= bit;
@@ -156,7 +156,7 @@ internal readonly record struct RemotePdu
         private FieldValue As(WireFormat.WireType type, int field) =>
             _values[field - 1] is var value && (value.Type ?? type) == type
                 ? value
-                : throw new FormatException($"Field {field} has the type {value.Type}.");
+                : throw new FormatException($"Field {field} has the unexpected type {value.Type}.");
     }
 
     /// <summary>Value of a field; the type is null when the field is absent.</summary>

@@ -45,7 +45,8 @@ internal sealed class SessionMessageSerializer : SerializerWithStringManifest
     public override object FromBinary(byte[] bytes, string manifest) =>
         _connections?.TakeBody(bytes) is var (origin, body)
             ? new SessionMessage(manifest, body) { Origin = origin }
-            : throw new SerializationException($"A message '{manifest}' came without its body.");
+            : throw new SerializationException(
+                $"The message '{manifest}' arrived without its body.");
 
     /// <summary>
     /// The message that was serialized last on this thread. Akka.Remote's writer serializes and

@@ -26,15 +26,15 @@ internal static class SystemRequirements
 
         if (config.GetStringList(Adapters).Count > 0)
         {
-            return $"sets {Adapters}. The transport of gossip does not support adapters. Remove "
-                + "that setting.";
+            return $"sets {Adapters}. Gossip's transport does not support adapters. Remove that "
+                + "setting.";
         }
 
         if (system.Provider.GetExternalAddressFor(RemoteAddress.Any) is null)
         {
-            return "has not loaded the transport of gossip: akka.actor.provider must not be local, "
-                + $"and {EnabledTransports}, if you list them yourself, must have "
-                + $"\"{RemoteTransport.ConfigPath}\", too.";
+            return "has not loaded Gossip's transport. Check that akka.actor.provider is not "
+                + $"local. If you set {EnabledTransports} yourself, include "
+                + $"\"{RemoteTransport.ConfigPath}\" in the list.";
         }
 
         return Array.Find(SerializationChecks, setting => config.GetBoolean(setting)) is { } check

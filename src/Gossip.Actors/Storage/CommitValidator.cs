@@ -14,14 +14,14 @@ internal static class CommitValidator
         foreach (var entry in commit.Entries)
         {
             Invariant.Holds(
-                entry.SignedHeader.Topic == commit.Topic, $"{entry.Dot} is of another topic.");
-            Invariant.Holds(dots.Add(entry.Dot), $"{entry.Dot} stands twice in one batch.");
+                entry.SignedHeader.Topic == commit.Topic, $"{entry.Dot} belongs to another topic.");
+            Invariant.Holds(dots.Add(entry.Dot), $"{entry.Dot} occurs twice in one batch.");
         }
 
         var logs = new HashSet<LogId>();
         foreach (var record in commit.Logs)
         {
-            Invariant.Holds(logs.Add(record.Log), $"{record.Log} stands twice in one batch.");
+            Invariant.Holds(logs.Add(record.Log), $"{record.Log} occurs twice in one batch.");
         }
 
         var placed = new HashSet<Dot>();
@@ -47,8 +47,8 @@ internal static class CommitValidator
 
     public static StoreException Named(TopicRef topic) =>
         new(StoreFault.Named,
-            $"Another topic is called '{topic.Name}' here: take another label for this one. "
-            + "(One whose creation failed late is carried after a restart.)");
+            $"Another topic on this node is already called '{topic.Name}'. Choose another label. "
+            + "If an earlier attempt to create this topic failed, restart the node to open it.");
 
     public static StoreException Superseded(object topic, long generation, long newest) =>
         new(StoreFault.Superseded,

@@ -35,7 +35,7 @@ public sealed class DataDirectory : IDisposable
             throw new GossipException(
                 "directory-in-use",
                 $"Another node is running in '{path}' and holds {LockFile}. Stop it, or give this "
-                + "node a data directory of its own.",
+                + "node its own data directory.",
                 e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -107,7 +107,7 @@ public static class PrivateFile
         if ((file & Others) != 0)
         {
             throw new FileExposedException(
-                $"{path} can be used by others than its owner. Run: "
+                $"{path} is accessible to users other than its owner. Run: "
                 + $"{ShellCommand.Format("chmod 600", [path])}.");
         }
 
@@ -118,8 +118,8 @@ public static class PrivateFile
         if ((mode & OthersWrite) != 0 && (mode & UnixFileMode.StickyBit) == 0)
         {
             throw new FileExposedException(
-                $"Others could put a file of theirs in the place of {path}. "
-                + $"Run: {ShellCommand.Format("chmod go-w", [folder])}.");
+                $"Other users could replace {path}. Run: "
+                + $"{ShellCommand.Format("chmod go-w", [folder])}.");
         }
     }
 

@@ -62,7 +62,7 @@ internal static class StoreEffects
                 await store.RemoveExclusionAsync(did, kind, stop).ConfigureAwait(false);
                 return null;
             default:
-                throw new InvariantException($"nobody performs {effect.GetType().Name}");
+                throw new InvariantException($"no handler performs {effect.GetType().Name}");
         }
 
         Task<ImmutableArray<SignedHeader>> ReadAsync(TopicId topic, LogId log, SeqRange slots) =>

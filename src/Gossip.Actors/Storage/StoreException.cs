@@ -40,9 +40,9 @@ public sealed class StoreException(
 
     internal static StoreException Newer(string store, long version, int known) => new(
         StoreFault.Newer,
-        $"'{store}' has schema version {version} and was made by a newer gossip; this one knows up "
-        + $"to {known}. Upgrade gossip, or use another store.");
+        $"'{store}' has schema version {version} and was written by a newer version of Gossip. "
+        + $"This version supports up to {known}. Upgrade Gossip, or use another store.");
 
     internal static StoreException Closed(string store) =>
-        new(StoreFault.Closed, $"The store '{store}' is closed; start the node again.");
+        new(StoreFault.Closed, $"The store '{store}' is closed. Start the node again.");
 }

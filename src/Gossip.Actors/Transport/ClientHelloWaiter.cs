@@ -39,12 +39,12 @@ internal static class ClientHelloWaiter
     {
         if (said == 0)
         {
-            throw new TransportException("It left without a word.");
+            throw new TransportException("The client disconnected without sending anything.");
         }
 
         if (head[0] != Handshake)
         {
-            throw new TransportException("It does not speak TLS.");
+            throw new TransportException("The client does not use TLS.");
         }
 
         if (said < HeadBytes)
@@ -54,7 +54,8 @@ internal static class ClientHelloWaiter
 
         var bytes = BinaryPrimitives.ReadUInt16BigEndian(head.AsSpan(3));
         return bytes > BytesMax
-            ? throw new TransportException($"A TLS record of {bytes} bytes: {BytesMax} at most.")
+            ? throw new TransportException(
+                $"A TLS record has {bytes} bytes, but the limit is {BytesMax}.")
             : socket.Available >= HeadBytes + bytes;
     }
 

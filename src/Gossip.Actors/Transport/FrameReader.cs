@@ -61,7 +61,7 @@ internal sealed class FrameReader(int frameBytesMax)
         BinaryPrimitives.ReadUInt32BigEndian(_prefix) is var length && length <= frameBytesMax
             ? (int)length
             : throw new TransportException(
-                $"The peer began a frame of {length} bytes; at most {frameBytesMax} are taken.")
+                $"The peer started a frame of {length} bytes, but the limit is {frameBytesMax}.")
             {
                 IsFrameTooLarge = true,
             };

@@ -74,14 +74,14 @@ internal sealed class FramedConnection(
 
             return _reader.IsBetweenFrames
                 ? null
-                : throw Gone("the peer ended in the middle of a frame");
+                : throw Gone("the peer disconnected in the middle of a frame");
         }
         catch (Exception e)
         {
-            _receiveEnd = "it broke before";
+            _receiveEnd = "an earlier read failed";
             stop.ThrowIfCancellationRequested();
             throw e as TransportException
-                ?? Explain(e, _silence, $"nothing came for {times.IdleTimeout}");
+                ?? Explain(e, _silence, $"nothing was received for {times.IdleTimeout}");
         }
         finally
         {
@@ -97,7 +97,8 @@ internal sealed class FramedConnection(
             if (frame.Length > sizes.FrameBytesMax)
             {
                 throw new TransportException(
-                    $"A frame of {frame.Length} bytes is not sent: at most {sizes.FrameBytesMax}.");
+                    $"A frame of {frame.Length} bytes cannot be sent, because the limit is "
+                    + $"{sizes.FrameBytesMax}.");
             }
         }
 
@@ -110,9 +111,9 @@ internal sealed class FramedConnection(
         catch (Exception e)
         {
             // Part of a frame may be out: nothing more can be said on this connection.
-            _sendEnd = "an earlier frame was cut short";
+            _sendEnd = "an earlier frame was sent only in part";
             stop.ThrowIfCancellationRequested();
-            throw Explain(e, _stall, $"the peer took nothing for {times.WriteTimeout}");
+            throw Explain(e, _stall, $"the peer read nothing for {times.WriteTimeout}");
         }
         finally
         {
@@ -157,7 +158,7 @@ internal sealed class FramedConnection(
 
     private void ThrowIfEnded(string? end)
     {
-        if ((_disposed != 0 ? "it was closed here" : end) is { } why)
+        if ((_disposed != 0 ? "this node closed it" : end) is { } why)
         {
             throw Gone(why);
         }
@@ -166,10 +167,10 @@ internal sealed class FramedConnection(
     private TransportException Explain(Exception e, PeerDeadline timer, string late) =>
         Gone(
             timer.IsExpired ? late
-                : _disposed != 0 ? "it was closed here"
+                : _disposed != 0 ? "this node closed it"
                 : e.Message.TrimEnd('.'),
             e);
 
     private TransportException Gone(string why, Exception? inner = null) =>
-        new($"The connection with {RemoteAddress} is gone: {why}.", inner);
+        new($"The connection to {RemoteAddress} was lost: {why}.", inner);
 }

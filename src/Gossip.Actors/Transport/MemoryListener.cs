@@ -29,7 +29,7 @@ internal sealed class MemoryListener : IListener
         if (!_ready.TryAdd(_transport.Connection(link.AtListener(dialer.Self))))
         {
             link.Break("refused");
-            throw new TransportException($"{Address} takes no more connections for now.");
+            throw new TransportException($"{Address} is not accepting more connections.");
         }
 
         return link.AtDialer(_transport.Self, Address);

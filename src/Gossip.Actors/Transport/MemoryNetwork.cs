@@ -26,7 +26,7 @@ public sealed class MemoryNetwork
 
         foreach (var link in _links.Keys.Where(l => Pair(l.Dialer, l.Listener) == Pair(one, other)))
         {
-            link.Break($"the network between {one} and {other} is cut");
+            link.Break($"the network between {one} and {other} is partitioned");
         }
     }
 
@@ -46,7 +46,8 @@ public sealed class MemoryNetwork
             return _listeners.TryAdd(address.ToString(), listener)
                 ? address
                 : throw new TransportException(
-                    $"{address} is in use: stop what listens there, or listen on another port.");
+                    $"{address} is in use. Stop the program that listens there, or listen on "
+                    + "another port.");
         }
     }
 
@@ -64,9 +65,10 @@ public sealed class MemoryNetwork
         lock (_gate)
         {
             return !_listeners.TryGetValue(address, out var listener)
-                ? throw new TransportException($"Nobody listens at {address}.")
+                ? throw new TransportException($"Connection refused by {address}.")
                 : _cuts.Contains(Pair(dialer, listener.Home))
-                ? throw new TransportException($"{address} cannot be reached: the network is cut.")
+                ? throw new TransportException(
+                    $"{address} cannot be reached: the network is partitioned.")
                 : listener;
         }
     }
@@ -83,7 +85,7 @@ public sealed class MemoryNetwork
             }
         }
 
-        link.Break($"the network between {link.Dialer} and {link.Listener} is cut");
+        link.Break($"the network between {link.Dialer} and {link.Listener} is partitioned");
     }
 
     internal void Remove(MemoryLink link) => _links.TryRemove(link, out _);

@@ -40,11 +40,14 @@ public sealed class TcpTransport(
                 e.SocketErrorCode switch
                 {
                     SocketError.AddressAlreadyInUse =>
-                        $"{address} is in use: stop what listens there, or listen on another port.",
+                        $"{address} is in use. Stop the program that listens there, or listen on "
+                        + "another port.",
                     SocketError.AccessDenied =>
-                        $"{address} may not be listened on: ports below 1024 need rights.",
-                    _ => $"{address} cannot be listened on: {e.Message}. "
-                        + "Is it an address of this machine?",
+                        $"Permission to listen on {address} was denied. Ports below 1024 require "
+                        + "privileges.",
+                    _ =>
+                        $"Cannot listen on {address}: {e.Message}. Check that the address belongs "
+                        + "to this machine.",
                 },
                 e);
         }
@@ -70,7 +73,7 @@ public sealed class TcpTransport(
         {
             throw new TransportException(
                 e.SocketErrorCode == SocketError.ConnectionRefused
-                    ? $"Nobody listens at {address}."
+                    ? $"Connection refused by {address}."
                     : $"{address} cannot be reached: {e.Message}.",
                 e);
         }

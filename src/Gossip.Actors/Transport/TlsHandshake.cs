@@ -30,7 +30,7 @@ internal static class TlsHandshake
         {
             await authenticateAsync(tls, stop).ConfigureAwait(false);
             var peer = Certificates.DidOf(tls.RemoteCertificate)
-                ?? throw new UnreachableException("A handshake without a certificate passed.");
+                ?? throw new UnreachableException("A handshake succeeded without a certificate.");
             return new(peer, remote, tls, tls, () => CloseAsync(carried, tls, time))
             {
                 Counted = counted,
@@ -42,16 +42,16 @@ internal static class TlsHandshake
             if (e is IOException or WebSocketException)
             {
                 throw new TransportException(
-                    $"{remote} ended the handshake: it takes no more connections for now, or is no "
-                    + $"Gossip node of this version and transport. {e.Message}",
+                    $"{remote} aborted the TLS handshake. It is not accepting more connections, or "
+                    + $"is not a Gossip node of this version and transport. {e.Message}",
                     e);
             }
 
             if (e is AuthenticationException or CryptographicException)
             {
                 throw new TransportException(
-                    $"{remote} is no Gossip node of this version: {e.Message} Peers speak TLS 1.3 "
-                    + "and show a certificate with a P-256 key, both ways.",
+                    $"{remote} is not a Gossip node of this version: {e.Message} Both peers must "
+                    + "use TLS 1.3 and present a certificate with a P-256 key.",
                     e);
             }
 

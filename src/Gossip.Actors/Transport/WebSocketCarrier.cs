@@ -37,8 +37,8 @@ internal sealed class WebSocketCarrier : ICarrier
             socket.Dispose();
             var unreachable = e.InnerException?.InnerException as SocketException;
             throw unreachable ?? (Exception)new TransportException(
-                $"{address} opens no WebSocket: {e.GetBaseException().Message} All nodes of a "
-                + "network need the same gossip.transport.",
+                $"{address} did not accept a WebSocket connection: {e.GetBaseException().Message} "
+                + "All nodes of a network need the same gossip.transport.",
                 e);
         }
     }

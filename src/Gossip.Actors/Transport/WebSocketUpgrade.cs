@@ -25,7 +25,8 @@ internal static class WebSocketUpgrade
                 + $"Sec-WebSocket-Accept: {Accepting(key)}";
         await socket.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {answer}\r\n\r\n"), stop)
             .ConfigureAwait(true);
-        _ = key ?? throw new TransportException("It is no node that opens a WebSocket.");
+        _ = key ?? throw new TransportException(
+            "The request is not a WebSocket upgrade from a node.");
     }
 
     /// <summary>
@@ -52,7 +53,7 @@ internal static class WebSocketUpgrade
             length += read;
             if (read == 0 || length == head.Length || head[0] != 'G')
             {
-                throw new TransportException("It sent no GET of HTTP.");
+                throw new TransportException("The client did not send an HTTP GET request.");
             }
         }
 

@@ -41,7 +41,7 @@ public sealed record Attestation(Did Subject, TrustWeight Weight, string Note)
         reason = null;
         if (bytes.Length > BytesMax)
         {
-            reason = $"{bytes.Length} bytes; at most {BytesMax}.";
+            reason = $"The attestation has {bytes.Length} bytes, but the limit is {BytesMax}.";
             return false;
         }
 
@@ -79,18 +79,19 @@ public sealed record Attestation(Did Subject, TrustWeight Weight, string Note)
 
         return weight <= TrustWeight.One
             ? new(
-                subject ?? throw new FormatException("It names no subject."),
+                subject ?? throw new FormatException("The attestation has no subject."),
                 TrustWeight.OfMillionths((int)weight),
                 note)
             : throw new FormatException(
-                $"A weight of {weight} millionths; at most {TrustWeight.One}.");
+                $"The weight is {weight} millionths, but the limit is {TrustWeight.One}.");
     }
 
     private static string Text(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > NoteBytesMax)
         {
-            throw new FormatException($"A note of {bytes.Length} bytes; at most {NoteBytesMax}.");
+            throw new FormatException(
+                $"The note has {bytes.Length} bytes, but the limit is {NoteBytesMax}.");
         }
 
         try
@@ -99,7 +100,7 @@ public sealed record Attestation(Did Subject, TrustWeight Weight, string Note)
         }
         catch (ArgumentException e)
         {
-            throw new FormatException("The note is no UTF-8.", e);
+            throw new FormatException("The note is not valid UTF-8.", e);
         }
     }
 }

@@ -25,13 +25,14 @@ public readonly record struct Score : IComparable<Score>
     public static Score OfTrillionths(long trillionths) => trillionths is >= 0 and <= Full
         ? new(trillionths)
         : throw new ArgumentOutOfRangeException(
-            nameof(trillionths), trillionths, $"A score is 0 to {Full} trillionths.");
+            nameof(trillionths), trillionths, $"A score must be from 0 to {Full} trillionths.");
 
     /// <summary>The nearest score to a number, so that 0.4 is 0.4.</summary>
     /// <exception cref="ArgumentOutOfRangeException">No number from 0 to 1.</exception>
     public static Score Of(double value) => value is >= 0 and <= 1
         ? new((long)Math.Round(value * Full))
-        : throw new ArgumentOutOfRangeException(nameof(value), value, "A score is 0 to 1.");
+        : throw new ArgumentOutOfRangeException(nameof(value), value,
+            "A score must be from 0 to 1.");
 
     public int CompareTo(Score other) => Trillionths.CompareTo(other.Trillionths);
 

@@ -87,7 +87,7 @@ public sealed class TrustGraph
         Count += author.Count - before;
         if (author.IsOver)
         {
-            refusal = $"{log}: its author says more than {AuthorAttestations.Max} things";
+            refusal = $"{log}: its author has made more than {AuthorAttestations.Max} attestations";
         }
 
         if (edge is not null && IsPartial && _viewpoints.Contains(edge.From))
@@ -187,7 +187,7 @@ public sealed class TrustGraph
         var (subject, weight, note) = attestation;
         if (subject.Equals(header.Log.Author))
         {
-            refusal = $"{header.Dot}: about its own author";
+            refusal = $"{header.Dot}: the attestation is about its own author";
             return null;
         }
 

@@ -25,7 +25,7 @@ public readonly record struct TrustWeight : IComparable<TrustWeight>
     public static TrustWeight OfMillionths(int millionths) => millionths is >= 0 and <= One
         ? new(millionths)
         : throw new ArgumentOutOfRangeException(
-            nameof(millionths), millionths, $"A weight is 0 to {One} millionths.");
+            nameof(millionths), millionths, $"A weight must be from 0 to {One} millionths.");
 
     /// <summary>
     /// Converts a number; false when it is not from 0 to 1, or would round to a withdrawal.

@@ -100,8 +100,8 @@ internal static class CompressedFrame
         if (size > bytesMax || size > (long)compressed.Length * RatioMax)
         {
             throw new FormatException(
-                $"A compressed frame of {size} bytes in {compressed.Length}; at most {bytesMax}, "
-                + $"and {RatioMax} times what came, are opened.");
+                $"A frame of {size} bytes is compressed to {compressed.Length}. The limits are "
+                + $"{bytesMax} bytes and a ratio of {RatioMax}.");
         }
 
         var buffer = ArrayPool<byte>.Shared.Rent(size);
@@ -167,7 +167,8 @@ internal static class CompressedFrame
         if (window > Window)
         {
             throw new FormatException(
-                $"A compressed frame needs a window of 2^{window} bytes; at most 2^{Window}.");
+                $"A compressed frame needs a window of 2^{window} bytes, but the limit is "
+                + $"2^{Window}.");
         }
     }
 
@@ -198,6 +199,6 @@ internal static class CompressedFrame
         return outer.IsAtEnd && bytes is > 0 and <= int.MaxValue
             ? ((int)bytes, compressed, isMasked)
             : throw new FormatException(
-                "A compressed frame says how many bytes it is, and stands alone.");
+                "A compressed frame must state its size and be self-contained.");
     }
 }

@@ -161,14 +161,14 @@ internal static class EntryTraceFormat
 
     private static long Number(ulong value) => value <= Protocol.Dot.SeqMax
         ? (long)value
-        : throw new FormatException($"A number is 2^53 at most, not {value}.");
+        : throw new FormatException($"A number must be at most 2^53, not {value}.");
 
     /// <summary>Reads the name of a code; it is shown to people.</summary>
     private static string Code(ReadOnlyMemory<byte> bytes) =>
         bytes.Length <= CodeBytesMax
         && !bytes.Span.ContainsAnyExcept(CodeBytes)
             ? Encoding.ASCII.GetString(bytes.Span)
-            : throw new FormatException("A code is a word of lower-case letters and hyphens.");
+            : throw new FormatException("A code must consist of lower-case letters and hyphens.");
 
     private static Dot? Dot(LogId? log, long seq) =>
         log is not null && seq > 0 ? new(log, seq) : null;

@@ -109,7 +109,7 @@ internal static class HeaderDecoder
         {
             return count == 0
                 ? []
-                : throw new FormatException($"A clock of {count} components.");
+                : throw new FormatException($"A clock has too many components ({count}).");
         }
 
         var clock = ImmutableArray.CreateBuilder<CausalDependency>(count);
@@ -157,20 +157,22 @@ internal static class HeaderDecoder
         successor.IsEmpty && signature.IsEmpty ? null
         : signature.Length == SignedHeader.SignatureBytes
             ? new(Did.FromKey(successor.Span), signature.ToArray())
-        : throw new FormatException("A successor comes with its signature.");
+        : throw new FormatException("A successor must have a signature.");
 
     private static string Name(ReadOnlyMemory<byte> network) =>
         network.Length is >= 1 and <= ProtocolLimits.NetworkBytesMax
             ? StrictUtf8.GetString(network.Span)
-            : throw new FormatException($"A network's name of {network.Length} bytes.");
+            : throw new FormatException(
+                $"A network name has an invalid length of {network.Length} bytes.");
 
     /// <summary>Reads the previous entry's id, which only the first entry of a log lacks.</summary>
     private static EntryId Prev(ReadOnlyMemory<byte> prev, ulong seq) =>
-        prev.IsEmpty != (seq == 1) ? throw new FormatException("Only seq 1 has no prev.")
+        prev.IsEmpty != (seq == 1) ? throw new FormatException(
+            "Every entry except the first of a log must name its previous entry.")
         : prev.IsEmpty ? EntryId.None
         : new(Hash.Read(prev.Span));
 
     private static ulong AtMost(long max, ulong value, string what) => value <= (ulong)max
         ? value
-        : throw new FormatException($"{what} is {max} at most, not {value}.");
+        : throw new FormatException($"{what} must be at most {max}, not {value}.");
 }

@@ -82,13 +82,13 @@ internal static class LinkMessageDecoder
             instance,
             nonce.Length == 16
                 ? new(BinaryPrimitives.ReadUInt128BigEndian(nonce.Span))
-                : throw new FormatException($"A nonce is 16 bytes, not {nonce.Length}."),
+                : throw new FormatException($"A nonce must have 16 bytes, not {nonce.Length}."),
             AddressIn(address),
             frameBytesMax is >= WireLimits.FrameBytesMin and <= int.MaxValue
                 ? (int)frameBytesMax
                 : throw new FormatException(
-                    $"A peer takes frames of {WireLimits.FrameBytesMin} bytes at least, "
-                    + $"not {frameBytesMax}."))
+                    $"A peer must accept frames of at least {WireLimits.FrameBytesMin} bytes, not "
+                    + $"{frameBytesMax}."))
         {
             Time = TimeIn(body, Proto.Hello.TimeMsFieldNumber),
             TakesCompressed = takesCompressed,
@@ -210,7 +210,8 @@ internal static class LinkMessageDecoder
     {
         if (bytes.Length > bytesMax)
         {
-            throw new FormatException($"A text of {bytes.Length} bytes; at most {bytesMax}.");
+            throw new FormatException(
+                $"A text has {bytes.Length} bytes, but the limit is {bytesMax}.");
         }
 
         try

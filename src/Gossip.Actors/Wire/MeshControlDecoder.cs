@@ -30,7 +30,7 @@ internal static class MeshControlDecoder
         if (count > WireLimits.ChokesMax)
         {
             throw new FormatException(
-                $"{count} logs are chosen; at most {WireLimits.ChokesMax} are taken.");
+                $"A mesh message lists {count} logs, but the limit is {WireLimits.ChokesMax}.");
         }
 
         var logs = ImmutableArray.CreateBuilder<LogId>(count);

@@ -21,14 +21,14 @@ internal sealed class MessageDecoder(
         {
             return Refuse(
                 RefusalCode.FrameTooLarge,
-                $"a frame of {frame.Length} bytes; at most {sizes.FrameBytesMax} are taken");
+                $"the frame has {frame.Length} bytes, but the limit is {sizes.FrameBytesMax}");
         }
 
         try
         {
             var (kind, body) = Open(Unpack(frame));
             return kind == Field.None
-                ? Refuse(RefusalCode.MessageUnexpected, "a message of a kind unknown here")
+                ? Refuse(RefusalCode.MessageUnexpected, "a message of an unknown kind")
                 : Read(kind, body);
         }
         catch (UnnamedTopicException e)
@@ -46,7 +46,8 @@ internal sealed class MessageDecoder(
         !CompressedFrame.IsOne(frame) ? frame
         : takesCompressed && names is not null
         ? CompressedFrame.Open(frame, sizes.FrameBytesMax)
-        : throw new FormatException("A compressed frame, which this side does not take.");
+        : throw new FormatException(
+            "The frame is compressed, but this node does not accept compression.");
 
     /// <summary>Finds the one message of a frame; refuses a second, skips other fields.</summary>
     private static (Field Kind, ReadOnlyMemory<byte> Body) Open(ReadOnlyMemory<byte> frame)
@@ -149,7 +150,7 @@ internal sealed class MessageDecoder(
 
         return entries.Count > 0
             ? new(entries.DrainToImmutable())
-            : throw new FormatException("An offer of policy has no entry.");
+            : throw new FormatException("A policy offer has no entry.");
     }
 
     private GossipMessage.PullRequest PullRequest(ReadOnlyMemory<byte> body)
@@ -161,7 +162,7 @@ internal sealed class MessageDecoder(
         if (count > WireLimits.WantsMax)
         {
             throw new FormatException(
-                $"A request of {count} wants; at most {WireLimits.WantsMax} are taken.");
+                $"A request has {count} wants, but the limit is {WireLimits.WantsMax}.");
         }
 
         var wants = ImmutableArray.CreateBuilder<WantedEntries>(count);
@@ -243,7 +244,7 @@ internal sealed class MessageDecoder(
         if (count > WireLimits.PeersMax)
         {
             throw new FormatException(
-                $"An answer with {count} peers; at most {WireLimits.PeersMax} are taken.");
+                $"An answer lists {count} peers, but the limit is {WireLimits.PeersMax}.");
         }
 
         var peers = ImmutableArray.CreateBuilder<PeerRecord>(count);
@@ -275,7 +276,7 @@ internal sealed class MessageDecoder(
         if (count > WireLimits.TopicsMax)
         {
             throw new FormatException(
-                $"A round over {count} topics; at most {WireLimits.TopicsMax} are taken.");
+                $"A round covers {count} topics, but the limit is {WireLimits.TopicsMax}.");
         }
 
         var topics = ImmutableArray.CreateBuilder<TopicDigest>(count);
@@ -344,7 +345,7 @@ internal sealed class MessageDecoder(
         var token = LinkMessageDecoder.Topic(body);
         return names is null
             ? throw new UnnamedTopicException(
-                RefusalCode.MessageUnexpected, "a topic before the hello")
+                RefusalCode.MessageUnexpected, "a topic was named before the hello")
             : names.TryResolve(token, out var topic)
             ? topic
             : throw new UnnamedTopicException(

@@ -311,6 +311,7 @@ internal static class MessageEncoder
         select new Proto.SlotRange { First = (ulong)range.First, Count = (ulong)range.Count };
 
     private static ByteString Token(TopicId topic, TopicTokens? names) => names is null
-        ? throw new InvalidOperationException("Before the peer's hello no topic can be named.")
+        ? throw new InvalidOperationException(
+            "A topic cannot be named before the peer's hello has arrived.")
         : EntryFormat.ToBytes(names.TokenOf(topic).Hash);
 }

@@ -170,7 +170,7 @@ internal static class PayloadCodec
                     or Proto.PayloadHeader.ValueFieldNumber
                 && !Utf8.IsValid(reader.Bytes.Span))
             {
-                throw new FormatException("A payload's header is no UTF-8.");
+                throw new FormatException("A payload's header is not valid UTF-8.");
             }
         }
     }

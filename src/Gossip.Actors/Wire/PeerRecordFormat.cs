@@ -51,7 +51,8 @@ internal static class PeerRecordFormat
         return record.Length <= RecordBytesMax && signature.Length == SignedHeader.SignatureBytes
             ? Decode(record.ToArray(), signature.ToArray())
             : throw new FormatException(
-                $"A peer record of {record.Length} bytes, signed with {signature.Length}.");
+                $"A peer record ({record.Length} bytes) or its signature ({signature.Length} "
+                + "bytes) has an invalid length.");
     }
 
     private static PeerRecord Decode(byte[] record, byte[] signature)

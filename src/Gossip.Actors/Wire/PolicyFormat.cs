@@ -147,7 +147,8 @@ public static class PolicyFormat
         var label = StrictUtf8.GetString(message.Label.Span);
         return label.Length <= TopicName.LabelBytesMax && TopicName.Refusal(label) is null
             ? new(label, Decode(message.Terms), Count(message.EntriesMax))
-            : throw new FormatException("A founding entry's label cannot name a topic.");
+            : throw new FormatException(
+                "The label in a topic's founding entry is not a valid topic name.");
     }
 
     private static PolicyTerms Decode(Proto.Terms? message) => message is
@@ -163,7 +164,7 @@ public static class PolicyFormat
             KeepBytes = Count(message.KeepBytes),
             Scope = (TopicScope)message.Scope,
         }
-        : throw new FormatException("Terms are missing, or of a kind that is not known here.");
+        : throw new FormatException("The policy's terms are missing or of an unknown kind.");
 
     private static PolicyChange.Invitation Decode(Proto.Invitation message) =>
         message.Address.Length <= ProtocolLimits.AddressBytesMax
@@ -174,14 +175,14 @@ public static class PolicyFormat
                 IsByTrust = message.ByTrust,
                 Checkpoints = message.Checkpoints,
             }
-            : throw new FormatException("An address is longer than any host and port.");
+            : throw new FormatException("An address is too long.");
 
     private static PolicyChange.Appointment Decode(Proto.Appointment message) =>
         message.Role is 1 or 2
             ? new(Did.FromKey(message.Author.Span), (PolicyRole)message.Role)
-            : throw new FormatException($"Role {message.Role} is not known here.");
+            : throw new FormatException($"Role {message.Role} is unknown.");
 
     private static long Count(ulong count) => count < Dot.SeqMax
         ? (long)count
-        : throw new FormatException($"A count is below 2^53, not {count}.");
+        : throw new FormatException($"A count must be below 2^53, not {count}.");
 }

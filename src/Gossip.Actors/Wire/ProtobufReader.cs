@@ -67,7 +67,7 @@ internal struct ProtobufReader(ReadOnlyMemory<byte> bytes)
                 Take(all, NextVarint(all));
                 break;
             default:
-                throw new FormatException("A field has a type that is not used.");
+                throw new FormatException("A field has an unsupported type.");
         }
 
         return true;
@@ -105,14 +105,14 @@ internal struct ProtobufReader(ReadOnlyMemory<byte> bytes)
             }
         }
 
-        throw new FormatException("A number is cut short or too long.");
+        throw new FormatException("A number is truncated or too long.");
     }
 
     private ReadOnlySpan<byte> Take(ReadOnlySpan<byte> all, ulong length)
     {
         if (length > (ulong)(all.Length - _at))
         {
-            throw new FormatException("A field is longer than what is left.");
+            throw new FormatException("A field is longer than the rest of the message.");
         }
 
         (_start, _at) = (_at, _at + (int)length);

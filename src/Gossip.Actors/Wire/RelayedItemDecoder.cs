@@ -70,7 +70,8 @@ internal sealed class RelayedItemDecoder
         if (_dropped.Count == WireLimits.ItemsDroppedMax)
         {
             throw new FormatException(
-                $"More than {WireLimits.ItemsDroppedMax} bad items in a frame; the last: {detail}");
+                $"A frame has more than {WireLimits.ItemsDroppedMax} invalid items. The last one: "
+                + $"{detail}");
         }
 
         _dropped.Add(new(code, detail));
@@ -101,7 +102,7 @@ internal sealed class RelayedItemDecoder
         {
             Drop(
                 RefusalCode.EntryTooLarge,
-                $"an entry of {size} bytes; at most {ProtocolLimits.EntryBytesMax}");
+                $"the entry has {size} bytes, but the limit is {ProtocolLimits.EntryBytesMax}");
             return null;
         }
 
@@ -159,17 +160,19 @@ internal sealed class RelayedItemDecoder
     {
         if (signature.Length != Protocol.SignedHeader.SignatureBytes)
         {
-            throw new FormatException($"a signature of {signature.Length} bytes");
+            throw new FormatException(
+                $"the signature has an invalid length of {signature.Length} bytes");
         }
 
         if (header.Length > ProtocolLimits.HeaderBytesMax)
         {
             throw new FormatException(
-                $"a header of {header.Length} bytes; at most {ProtocolLimits.HeaderBytesMax}");
+                $"the header has {header.Length} bytes, but the limit is "
+                + $"{ProtocolLimits.HeaderBytesMax}");
         }
 
         return EntryFormat.TryDecodeHeader(header, out var decoded)
             ? new(decoded, EntryId.Of(header.Span), header, signature)
-            : throw new FormatException("a header that cannot be read");
+            : throw new FormatException("the header cannot be read");
     }
 }

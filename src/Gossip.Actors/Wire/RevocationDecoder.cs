@@ -92,13 +92,13 @@ internal static class RevocationDecoder
             log ?? throw new FormatException("A last slot names no log."),
             seq < Dot.SeqMax
                 ? (long)seq
-                : throw new FormatException($"A last slot is below 2^53, not {seq}."));
+                : throw new FormatException($"A last slot must be below 2^53, not {seq}."));
     }
 
     private static int AtMost(int max, int count) => count <= max
         ? count
-        : throw new FormatException($"A revocation names {max} at most, not {count}.");
+        : throw new FormatException($"A revocation lists {count} items, but the limit is {max}.");
 
     private static FormatException Unknown(int field) =>
-        new($"Field {field} of a revocation is unknown here, or stands there twice.");
+        new($"Field {field} of a revocation is unknown or occurs twice.");
 }

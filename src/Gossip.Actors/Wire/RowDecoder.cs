@@ -23,7 +23,7 @@ internal static class RowDecoder
         rowsLeft -= count;
         if (rowsLeft < 0)
         {
-            throw new FormatException($"More than {WireLimits.RowsMax} rows in a frame.");
+            throw new FormatException($"A frame has more than {WireLimits.RowsMax} rows.");
         }
 
         var rows = ImmutableArray.CreateBuilder<LogDigest>(count);
@@ -116,7 +116,8 @@ internal static class RowDecoder
 
         return method.Length <= WireLimits.MethodBytesMax
             ? new(Encoding.ASCII.GetString(method.Span), Prefix(key), message)
-            : throw new FormatException($"A method's name of {method.Length} bytes.");
+            : throw new FormatException(
+                $"A method name has an invalid length of {method.Length} bytes.");
     }
 
     /// <param name="body">The want.</param>
@@ -230,7 +231,7 @@ internal static class RowDecoder
             return count == 0
                 ? IntervalSet.Empty
                 : throw new FormatException(
-                    $"{count} ranges of one log; at most {WireLimits.RangesMax} are taken.");
+                    $"A log has {count} ranges, but the limit is {WireLimits.RangesMax}.");
         }
 
         var ranges = new SeqRange[count];
@@ -283,7 +284,7 @@ internal static class RowDecoder
         if (headersLeft < 0)
         {
             throw new FormatException(
-                $"More than {WireLimits.HeadersMax} headers asked for in a frame.");
+                $"A frame requests more than {WireLimits.HeadersMax} headers.");
         }
 
         if (count == 0)
@@ -336,5 +337,6 @@ internal static class RowDecoder
 
     public static UInt128 Prefix(ReadOnlyMemory<byte> bytes) => bytes.Length == 16
         ? BinaryPrimitives.ReadUInt128BigEndian(bytes.Span)
-        : throw new FormatException($"An id prefix or a digest is 16 bytes, not {bytes.Length}.");
+        : throw new FormatException(
+            $"An id prefix or a digest must have 16 bytes, not {bytes.Length}.");
 }

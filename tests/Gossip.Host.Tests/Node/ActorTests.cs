@@ -157,7 +157,7 @@ public sealed class ActorTests : IDisposable
     [Theory]
     [Row("F8")]
     [InlineData("news", "expected TOPIC=ASSEMBLY.dll:Namespace.Type[@NAME]")]
-    [InlineData("ne ws=a.dll:B", "A topic name holds")]
+    [InlineData("ne ws=a.dll:B", "A topic name can contain only")]
     [InlineData("news=nowhere.dll:B", "there is no file")]
     [InlineData("news={0}:B", "has no type 'B'. Its topic actors: Gossip.Samples.Actors.Taster, ")]
     [InlineData("news={1}:Gossip.Host.Tests.Node.NoActor", "does not extend")]

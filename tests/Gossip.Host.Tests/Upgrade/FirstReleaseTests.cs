@@ -62,7 +62,7 @@ public sealed class FirstReleaseTests : IDisposable
         await upgraded.ExpectAsync(RunningBuild.PublicTopic, both);
         await later.ExpectAsync(RunningBuild.PublicTopic, both);
         await upgraded.StopAsync();
-        Assert.Single(upgraded.Log.LinesWith($"the ban of {later.Did} is dropped"));
+        Assert.Single(upgraded.Log.LinesWith($"The ban of {later.Did} was lifted"));
     }
 
     private string DataOf(string build) => Path.Combine(_directory.FullName, build);

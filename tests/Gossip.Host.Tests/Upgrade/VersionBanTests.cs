@@ -37,8 +37,8 @@ public sealed class VersionBanTests
         Assert.Equal(
             [(barred.Did, DenylistKind.Ban), (barred.Did, DenylistKind.Block)],
             (await ReadDenylistAsync(data)).Select(entry => ((string?)$"{entry.Did}", entry.Kind)));
-        Assert.Equal(2, log.LinesWith("Information: the ban of did:key:").Distinct().Count());
-        Assert.Empty(log.LinesWith($"the ban of {barred.Did}"));
+        Assert.Equal(2, log.LinesWith("Information: The ban of did:key:").Distinct().Count());
+        Assert.Empty(log.LinesWith($"The ban of {barred.Did}"));
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class VersionRefusalTests
         Assert.Matches(
             $@"^Warning: {peer.Did} at 127\.0\.0\.1:\d+ .*228347b.* Upgrade that node\.$",
             Assert.Single(log.LinesWith("Warning: ")));
-        Assert.Equal(nodeDials ? 1 : 0, log.LinesWith("cannot connect").Length);
+        Assert.Equal(nodeDials ? 1 : 0, log.LinesWith("Cannot connect").Length);
         Assert.All(node.Peers(), listed => Assert.Equal(PeerReputation.Unknown, listed.Reputation));
         Assert.Equal(0, node.Status().Counters["peers-quarantined"]);
     }

@@ -12,12 +12,12 @@ public sealed class EntityClassTests
 {
     [Theory]
     [InlineData(typeof(Settable), "Settable.Name can be set")]
-    [InlineData(typeof(Listed), "Listed.Items is a List")]
-    [InlineData(typeof(Hashed), "Hashed.Items is a ImmutableHashSet")]
-    [InlineData(typeof(Deep), "Deep.Inner.Names is a String[]")]
+    [InlineData(typeof(Listed), "Listed.Items has the type List")]
+    [InlineData(typeof(Hashed), "Hashed.Items has the type ImmutableHashSet")]
+    [InlineData(typeof(Deep), "Deep.Inner.Names has the type String[]")]
     [InlineData(typeof(Hidden), "Hidden._count is private")]
     [InlineData(typeof(Derived), "Derived._hidden is private")]
-    [InlineData(typeof(Open), "Open is a Open, of which a derived type")]
+    [InlineData(typeof(Open), "Open has the type Open, whose derived types")]
     public void A_type_that_may_change_or_has_no_order_is_named(Type type, string expected) =>
         Assert.StartsWith(expected, ImmutableTypes.Refuse(type), StringComparison.Ordinal);
 

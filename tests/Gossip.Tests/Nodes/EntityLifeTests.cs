@@ -161,7 +161,7 @@ public sealed class EntityLifeTests
         Assert.False(owner.PolicyOf(topic.Name)!.IsCheckpointer);
         refusal = await Assert.ThrowsAsync<GossipException>(() => owner.Policies.InviteAsync(
             topic.Name, owner.Did, new() { Checkpoints = true }, default));
-        Assert.Matches("revoke it first", refusal.Message);
+        Assert.Matches("Revoke it first", refusal.Message);
         member = await nodes.StartAsync("member", Sweeping(Moment), owner);
         members = await AttachAsync(member, topic);
         await TrimmedAsync(member, topic);

@@ -61,8 +61,13 @@ public sealed class ManyTopicsTests
             logs,
             new Haste(),
             CancellationToken.None);
-        Assert.Equal(["starting: 256 of 300 topics", "starting: 300 of 300 topics"],
-            log.Lines.Where(line => line.StartsWith("starting", StringComparison.Ordinal)));
+        const string Starting = "The node is starting";
+        Assert.Equal(
+            [
+                $"{Starting} and has opened 256 of 300 topics.",
+                $"{Starting} and has opened 300 of 300 topics.",
+            ],
+            log.Lines.Where(line => line.StartsWith(Starting, StringComparison.Ordinal)));
     }
 
     [Fact]

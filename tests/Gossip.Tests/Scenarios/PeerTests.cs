@@ -77,7 +77,7 @@ public sealed class PeerTests
         Assert.Equal(seconds < 4 ? [] : [1, 2, 3, 4, 5], lost.Select(l => l.By).Order());
         cluster.RunFor(TimeSpan.FromSeconds(seconds + 30));
         Assert.All(lost.Where(l => l.By != 0), l => Assert.Equal(cluster[0].Did, l.Whom));
-        Assert.DoesNotContain(lost, l => l.By == 0 && l.Reason.StartsWith("silent"));
+        Assert.DoesNotContain(lost, l => l.By == 0 && l.Reason.StartsWith("no response"));
         Assert.DoesNotContain(suspected, s => s.By == 0 || !s.Whom.Equals(cluster[0].Did));
         Assert.All(cluster.Nodes, node => Assert.Equal(5, node.Links.Count()));
         Assert.All(cluster.Nodes, node => Assert.Equal(0, node.Record.ScoreMax));

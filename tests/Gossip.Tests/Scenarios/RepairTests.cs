@@ -93,7 +93,7 @@ public sealed class RepairTests
         var (answered, silent) = (results[$"{cluster[1].Did}"], results[$"{cluster[2].Did}"]);
         Assert.True(answered is { IsEqual: true, Received: 1, Seconds: > 0 }, $"{answered}");
         Assert.False(silent.IsEqual);
-        Assert.Equal("no step within the round timeout", silent.Outcome);
+        Assert.Equal("the round made no progress within round-timeout", silent.Outcome);
         Assert.True(silent.Seconds > answered.Seconds, $"{silent}");
     }
 

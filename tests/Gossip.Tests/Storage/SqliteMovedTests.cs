@@ -107,7 +107,7 @@ public sealed class SqliteMovedTests : SqliteTestBase
         await ExpectHomeAsync();
         await PutBackAsync(store);
         await File.WriteAllBytesAsync(EpochFile, epoch);
-        await ExpectMovedAsync("put back");
+        await ExpectMovedAsync("restored or changed");
     }
 
     [Theory]
@@ -163,7 +163,7 @@ public sealed class SqliteMovedTests : SqliteTestBase
         }
         while (FileIdentity.ChangeOf(EpochFile) == written); // File times are coarse.
 
-        await ExpectMovedAsync("while the node ran");
+        await ExpectMovedAsync("while the node was running");
     }
 
     [Fact]

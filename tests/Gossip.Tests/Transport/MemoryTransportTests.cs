@@ -30,7 +30,7 @@ public sealed class MemoryTransportTests : TransportContract
             async () => await link.Dialer.SendAsync(Frames(1), Stop));
         var refusal = await Assert.ThrowsAsync<TransportException>(
             () => Transport(One).DialAsync(link.Listener.Address, Stop));
-        Assert.Contains("cut", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("partitioned", refusal.Message, StringComparison.Ordinal);
 
         _network.Heal("one", "other");
         await using var again = await Transport(One).DialAsync(link.Listener.Address, Stop);

@@ -106,7 +106,7 @@ public sealed class TcpTransportTests : TransportContract
 
         var refusal = await Assert.ThrowsAsync<TransportException>(() => dialling);
 
-        Assert.Contains("is no Gossip node", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("is not a Gossip node", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

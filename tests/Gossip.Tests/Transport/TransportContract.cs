@@ -158,7 +158,7 @@ public abstract class TransportContract : IDisposable
         var end = await Assert.ThrowsAsync<TransportException>(
             async () => await link.Dialer.ReceiveAsync(Stop));
 
-        Assert.Contains("nothing came", end.Message, StringComparison.Ordinal);
+        Assert.Contains("nothing was received", end.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public abstract class TransportContract : IDisposable
         var end = await Assert.ThrowsAsync<TransportException>(
             async () => await link.Dialer.SendAsync(frames, Stop));
 
-        Assert.Contains("took nothing", end.Message, StringComparison.Ordinal);
+        Assert.Contains("read nothing", end.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<TransportException>(
             async () => await link.Dialer.SendAsync(Frames(1), Stop));
     }
@@ -190,7 +190,8 @@ public abstract class TransportContract : IDisposable
         var refusal = await Assert.ThrowsAsync<TransportException>(
             () => transport.DialAsync(gone, Stop));
 
-        Assert.Contains($"Nobody listens at {gone}", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            $"Connection refused by {gone}", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -39,12 +39,12 @@ public sealed class AttestationTests
     }
 
     [Theory]
-    [InlineData("", "It names no subject.")]
-    [InlineData("ff", "cut short")]
-    [InlineData("0a05ffffffffff", "A key is 33 bytes")]
-    [InlineData("10c1843d", "at most 1000000")]
-    [InlineData("10ffffffffffffffffff01", "at most 1000000")]
-    [InlineData("1a02fffe", "no UTF-8")]
+    [InlineData("", "The attestation has no subject.")]
+    [InlineData("ff", "truncated")]
+    [InlineData("0a05ffffffffff", "A public key must have 33 bytes")]
+    [InlineData("10c1843d", "the limit is 1000000")]
+    [InlineData("10ffffffffffffffffff01", "the limit is 1000000")]
+    [InlineData("1a02fffe", "not valid UTF-8")]
     [InlineData("0801", "Field 1 has the type")]
     public void Hostile_bytes_are_refused_with_a_reason(string hex, string expected)
     {
@@ -63,7 +63,7 @@ public sealed class AttestationTests
     {
         var written = Sample with { Note = new('x', note) };
         Assert.False(Attestation.TryDecode(written.Encode(), out _, out var reason));
-        Assert.Contains("at most", reason, StringComparison.Ordinal);
+        Assert.Contains("the limit is", reason, StringComparison.Ordinal);
         Assert.False(Attestation.IsNote(written.Note));
         Assert.True(Attestation.IsNote(new('x', Attestation.NoteBytesMax)));
         Assert.False(Attestation.IsNote("\ud800"));

@@ -121,7 +121,7 @@ public sealed class TrustBoundsTests
         var graph = Graph(entries);
         graph.Take(That(1, 3, 1, 1, 99), out var refusal);
 
-        Assert.Contains("says more than", refusal, StringComparison.Ordinal);
+        Assert.Contains("has made more than", refusal, StringComparison.Ordinal);
         Assert.Empty(graph.EdgesOf(Who(1)));
         Assert.Equal(1, graph.Count);
     }

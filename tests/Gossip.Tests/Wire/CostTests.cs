@@ -26,7 +26,7 @@ public sealed class CostTests
         heads.Rows.AddRange(Enumerable.Repeat(row, WireLimits.RowsMax));
         Taken(new Proto.Frame { Heads = heads });
         heads.Rows.Add(row);
-        Refused(new Proto.Frame { Heads = heads }, $"More than {WireLimits.RowsMax} rows");
+        Refused(new Proto.Frame { Heads = heads }, $"more than {WireLimits.RowsMax} rows");
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class CostTests
         var round = new Proto.AntiEntropy { Step = 3, Summary = hash, Topics = { digest, digest } };
         Taken(new Proto.Frame { AntiEntropy = round });
         round.Topics[0].Rows.Add(row);
-        Refused(new Proto.Frame { AntiEntropy = round }, $"More than {WireLimits.RowsMax} rows");
+        Refused(new Proto.Frame { AntiEntropy = round }, $"more than {WireLimits.RowsMax} rows");
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class CostTests
         request.Wants.AddRange(Enumerable.Repeat(want, WireLimits.WantsMax));
         Taken(new Proto.Frame { PullRequest = request });
         request.Wants.Add(want);
-        Refused(new Proto.Frame { PullRequest = request }, $"at most {WireLimits.WantsMax}");
+        Refused(new Proto.Frame { PullRequest = request }, $"limit is {WireLimits.WantsMax}");
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class CostTests
         var request = new Proto.PullRequest { Topic = Token, Wants = { want } };
         Taken(new Proto.Frame { PullRequest = request });
         request.Wants.Add(new Proto.Want { Log = Log, Headers = { 1 } });
-        Refused(new Proto.Frame { PullRequest = request }, $"More than {WireLimits.HeadersMax}");
+        Refused(new Proto.Frame { PullRequest = request }, $"more than {WireLimits.HeadersMax}");
     }
 
     [Fact]

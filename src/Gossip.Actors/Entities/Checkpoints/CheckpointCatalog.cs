@@ -82,8 +82,8 @@ internal sealed class CheckpointCatalog(IEntryStore store)
             ? first
             : throw new GossipException(
                 "entity-checkpoint",
-                "Members hold different checkpoints. Name the member whose checkpoints you trust: "
-                + $"{string.Join(", ", authors.Select(all => all[0].Log.Author))}.");
+                "Topic members hold different checkpoints. Specify the member whose checkpoints "
+                + $"you trust: {string.Join(", ", authors.Select(all => all[0].Log.Author))}.");
     }
 
     /// <summary>

@@ -34,8 +34,8 @@ internal sealed class AttachedEntities : IExtension
         ? (ReplicatedEntities<T>)entities
         : throw new GossipException(
             "not-started",
-            $"No entities of {typeof(T).Name} run here: start the host, and call "
-            + "WithReplicatedEntity.");
+            $"No entities of {typeof(T).Name} are running. Register them with "
+            + "WithReplicatedEntity, and start the host.");
 
     private sealed class Provider : ExtensionIdProvider<AttachedEntities>
     {

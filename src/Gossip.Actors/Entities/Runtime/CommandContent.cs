@@ -78,7 +78,7 @@ internal static class CommandContent
     {
         public override T Read(
             ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            throw new NotSupportedException("Commands are only written.");
+            throw new NotSupportedException("Commands can be serialized but not deserialized.");
 
         public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options)
         {

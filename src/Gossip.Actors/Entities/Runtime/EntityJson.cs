@@ -54,7 +54,7 @@ internal static class EntityJson
 
     /// <exception cref="JsonException">It is no such value.</exception>
     public static T Read<T>(JsonElement json) =>
-        json.Deserialize<T>(Options) ?? throw new JsonException("It is null.");
+        json.Deserialize<T>(Options) ?? throw new JsonException("The value is null.");
 
     /// <summary>Whether these bytes are read, and written again as they are.</summary>
     public static bool IsStable<T>(byte[] bytes) =>
@@ -71,8 +71,8 @@ internal static class EntityJson
         if (!comparer.Equals(ComparerOf<T>()))
         {
             throw new NotSupportedException(
-                "A sorted collection of strings needs StringComparer.Ordinal, any other the "
-                + "default comparer.");
+                "A sorted collection of strings must use StringComparer.Ordinal, and any other "
+                + "sorted collection must use the default comparer.");
         }
     }
 
@@ -100,7 +100,7 @@ internal static class EntityJson
                 from range in JsonSerializer.Deserialize<long[][]>(ref reader, options) ?? []
                 select range is [>= 1 and var first, <= Dot.SeqMax and var last] && first <= last
                     ? new SeqRange(first, last)
-                    : throw new JsonException("It is no range of slots."));
+                    : throw new JsonException("The value is not a range of slots."));
 
         public override void Write(
             Utf8JsonWriter writer, IntervalSet value, JsonSerializerOptions options) =>

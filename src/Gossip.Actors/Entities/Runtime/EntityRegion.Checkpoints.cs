@@ -130,7 +130,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         if (fault is not null)
         {
             Context.GetLogger().Warning(
-                "{0} gets no checkpoint now, so '{1}' keeps its events: {2}",
+                "No checkpoint of {0} can be written now, so '{1}' keeps its events: {2}",
                 _host.Type, _host.Topic, fault.Message);
         }
     }
@@ -139,9 +139,10 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     {
         if (_index.Checkpoints.Disputed is var (id, _))
         {
-            Alarm($"{_host.Type}/{id} has another state in a checkpoint than its events give here, "
-                + "so they are kept: Apply is no pure function, or changed without a new "
-                + "StateVersion");
+            Alarm(
+                $"The state of {_host.Type}/{id} in a checkpoint differs from the state computed "
+                + "from its events, so the events are kept. Either Apply is not a pure function, "
+                + "or it changed without a new StateVersion.");
         }
     }
 

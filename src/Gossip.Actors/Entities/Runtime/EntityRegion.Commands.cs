@@ -36,7 +36,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             || asked.Command.CommandId is { } commandId && !EntityPayload.IsId(commandId))
         {
             asked.Fail(new GossipException(
-                "entity-id", $"An id is 1 to {EntityPayload.IdBytesMax} bytes of UTF-8."));
+                "entity-id",
+                $"An entity id must have 1 to {EntityPayload.IdBytesMax} bytes of UTF-8."));
             return;
         }
 
@@ -44,7 +45,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         {
             asked.Fail(new GossipException(
                 "command-type",
-                $"{_host.Type} takes {typeof(TCommand)}, not {command.GetType()}."));
+                $"{_host.Type} accepts commands of type {typeof(TCommand)}, not "
+                + $"{command.GetType()}."));
             return;
         }
 
@@ -53,7 +55,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         if ((live?.Waiting.Count ?? _behind.Count) >= most)
         {
             asked.Fail(new GossipException(
-                "entity-busy", $"{most} commands wait for {_host.Type}/{id}: try again."));
+                "entity-busy",
+                $"The command queue of {_host.Type}/{id} is full (limit: {most}). Try again "
+                + "later."));
         }
         else if (live is null)
         {

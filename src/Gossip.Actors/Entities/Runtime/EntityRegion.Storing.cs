@@ -98,7 +98,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             asked.Fail(new GossipException(
                 "command-conflict",
                 $"{_host.Type}/{live.Id} has stored a different command with the id '{commandId}'. "
-                + "Nothing was stored: use a new id for a new command."));
+                + "Nothing was stored. Use a new id for a new command."));
         }
         else
         {
@@ -131,7 +131,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         }
 
         throw new GossipException(
-            "command-known", $"{_host.Type}/{command.Id} has the events of '{command.CommandId}'.");
+            "command-known",
+            $"{_host.Type}/{command.Id} has already stored the events of command "
+            + $"'{command.CommandId}'.");
     }
 
     private object? ReplyAgain(EntityCommand command, EventId stored)
@@ -142,7 +144,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         }
         catch (Exception e)
         {
-            throw new GossipException("command-known", $"It is stored, but: {e.Message}", e);
+            throw new GossipException("command-known",
+                $"The command was stored, but an error followed: {e.Message}", e);
         }
     }
 
@@ -166,7 +169,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         {
             throw new GossipException(
                 "entity-newer",
-                $"A newer program wrote {_host.Type}/{command.Id} on this node: upgrade it again.");
+                $"A newer version of the application wrote {_host.Type}/{command.Id} on this node. "
+                + "Upgrade the application again.");
         }
 
         var payload = _replica.Write(command, now, decision.Events, decision.RepliesWithState);
@@ -200,7 +204,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             change, place, [.. now.Newest.Select(c => new SeenLog(c.Log, c.Seq))]);
         if (!_replica.Rules.TryRead(bytes, out var events))
         {
-            throw new InvalidOperationException("Its events cannot be read again.");
+            throw new InvalidOperationException("The entity's events cannot be read back.");
         }
 
         var isExact = true;
@@ -285,7 +289,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         catch (Exception e)
         {
             asked.Fail(stores && e is GossipException
-                ? new GossipException("command-known", $"It is stored, but: {e.Message}", e)
+                ? new GossipException("command-known",
+                    $"The command was stored, but an error followed: {e.Message}", e)
                 : e);
         }
     }

@@ -40,7 +40,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             ? $"does not have {over.Asked.Command.After}"
             : "has not caught up with a peer (entities.wait-for-peers)";
         over.Asked.Fail(new GossipException(
-            "entity-behind", $"This node {lack} yet: try again, or ask another."));
+            "entity-behind", $"This node {lack} yet. Try again, or use another node."));
     }
 
     /// <summary>Reads the next entry, since the position that was compared may be empty.</summary>

@@ -100,8 +100,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
 
         open.ForEach(asked => asked.Fail(new GossipException(
             "entity-restarted",
-            $"The actor of {_host.Type} ends or restarts, and whether this command was stored is "
-            + "unknown: retry with the same command id.")));
+            $"The actor of {_host.Type} is stopping or restarting, so this command may or may not "
+            + "have been stored. Retry with the same command id.")));
         _index.Dispose();
     }
 
@@ -214,7 +214,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
     private void Fail(IActorContext context, SqliteException reason)
     {
         context.GetLogger().Warning(
-            "the index of {0} cannot be written, and is opened again: {1}",
+            "The index of {0} cannot be written and will be reopened: {1}",
             _host.Type, reason.Message);
         context.Stop(context.Self);
     }
@@ -224,7 +224,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         // One that is ahead may have read entries that a restored store no longer has.
         if (mark.Index != _index.Id || mark.Position != _index.Position)
         {
-            throw new InvalidOperationException("the index of its entities is lost");
+            throw new InvalidOperationException("The index of the entities was lost.");
         }
 
         _isIndexed = true;
@@ -347,8 +347,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         live.Failed = now.Failed?.Change;
         if (now.Failed is var (change, reason) && change != before)
         {
-            Alarm($"an event of {_host.Type}/{live.Id} changes nothing, because it cannot be "
-                + $"applied ({change.Slot}): {reason}");
+            Alarm(
+                $"An event of {_host.Type}/{live.Id} is ignored because it cannot be applied "
+                + $"({change.Slot}): {reason}");
         }
     }
 

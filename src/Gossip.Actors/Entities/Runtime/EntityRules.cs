@@ -68,7 +68,8 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         ];
         if (named.Length > EventsMax)
         {
-            throw new JsonException($"{named.Length} events, {EventsMax} at most");
+            throw new JsonException(
+                $"The message has {named.Length} events, but the limit is {EventsMax}.");
         }
 
         if (named.Any(item => !ByName.ContainsKey(item.Name)))
@@ -79,7 +80,8 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         read =
         [
             .. named.Select(item => (TEvent)(item.Event.Deserialize(
-                ByName[item.Name], EntityJson.Options) ?? throw new JsonException("no event"))),
+                ByName[item.Name], EntityJson.Options) ?? throw new JsonException(
+                    "The event is null."))),
         ];
         return true;
     }
@@ -89,7 +91,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
     {
         if (events.Length > EventsMax)
         {
-            throw Wrong($"one command stores {events.Length} events; {EventsMax} at most");
+            throw Wrong($"one command stores {events.Length} events, but the limit is {EventsMax}");
         }
 
         _buffer.ResetWrittenCount();
@@ -113,7 +115,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
     {
         if (ByName.Count == 0)
         {
-            throw Wrong($"no event derives from {typeof(TEvent).Name} and has an [EventName]");
+            throw Wrong($"no event type derives from {typeof(TEvent).Name} and has an [EventName]");
         }
 
         foreach (var type in ByType.Keys.Append(typeof(TState)))
@@ -132,7 +134,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         catch (Exception e) when (e is JsonException or NotSupportedException
             or InvalidOperationException)
         {
-            throw Wrong($"its state is not written as JSON and read again: {e.Message}");
+            throw Wrong($"its state does not survive a round trip through JSON: {e.Message}");
         }
     }
 
@@ -142,12 +144,13 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         var after = entity.Apply(state, change, context);
         var fault = Differs(before, state) ? "changes the state that it is given"
             : Differs(EntityJson.TryWrite(after), entity.Apply(state, change, context))
-                ? "gives another state the second time"
+                ? "returns a different state the second time"
             : null;
         if (fault is not null)
         {
-            OnImpure!($"{entity.TypeName}.Apply is no pure function: for "
-                + $"'{NameOf(change.GetType())}' it {fault}");
+            OnImpure!(
+                $"{entity.TypeName}.Apply is not a pure function: for '{NameOf(change.GetType())}' "
+                + $"it {fault}");
         }
 
         return after;
@@ -161,5 +164,5 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         : throw Wrong($"{type.Name} has no [EventName]");
 
     private GossipException Wrong(string what) =>
-        new("entity-class", $"{entity.GetType().Name} is no replicated entity: {what}.");
+        new("entity-class", $"{entity.GetType().Name} is not a valid replicated entity: {what}.");
 }

@@ -46,14 +46,14 @@ internal static class ImmutableTypes
         if (type.IsArray || type.IsInterface || type == typeof(object)
             || $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal))
         {
-            return $"{path} is a {type.Name}, which can change in place or has no fixed order; "
-                + "take ImmutableArray, ImmutableSortedDictionary or ImmutableSortedSet";
+            return $"{path} has the type {type.Name}, which is mutable or has no fixed order; use "
+                + "ImmutableArray, ImmutableSortedDictionary or ImmutableSortedSet";
         }
 
         if (!type.IsSealed && !type.IsDefined(typeof(JsonPolymorphicAttribute), inherit: false))
         {
-            return $"{path} is a {type.Name}, of which a derived type would be stored in part; "
-                + "seal it, or give it [JsonPolymorphic]";
+            return $"{path} has the type {type.Name}, whose derived types would be stored "
+                + "incompletely; seal it, or give it [JsonPolymorphic]";
         }
 
         return RefuseAll(type, path, seen);

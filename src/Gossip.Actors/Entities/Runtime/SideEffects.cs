@@ -39,7 +39,8 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
                 if (failedAt != Position)
                 {
                     failedAt = Position;
-                    log.Error(e, "{0} fails after position {1}; it is retried", _name, failedAt);
+                    log.Error(e,
+                        "{0} failed after position {1} and will be retried.", _name, failedAt);
                 }
 
                 await Task.Delay(host.Node.Options.Times.ActorRetry, host.Node.Time, stop)
@@ -84,7 +85,8 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
 
         if (!_rules.TryRead(payload.Data, out var events))
         {
-            throw new GossipException("entity-newer", $"A newer program stored {at}.");
+            throw new GossipException("entity-newer",
+                $"A newer version of the application stored {at}.");
         }
 
         var read = new EntityCommand(id, new EntityMessage.ReadState()) { After = at };

@@ -81,7 +81,7 @@ public static class EntityLaws
                 Require(
                     EntityJson.TryWrite(fold.State) is { } json
                         && EntityJson.IsStable<TState>(json),
-                    "a state is not written as JSON and read again");
+                    "a state does not survive a round trip through JSON");
             }
         }
 
@@ -97,7 +97,8 @@ public static class EntityLaws
             Compare(whole, "when all events are applied at once");
             Compare(late, "from a checkpoint");
             _repeat?.Invoke();
-            Require(Exchange().State == expected.State, "a command that came twice counts twice");
+            Require(Exchange().State == expected.State,
+                "a command that arrived twice counts twice");
 
             void Compare(ModelNode<TCommand, TEvent, TState> node, string how) => Require(
                 node.Entities.Show(Id) == expected

@@ -27,7 +27,7 @@ internal sealed class AccessCheck(TopicState topic, EntryValidator rules)
         };
         if (refusal is { } code)
         {
-            outbox.Refuse(code, $"{header.Dot}: the topic's policy does not admit it");
+            outbox.Refuse(code, $"{header.Dot}: the topic's policy does not allow this entry");
         }
 
         return refusal is null;
@@ -54,7 +54,8 @@ internal sealed class AccessCheck(TopicState topic, EntryValidator rules)
             return true;
         }
 
-        outbox.Refuse(RefusalCode.AccessRefused, $"{entry.Dot}: erased by who may not");
+        outbox.Refuse(RefusalCode.AccessRefused,
+            $"{entry.Dot}: it was erased by a node without permission");
         _awaitingPolicy.Add(link, entry);
         return false;
     }

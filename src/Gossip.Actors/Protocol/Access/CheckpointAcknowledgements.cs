@@ -55,7 +55,7 @@ internal sealed record CheckpointAcknowledgements(
             ? new([new PolicyChange.Revocation(self, [], slots)])
             : new(
                 [], "log-full",
-                $"This key has acknowledged {PerKeyMax} checkpoints, which is the limit. Run "
+                $"This node key has acknowledged {PerKeyMax} checkpoints, which is the limit. Run "
                 + "gossip key rotate, and raise retention.entity-settle on the checkpointer.");
 
     private static ImmutableArray<LastSlot> SlotsIn(PolicyEntry entry) =>

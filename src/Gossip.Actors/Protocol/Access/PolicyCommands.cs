@@ -20,19 +20,20 @@ internal static class PolicyCommands
         if (permissions.IsPublic)
         {
             return Refusal(
-                "topic-public", "A public topic has no owner and no policy: it is its name.");
+                "topic-public",
+                "A public topic has no owner and no policy. Use an owned topic instead.");
         }
 
         if ((ReplacedSeatFor(wish, self, permissions) ?? permissions.SeatOf(self))
             is not { } delegation)
         {
             return Refusal(PolicyView.LostOwnershipOf(permissions, self)
-                ?? "Only the topic's owner, or whom it appointed, writes policy.");
+                ?? "Only the topic's owner, or a node that it appointed, can change the policy.");
         }
 
         if (topic.IsOverQuota)
         {
-            return Refusal($"No peer would hear of it. {PolicyEnforcement.OverQuota}");
+            return Refusal($"The change would not reach any peer. {PolicyEnforcement.OverQuota}");
         }
 
         if (wish is PolicyCommand.Acknowledge(var slots))
@@ -48,7 +49,8 @@ internal static class PolicyCommands
         if (!permissions.MayAct(delegation))
         {
             return Refusal(
-                "A successor first takes over, and then writes policy: gossip topic take-over.");
+                "A successor must take over the topic before it can change the policy. Run gossip "
+                + "topic take-over.");
         }
 
         return wish switch
@@ -57,11 +59,11 @@ internal static class PolicyCommands
             PolicyCommand.Appoint or PolicyCommand.SetTerms
                 or PolicyCommand.Invite { Checkpoints: true }
                 when delegation.Role == PolicyRole.Delegate =>
-                Refusal("A delegate invites and revokes, and no more."),
+                Refusal("A delegate can only invite and revoke topic members."),
             PolicyCommand.Invite { Checkpoints: true, Who: var who }
                 when permissions.Checkpointer is { } other && !other.Equals(who)
                     && !other.Equals(permissions.Owner) =>
-                Refusal($"{other} writes the checkpoints: revoke it first."),
+                Refusal($"{other} already writes the checkpoints. Revoke it first."),
             PolicyCommand.Invite invite => Invite(invite, permissions),
             PolicyCommand.Appoint(var who, var role) =>
                 permissions.Appointed.Any(a => a.Author.Equals(who) && a.Role == role)
@@ -102,8 +104,8 @@ internal static class PolicyCommands
             ? Already
             : Refusal(
                 "already-invited",
-                $"{who} is invited on other terms: revoke that first, then invite anew. Its logs "
-                + "so far stay as they are, and it begins new ones.");
+                $"{who} is already invited on other terms. Revoke it first, and then invite it "
+                + "again. Its existing logs are kept, and it starts new ones.");
     }
 
     private static PolicyAnswer Revoke(
@@ -115,7 +117,7 @@ internal static class PolicyCommands
         if (who.Equals(topic.Permissions.Owner)
             && !(mayOverrule && topic.Permissions.IsSuccessor(who)))
         {
-            return Refusal("The owner cannot be revoked; it can leave.");
+            return Refusal("The owner cannot be revoked. It can leave the topic instead.");
         }
 
         var admissions = topic.Permissions.RevocableOf(who)
@@ -123,8 +125,8 @@ internal static class PolicyCommands
         return admissions.IsEmpty
             ? Refusal(
                 "member-unknown",
-                $"{who} is no member of this topic that this node may revoke: a delegate takes "
-                + "back what it gave itself.")
+                $"{who} is not a topic member that this node may revoke. A delegate can revoke "
+                + "only its own invitations.")
             : new([RevocationOf(who, admissions, topic)]);
     }
 
@@ -138,7 +140,7 @@ internal static class PolicyCommands
         if (delegation.Role is null
             || permissions.SuccessionOf(self) is not { Appointer: { } above } succession)
         {
-            return Refusal("Only an appointed successor takes over.");
+            return Refusal("Only an appointed successor can take over the topic.");
         }
 
         var changes = ImmutableArray.CreateBuilder<PolicyChange>();

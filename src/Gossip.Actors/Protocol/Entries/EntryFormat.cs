@@ -91,7 +91,7 @@ public static class EntryFormat
 
     internal static long DecodeSeq(ulong seq) => seq is >= 1 and <= Dot.SeqMax
         ? (long)seq
-        : throw new FormatException($"A seq is 1 to 2^53, not {seq}.");
+        : throw new FormatException($"A sequence number must be from 1 to 2^53, not {seq}.");
 
     internal static ByteString ToBytes(Hash hash) =>
         UnsafeByteOperations.UnsafeWrap(hash.ToArray());

@@ -26,7 +26,8 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
             || entry.SignedHeader.HeaderBytes.Length > ProtocolLimits.HeaderBytesMax
             || header.PayloadCount > ProtocolLimits.PayloadsPerEntryMax)
         {
-            return (RefusalCode.EntryTooLarge, $"{entry.Dot}: {entry.Size} bytes");
+            return (RefusalCode.EntryTooLarge,
+                $"{entry.Dot}: the entry is too large ({entry.Size} bytes)");
         }
 
         var isSound = entry.IsErased
@@ -36,7 +37,8 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
                 && CountMatches(entry);
         return isSound
             ? null
-            : (RefusalCode.PayloadMismatch, $"{entry.Dot}: not the payloads that were signed");
+            : (RefusalCode.PayloadMismatch,
+                $"{entry.Dot}: the messages do not match the signature");
     }
 
     public (RefusalCode Code, string Detail)? RefusalOf(SignedHeader signed)
@@ -44,12 +46,13 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
         var header = signed.Header;
         if (header.Network != network || signed.Topic != topic)
         {
-            return (RefusalCode.EntryForeign, $"{header.Dot}: of another network or topic");
+            return (RefusalCode.EntryForeign,
+                $"{header.Dot}: the entry belongs to another network or topic");
         }
 
         if (header.Seq > _seqMax)
         {
-            return (RefusalCode.LogFull, $"{header.Dot}: a log here ends at {_seqMax}");
+            return (RefusalCode.LogFull, $"{header.Dot}: this log cannot go beyond slot {_seqMax}");
         }
 
         var isSound = header.Clock.Length <= ProtocolLimits.ClockComponentsMax
@@ -60,7 +63,8 @@ internal sealed class EntryValidator(string network, TopicId topic, ISigner sign
             && (!header.Erases || (header.PayloadCount == 1 && !header.IsPolicy))
             && (!header.IsEnd || header.Seq < Dot.SeqMax)
             && (header.Statement is null || IsSound(header, header.Statement));
-        return isSound ? null : (RefusalCode.HeaderMalformed, $"{header.Dot}: clock, prev or end");
+        return isSound ? null : (RefusalCode.HeaderMalformed,
+            $"{header.Dot}: the header's clock, previous entry or end marker is invalid");
     }
 
     /// <summary>Whether the author signed it; a key rotation needs both keys.</summary>

@@ -18,7 +18,8 @@ public readonly record struct PublishKey
     {
         Value = IsValid(value)
             ? value
-            : throw new FormatException($"A publish key is 1 to {BytesMax} bytes of UTF-8.");
+            : throw new FormatException(
+                $"An idempotency key must have 1 to {BytesMax} bytes of UTF-8.");
     }
 
     public string Value { get; }

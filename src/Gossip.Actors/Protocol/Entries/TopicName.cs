@@ -54,16 +54,17 @@ public readonly record struct TopicName
         var label = at < 0 ? value : value![..at];
         if (string.IsNullOrEmpty(label) || label.Length > max)
         {
-            return $"A topic name has 1 to {max} characters, not {label?.Length ?? 0}.";
+            return $"A topic name must have 1 to {max} characters, not {label?.Length ?? 0}.";
         }
 
         // Shown by its number, because the character itself may disturb a terminal.
         var odd = label.AsSpan().IndexOfAnyExcept(Allowed);
         return odd >= 0
-            ? $"A topic name holds ASCII letters, digits, . _ - and /, not U+{(int)label[odd]:X4}."
+            ? "A topic name can contain only ASCII letters, digits, . _ - and /, not "
+                + $"U+{(int)label[odd]:X4}."
             : at < 0 || Did.TrySpell(value![(at + 1)..], out _, out var reason)
                 ? null
-                : $"After the @ of a topic name stands its owner. {reason}";
+                : $"The @ in a topic name must be followed by the owner's DID. {reason}";
     }
 
     public override string ToString() => Value;
@@ -85,7 +86,8 @@ public readonly record struct TopicRef(TopicId Id, TopicName Name)
     public static TopicRef Public(TopicName name) => name.IsPublic
         ? new(TopicId.OfPublic(name), name)
         : throw new FormatException(
-            $"'{name}' has an owner: say label@owner/id, as `gossip topics show` prints it there.");
+            $"'{name}' is an owned topic. Use the form label@owner/id, which `gossip topics show` "
+            + "prints on a node that has the topic.");
 
     /// <summary>The id of a public topic follows from its name.</summary>
     public static implicit operator TopicRef(TopicName name) => Public(name);
@@ -117,7 +119,8 @@ public readonly record struct TopicRef(TopicId Id, TopicName Name)
         }
         else
         {
-            reason = "A topic with an owner is written label@owner/id; the id is 64 hex digits.";
+            reason =
+                "An owned topic must be written as label@owner/id, where the id has 64 hex digits.";
         }
 
         return reason is null;

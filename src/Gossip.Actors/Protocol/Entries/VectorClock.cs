@@ -41,7 +41,7 @@ public sealed class VectorClock : IEquatable<VectorClock>
         if (seq is < 0 or > Dot.SeqMax)
         {
             throw new ClockBoundsException(
-                $"A clock component is 0 to 2^53, not {seq} (of {log}).");
+                $"A clock component must be from 0 to 2^53, not {seq} (log {log}).");
         }
 
         return new(seq == 0 ? _components.Remove(log) : _components.SetItem(log, seq));

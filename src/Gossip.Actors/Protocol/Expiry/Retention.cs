@@ -147,8 +147,10 @@ public sealed class Retention(GossipOptions options) : IStateMachine
     {
         if (leap.Duration() > options.Retention.ClockGrace)
         {
-            _leap = $"the wall clock moved by {leap.TotalDays:0.0} days, more than clock-grace; it "
-                + "is read again in a minute, and entries stay as old as they were";
+            _leap =
+                $"the system clock moved by {leap.TotalDays:0.0} days, which is more than "
+                + "clock-grace. Entries keep their previous age, and the clock is checked again in "
+                + "a minute.";
             outbox.Add(new Effect.RaiseEvent(new NodeEvent.ForgettingSuspended(_leap)));
         }
     }
@@ -158,7 +160,8 @@ public sealed class Retention(GossipOptions options) : IStateMachine
         if (entries > 0)
         {
             outbox.Add(
-                new Effect.RecordLimitReached(limit, entries, $"{entries} entries are forgotten"));
+                new Effect.RecordLimitReached(limit, entries,
+                    $"retention deleted {entries} {(entries == 1 ? "entry" : "entries")}"));
         }
     }
 

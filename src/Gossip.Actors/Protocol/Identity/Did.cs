@@ -42,7 +42,8 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
 
     public static Did FromKey(ReadOnlySpan<byte> key) => TryFromKey(key, out var did)
         ? did
-        : throw new FormatException($"A key is {KeyBytes} bytes that start with 02 or 03.");
+        : throw new FormatException(
+            $"A public key must have {KeyBytes} bytes and start with 02 or 03.");
 
     public static Did Parse(string text) => TryParse(text, out var did, out var reason)
         ? did
@@ -76,20 +77,22 @@ public sealed class Did : IEquatable<Did>, IComparable<Did>
         did = null;
         if (!text.StartsWith(Prefix, StringComparison.Ordinal))
         {
-            reason = $"A DID here starts with '{Prefix}' (a P-256 did:key).";
+            reason = $"A DID must start with '{Prefix}' (a P-256 did:key).";
             return false;
         }
 
         var bytes = Base58.Decode(text.AsSpan(Prefix.Length), Multicodec.Length + KeyBytes);
         if (bytes is null || !bytes.AsSpan().StartsWith(Multicodec))
         {
-            reason = "Not a P-256 did:key: after 'z' come 35 bytes in base58btc, first 0x80 0x24.";
+            reason =
+                "This is not a P-256 did:key. The 'z' must be followed by 35 bytes in base58btc "
+                + "that start with 0x80 0x24.";
             return false;
         }
 
         if (!TryFromKey(bytes.AsSpan(Multicodec.Length), out did))
         {
-            reason = "A compressed P-256 key starts with 02 or 03.";
+            reason = "A compressed P-256 key must start with 02 or 03.";
             return false;
         }
 

@@ -42,7 +42,7 @@ public readonly record struct Hash(ulong A, ulong B, ulong C, ulong D) : ICompar
     {
         if (bytes.Length != Bytes)
         {
-            throw new FormatException($"A hash is {Bytes} bytes, not {bytes.Length}.");
+            throw new FormatException($"A hash must have {Bytes} bytes, not {bytes.Length}.");
         }
 
         return new(

@@ -17,7 +17,9 @@ internal sealed class KeyRotationWriter(TopicState topic, LocalAuthor author, Lo
         if (_asked is not null)
         {
             outbox.Add(new Effect.Decline(
-                asked.Call, "topic-busy", "This topic is handed over to a new key already: wait."));
+                asked.Call, "topic-busy",
+                "This topic is already being transferred to a new node key. Wait for that to "
+                + "finish."));
             return;
         }
 

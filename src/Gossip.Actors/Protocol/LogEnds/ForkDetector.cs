@@ -28,7 +28,8 @@ internal sealed class ForkDetector(TopicState topic, EntryValidator rules, Local
         if (seq > end)
         {
             // It claims only slots at and after the closure, so it cannot lower it.
-            outbox.Refuse(RefusalCode.PastClosure, $"{header.Header.Dot}: closed at {end}");
+            outbox.Refuse(RefusalCode.PastClosure,
+                $"{header.Header.Dot}: the log is closed at slot {end}");
             return;
         }
 
@@ -39,7 +40,8 @@ internal sealed class ForkDetector(TopicState topic, EntryValidator rules, Local
     {
         if (proof.Slot is not { } slot)
         {
-            outbox.Refuse(RefusalCode.ProofInvalid, "two headers that do not disagree");
+            outbox.Refuse(RefusalCode.ProofInvalid,
+                "the two headers of a fork proof do not conflict");
             return;
         }
 
@@ -51,7 +53,8 @@ internal sealed class ForkDetector(TopicState topic, EntryValidator rules, Local
 
         if (!rules.IsProven(proof))
         {
-            outbox.Refuse(RefusalCode.ProofInvalid, $"{log}: foreign, or not signed by its author");
+            outbox.Refuse(RefusalCode.ProofInvalid,
+                $"{log}: the fork proof belongs elsewhere, or is not signed by the log's author");
             return;
         }
 

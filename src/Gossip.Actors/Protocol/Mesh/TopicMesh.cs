@@ -38,7 +38,8 @@ internal sealed class TopicMesh(TopicId topic, GossipMeshOptions options, Func<u
     {
         if (Find(from) is not { } link)
         {
-            outbox.Refuse(RefusalCode.MessageUnexpected, $"{from}: a graft of no subscriber");
+            outbox.Refuse(RefusalCode.MessageUnexpected,
+                $"{from}: a graft for a topic that the peer has not joined");
             return;
         }
 

@@ -44,7 +44,7 @@ internal static class MisconductReports
         }
         else if (said.Entries.IsEmpty)
         {
-            outbox.PromiseBroken(link, $"nothing in its answer to pull {said.Request}");
+            outbox.PromiseBroken(link, $"its answer to pull {said.Request} was empty");
         }
     }
 

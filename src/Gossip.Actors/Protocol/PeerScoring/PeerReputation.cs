@@ -35,7 +35,7 @@ public sealed record PeerReputation(
     /// <summary>Reason why no link is allowed, in words.</summary>
     public string BarReason => Blocked is { } why
         ? $"blocked by the operator: {why}"
-        : $"banned for a time: {Reasons.LastOrDefault()?.ToString() ?? "no reason is left"}";
+        : $"temporarily banned: {Reasons.LastOrDefault()?.ToString() ?? "the reason was not kept"}";
 }
 
 /// <summary>
@@ -48,9 +48,9 @@ public sealed record PeerReason(Misconduct? Kind, long Time, string Evidence)
 
     private string Words => Kind switch
     {
-        Misconduct.SignatureWrong => "a wrong signature of its own",
+        Misconduct.SignatureWrong => "an invalid signature on its own entry",
         Misconduct.ProtocolAbuse => "abuse of the protocol",
-        Misconduct.PromiseBroken => "a broken promise",
-        _ => "a flood",
+        Misconduct.PromiseBroken => "offered entries were not delivered",
+        _ => "rate limit exceeded",
     };
 }

@@ -162,7 +162,7 @@ public sealed class Reputation : IStateMachine
             outbox.Add(new Effect.DeleteDenylistEntry(did, DenylistKind.Ban));
         }
 
-        Conclude(peerScore, before, "it was long enough ago", now, outbox);
+        Conclude(peerScore, before, "its penalties have expired", now, outbox);
     }
 
     private void Conclude(

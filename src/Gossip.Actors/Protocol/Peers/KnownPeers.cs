@@ -80,7 +80,7 @@ internal sealed class KnownPeers(
         {
             outbox.Refuse(
                 RefusalCode.PeerRecordInvalid,
-                $"{source.Tail}: the address of {record.Did.Tail} is not signed by it");
+                $"{source.Tail}: the address of {record.Did.Tail} is not signed by that node");
             return false;
         }
 
@@ -173,7 +173,8 @@ internal sealed class KnownPeers(
         if (_all.Values.Count(known => known.Source.Equals(source)) >= options.PeersPerSourceMax)
         {
             outbox.Add(new Effect.RecordLimitReached(
-                LimitKind.KnownPeersPerSource, 1, $"{source.Tail}: it tells of too many"));
+                LimitKind.KnownPeersPerSource, 1,
+                $"{source.Tail}: it sent too many peer addresses"));
             return false;
         }
 
@@ -188,7 +189,8 @@ internal sealed class KnownPeers(
         }
 
         outbox.Add(new Effect.RecordLimitReached(
-            LimitKind.KnownPeers, 1, $"{source.Tail}: {_all.Count} peers are known"));
+            LimitKind.KnownPeers, 1,
+            $"{source.Tail}: the list of known peers is full ({_all.Count})"));
         return false;
     }
 

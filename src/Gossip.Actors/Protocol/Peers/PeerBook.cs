@@ -114,7 +114,8 @@ public sealed class PeerBook(
         else
         {
             outbox.Add(new Effect.RecordLimitReached(
-                LimitKind.Connections, 1, $"{address} is not dialled: too many others are"));
+                LimitKind.Connections, 1,
+                $"no connection is made to {address}, because there are too many others"));
         }
     }
 
@@ -169,7 +170,7 @@ public sealed class PeerBook(
     {
         if (IsShunned(target))
         {
-            Wait(target, "not dialled: see its reputation", outbox);
+            Wait(target, "no connection is attempted because of its reputation", outbox);
             return;
         }
 
@@ -201,7 +202,9 @@ public sealed class PeerBook(
         {
             if (dialed.Wanted is { } wanted && !wanted.Equals(peer.Did))
             {
-                var reason = $"{address} is not {wanted.Tail}, whom a topic's policy names there";
+                var reason =
+                    $"the node at {address} is not {wanted.Tail}, which a topic's policy lists for "
+                    + "that address";
                 outbox.Send(link, new GossipMessage.Goodbye(GoodbyeCode.WrongIdentity, reason));
                 Wait(dialed, reason, outbox);
                 return;
@@ -232,8 +235,10 @@ public sealed class PeerBook(
         {
             // Else EndOne would leave it to the dialling peer to end them.
             outbox.Add(new Effect.RecordLimitReached(
-                LimitKind.ConnectionsPerProcess, 1, $"{peer.Did.Tail}: {others.Length} are there"));
-            DuplicateLinks.End(link, "this process has enough connections here", outbox);
+                LimitKind.ConnectionsPerProcess, 1,
+                $"{peer.Did.Tail}: it has too many connections ({others.Length})"));
+            DuplicateLinks.End(link,
+                "this process already has the maximum number of connections", outbox);
             others = [];
         }
 
@@ -260,7 +265,7 @@ public sealed class PeerBook(
         if (_links.ContainsKey(link) && IsCrowded)
         {
             outbox.Send(link, new GossipMessage.Goodbye(
-                GoodbyeCode.Full, "there are many peers here: connect to others"));
+                GoodbyeCode.Full, "this node has too many peers; connect to another node"));
         }
     }
 

@@ -298,7 +298,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         {
             var why = isDelayed
                 ? "data is still arriving, and the next round continues the repair"
-                : "no step within the round timeout";
+                : "the round made no progress within round-timeout";
             Abandon(link, id, why, now, outbox);
         }
     }

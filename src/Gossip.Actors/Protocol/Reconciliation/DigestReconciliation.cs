@@ -54,7 +54,7 @@ internal sealed class DigestReconciliation
         null => null,
         GiveUpReason.ManyDifferences =>
             $"about {GivenUp.Estimate} digests of {_digests.Count} logs differ",
-        GiveUpReason.LimitExceeded => "more than the method takes",
+        GiveUpReason.LimitExceeded => "the difference is too large for the method",
         GiveUpReason.Stalled => "no progress",
         _ => "a malformed message",
     };

@@ -184,7 +184,7 @@ internal sealed class TopicSync(
         var pull = pipeline?.Finish(said.Request, now.Elapsed);
         if (pipeline is null || (pull is null && !pipeline.TakeLate(said.Request)))
         {
-            outbox.Refuse(RefusalCode.MessageUnexpected, $"{link}: an answer nobody asked for");
+            outbox.Refuse(RefusalCode.MessageUnexpected, $"{link}: an answer without a request");
             outbox.Add(new Effect.Credit(link, bytes));
             return;
         }
@@ -288,7 +288,8 @@ internal sealed class TopicSync(
             if (!LocalHealth.WasHeldUp(pull.Due, now.Elapsed))
             {
                 outbox.Count(Counter.PullsExpired);
-                outbox.PromiseBroken(link, $"no answer to pull {number} of what it had offered");
+                outbox.PromiseBroken(link,
+                    $"it did not answer pull {number} for entries that it had offered");
             }
         }
     }
@@ -298,7 +299,8 @@ internal sealed class TopicSync(
     {
         if (!_subscribers.ContainsKey(link))
         {
-            outbox.Refuse(RefusalCode.MessageUnexpected, $"{link}: a pull without a subscription");
+            outbox.Refuse(RefusalCode.MessageUnexpected,
+                $"{link}: a pull for a topic that the peer has not joined");
             return;
         }
 

@@ -94,7 +94,7 @@ public sealed record Erasure(Dot Dot, EntryId Entry, Did By, ReadOnlyMemory<byte
                 new(Hash.Read(message.Id.Span)),
                 Did.FromKey(message.By.Span),
                 message.Signature.ToByteArray())
-            : throw new FormatException("An erasure comes with its signature.");
+            : throw new FormatException("An erasure must have a signature.");
 
     public bool Equals(Erasure? other) => other is not null
         && (Dot, Entry) == (other.Dot, other.Entry)

@@ -43,7 +43,8 @@ internal sealed class ErasureIndex
             }
             else if (!rules.IsSigned(erasure))
             {
-                outbox.Refuse(RefusalCode.SignatureWrong, $"{erasure.Dot}: an erasure by nobody");
+                outbox.Refuse(RefusalCode.SignatureWrong,
+                    $"{erasure.Dot}: the erasure has no valid signature");
             }
             else
             {

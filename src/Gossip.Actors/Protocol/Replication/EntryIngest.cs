@@ -174,7 +174,8 @@ internal sealed class EntryIngest(
 
             if (header.Seq < state.Floor)
             {
-                outbox.Refuse(RefusalCode.BelowFloor, $"{header.Dot}: kept from #{state.Floor} on");
+                outbox.Refuse(RefusalCode.BelowFloor,
+                    $"{header.Dot}: this log is kept only from slot {state.Floor}");
                 return false;
             }
 

@@ -171,8 +171,8 @@ internal sealed class LocalLogs(
 
         outbox.Add(new Effect.Decline(
             call, "erase-refused",
-            $"{dot} was written by {dot.Log.Author}: only who wrote an entry erases it, or the "
-            + "topic's owner."));
+            $"{dot} was written by {dot.Log.Author}. Only the author of an entry or the topic's "
+            + "owner can erase it."));
     }
 
     /// <summary>Writes an erasure, whoever signed it, in an entry of this node.</summary>
@@ -188,7 +188,8 @@ internal sealed class LocalLogs(
         if (writer.Log is not { } log)
         {
             var reason = PolicyView.LostOwnershipOf(topic.Permissions, author.Did)
-                ?? "The topic's policy does not let this node write here: ask its owner.";
+                ?? "The topic's policy does not let this node write. Ask the owner for an "
+                    + "invitation.";
             return Decline(writer, "write-refused", reason, outbox);
         }
 
@@ -196,8 +197,8 @@ internal sealed class LocalLogs(
         if (topic.Logs.TryGetValue(log, out var state) && state.Holdings.Last >= last)
         {
             return Decline(writer, "log-full",
-                $"This node's log holds the {last} entries that its invitation allows: ask the "
-                + "topic's owner for a new one.", outbox);
+                $"This node has written all the entries that its invitation allows ({last}). Ask "
+                + "the topic's owner for a new invitation.", outbox);
         }
 
         if (writer.TakeNeedlessEnd() is not { } end)

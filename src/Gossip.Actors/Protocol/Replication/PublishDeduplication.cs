@@ -69,8 +69,9 @@ internal sealed class PublishDeduplication(Hash secret)
         asked.Content is null || stored.Content is null || asked.Content == stored.Content
             ? new Effect.Acknowledge(asked.Call, stored.Receipts)
             : new Effect.Decline(asked.Call, "key-conflict",
-                $"This key was already used for other content, in entry {stored.Entry}. Nothing "
-                + "was published. Repeat the same payloads and headers, or use a new key.");
+                "This idempotency key was already used for other content, in entry "
+                + $"{stored.Entry}. Nothing was published. Repeat the same messages and headers, "
+                + "or use a new key.");
 
     private List<Signal.Publish> TakeFollowers(Signal.Publish publish) =>
         publish.Key is { } key && _followers.Remove(key, out var followers) ? followers : [];

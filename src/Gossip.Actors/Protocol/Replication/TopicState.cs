@@ -164,7 +164,7 @@ internal sealed class TopicState
     {
         if (!Lookups.TryAdd(new(Id, log, slots, reason)))
         {
-            outbox.Refuse(RefusalCode.QueueFull, $"{log}: too much to look up");
+            outbox.Refuse(RefusalCode.QueueFull, $"{log}: too many lookups are pending");
         }
     }
 

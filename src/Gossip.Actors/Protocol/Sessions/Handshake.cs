@@ -27,17 +27,17 @@ internal static class Handshake
         {
             { Version: not ProtocolLimits.ProtocolVersion } => (
                 RefusalCode.VersionWrong, GoodbyeCode.WrongVersion,
-                $"protocol {hello.Version}, here {ProtocolLimits.ProtocolVersion}: "
-                + "upgrade the older node"),
+                $"a node with protocol version {ProtocolLimits.ProtocolVersion} cannot accept "
+                + $"version {hello.Version}; upgrade the older node"),
             { From: var from } when !from.Equals(proven) => (
                 RefusalCode.IdentityWrong, GoodbyeCode.WrongIdentity,
-                "the hello names another key than the connection proved"),
+                "the node key in the hello differs from the one that authenticated the connection"),
             { Network: var network } when network != self.Network => (
                 RefusalCode.NetworkWrong, GoodbyeCode.WrongNetwork,
                 $"network '{network}', here '{self.Network}'"),
             { From: var from, Instance: var instance }
                 when from.Equals(self.Did) && instance == self.Instance => (
-                RefusalCode.SelfDialed, GoodbyeCode.SelfDial, "this node dialled itself"),
+                RefusalCode.SelfDialed, GoodbyeCode.SelfDial, "this node connected to itself"),
             _ => null,
         };
 }

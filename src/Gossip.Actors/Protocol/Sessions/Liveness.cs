@@ -42,7 +42,7 @@ internal sealed class Liveness(GossipTimeoutOptions times)
                 ? new Verdict.Dead("no hello within the handshake timeout")
                 : new Verdict.Alive()
             : silence >= times.IdleTimeout
-                ? new Verdict.Dead($"silent for {silence.TotalSeconds:0} s")
+                ? new Verdict.Dead($"no response for {silence.TotalSeconds:0} s")
             : silence >= times.PingInterval ? new Verdict.Silent()
             : new Verdict.Alive();
     }

@@ -82,7 +82,7 @@ public sealed class PeerSession(
                 Restate(outbox);
                 break;
             case Signal.Stopping:
-                Part(GoodbyeCode.Leaving, "the node stops", outbox);
+                Part(GoodbyeCode.Leaving, "the node is shutting down", outbox);
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);
@@ -159,7 +159,7 @@ public sealed class PeerSession(
                 // Only Leaving is believed: by other codes a peer could steer our dialling, or have
                 // us forget its address.
                 var believed = code == GoodbyeCode.Leaving ? code : GoodbyeCode.None;
-                End($"the peer said goodbye ({code}): {reason}", believed, outbox);
+                End($"the peer disconnected ({code}): {reason}", believed, outbox);
                 outbox.Add(new Effect.Hangup(link, reason));
                 break;
             case (State.Established established, GossipMessage.Subscribe(var token)):
@@ -194,13 +194,13 @@ public sealed class PeerSession(
                 outbox.Refuse(
                     RefusalCode.MessageUnexpected,
                     $"{proven.Tail}: {message.GetType().Name} before the hello");
-                Part(GoodbyeCode.Unexpected, "no hello came before", outbox);
+                Part(GoodbyeCode.Unexpected, "the first message was not a hello", outbox);
                 break;
             default:
                 outbox.Refuse(
                     RefusalCode.MessageUnexpected,
                     $"{proven.Tail}: {message.GetType().Name} while {_state.GetType().Name}");
-                Expel(GoodbyeCode.Unexpected, "that message does not belong here", outbox);
+                Expel(GoodbyeCode.Unexpected, "the message is not allowed in this state", outbox);
                 break;
         }
 
@@ -253,7 +253,7 @@ public sealed class PeerSession(
         {
             outbox.Add(new Effect.RecordLimitReached(
                 LimitKind.TopicsPerPeer, 1,
-                $"{proven.Tail}: names too many topics that are not carried here"));
+                $"{proven.Tail}: it announced too many topics that this node has not joined"));
         }
 
         ShareWaiting(established, now, outbox);

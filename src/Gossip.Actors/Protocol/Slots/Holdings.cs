@@ -12,7 +12,9 @@ public sealed record Holdings
     {
         if (floor < 1 || head < floor - 1 || head > Dot.SeqMax)
         {
-            throw new FormatException($"Holdings need 1 ≤ floor ≤ head + 1, not {floor}, {head}.");
+            throw new FormatException(
+                $"Holdings must have 1 ≤ floor ≤ head + 1, but the floor is {floor} and the head "
+                + $"is {head}.");
         }
 
         // Ranges next to the head become part of it, so that equal sets are equal records. One

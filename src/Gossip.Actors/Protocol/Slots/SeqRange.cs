@@ -7,7 +7,8 @@ public readonly record struct SeqRange
     {
         if (first < 1 || last < first || last > Dot.SeqMax)
         {
-            throw new FormatException($"A range is 1 ≤ first ≤ last ≤ 2^53, not {first}–{last}.");
+            throw new FormatException(
+                $"A range must have 1 ≤ first ≤ last ≤ 2^53, not {first}–{last}.");
         }
 
         First = first;

@@ -18,7 +18,7 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore
 
     private long? _clock;
 
-    public string Description => "memory (gone when the process ends)";
+    public string Description => "memory (lost when the process ends)";
 
     public string? Fault => null;
 

@@ -37,8 +37,8 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
                 // It would grant the lock, and answer reads with the past.
                 throw new StoreException(
                     StoreFault.ReadOnly,
-                    $"The database '{Name}' is a standby. Name the primary; of several hosts, with "
-                    + "Target Session Attributes=primary.");
+                    $"The database '{Name}' is a standby. Connect to the primary. If you list "
+                    + "several hosts, add Target Session Attributes=primary.");
             }
 
             prepare(connection);
@@ -64,23 +64,27 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
         PostgresException { SqlState: PostgresErrorCodes.UniqueViolation } =>
             new InvariantException($"An entry or a position is stored twice ({e.Message})."),
         PostgresException { SqlState: PostgresErrorCodes.LockNotAvailable } => Explain(
-            StoreFault.Locked, "is locked by another node or program. Each node needs its own", e),
+            StoreFault.Locked,
+            "is locked by another node or program. Each node needs its own database", e),
         PostgresException { SqlState: PostgresErrorCodes.DiskFull } =>
-            Explain(StoreFault.Full, "has no room left. Free space on its server", e),
+            Explain(StoreFault.Full, "is out of space. Free space on its server", e),
         PostgresException
         {
             SqlState: PostgresErrorCodes.ReadOnlySqlTransaction
                 or PostgresErrorCodes.InsufficientPrivilege,
         } => Explain(
-            StoreFault.ReadOnly, "takes no writes. Name the primary, and the database's owner", e),
+            StoreFault.ReadOnly,
+            "does not accept writes. Connect to the primary, as the owner of the database", e),
         PostgresException
         {
             SqlState: PostgresErrorCodes.DataCorrupted or PostgresErrorCodes.IndexCorrupted,
         }
         or FormatException => Explain(
-            StoreFault.Corrupt, "is damaged. Start on an empty one: peers bring the entries", e),
+            StoreFault.Corrupt,
+            "is damaged. Start the node on an empty database, and it fetches the entries from its "
+            + "peers", e),
         NpgsqlException or SocketException or TimeoutException => Explain(
-            StoreFault.Io, "cannot be used. Check its server, and the connection string", e),
+            StoreFault.Io, "cannot be used. Check its server and the connection string", e),
         _ => e,
     };
 

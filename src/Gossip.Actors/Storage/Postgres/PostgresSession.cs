@@ -143,7 +143,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
             {
                 Dispose();
                 _connection = _transaction == Transaction.Open
-                    ? throw new NpgsqlException("The connection ended in a transaction")
+                    ? throw new NpgsqlException("The connection was closed during a transaction")
                     : database.Connect(OnConnected);
             }
 

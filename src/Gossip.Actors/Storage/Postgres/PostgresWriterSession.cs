@@ -56,7 +56,8 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         RunMark?.KeepOnlyFor(isComplete ? command.ExecuteScalar() : null);
         _committed = isComplete ? found : throw new StoreException(
             StoreFault.Io,
-            $"'{_name}' is not as this node left it: it lost commits, as in a failover or a "
-            + "restore, or another node used it. Restart the node: peers bring the entries back.");
+            $"'{_name}' has changed unexpectedly. It lost commits, as in a failover or a restore, "
+            + "or another node used it. Restart the node, and it fetches the entries from its "
+            + "peers.");
     }
 }

@@ -75,7 +75,7 @@ internal static class SqlRowMapper
             from range in text.Split(' ', StringSplitOptions.RemoveEmptyEntries)
             select range.Split('-') is [var first, var last]
                 ? new SeqRange(Number(first), Number(last))
-                : throw new FormatException($"'{text}' are no slots"));
+                : throw new FormatException($"'{text}' is not a list of slots"));
         static long Number(string digits) => long.Parse(digits, CultureInfo.InvariantCulture);
     }
 
@@ -84,7 +84,7 @@ internal static class SqlRowMapper
         var proof = new ClosureProof(Header(row, column), Header(row, column + 2));
         return proof.Slot is { } slot
             ? new(slot, proof)
-            : throw new FormatException("a stored proof proves nothing");
+            : throw new FormatException("a stored fork proof is invalid");
     }
 
     /// <summary>Reads an entry from <see cref="EntryColumns"/>, and checks all its bytes.</summary>
@@ -98,7 +98,7 @@ internal static class SqlRowMapper
             !row.IsDBNull(column + 5) && row.GetInt64(column + 5) != Checksum(entry)
                 ? "its signature is wrong"
             : !entry.IsErased && Hash.OfBytes(entry.PayloadList.Span) != entry.Header.PayloadHash
-                ? "its payloads are not those that were signed"
+                ? "its messages do not match the signature"
             : null;
         return damage is null
             ? entry

@@ -312,8 +312,8 @@ internal sealed class SqlWriter
 
     private StoreException OutcomeUnknown(Exception e) => _lost = new(
         StoreFault.Io,
-        $"Whether the last commit to '{_database.Name}' is durable is unknown ({e.Message}). The "
-        + "node goes on when it can write again: check the disk or the server, and its log.",
+        $"The last commit to '{_database.Name}' may not be durable ({e.Message}). The node "
+        + "continues when it can write again. Check the disk or the database server, and its log.",
         outcomeUnknown: true,
         e);
 

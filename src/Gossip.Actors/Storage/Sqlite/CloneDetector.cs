@@ -114,7 +114,7 @@ internal sealed class CloneDetector(SqlSession session, string file)
 
         var recorded = Recorded();
         return identity.HasOtherInodeThan(recorded) ? identity.DiffersFrom(recorded)
-            : seen is null ? "the file gossip.epoch beside it is missing"
+            : seen is null ? "the file gossip.epoch next to it is missing"
             : seen != epoch && seen != Get("epoch_before") ? "it was restored from an older copy"
             : Get("closed") != "yes" && !found.HasWriteAheadLog
                 ? "its write-ahead log is missing, as after a restore or a repair"
@@ -144,15 +144,15 @@ internal sealed class CloneDetector(SqlSession session, string file)
 
     private string? WhyChangedSinceClose(Traces found) =>
         _epochs.ReadSeal() is not { } seal ? "the record of its last shutdown is incomplete"
-        : seal != found.Change ? "it was put back or changed after the node shut down"
+        : seal != found.Change ? "it was restored or changed after the node shut down"
         : null;
 
     private string? WhyChangedSinceCrash(bool isEpochWritten) =>
         isEpochWritten && Get("epoch_file") is { } written && written != _epochs.Fingerprint
-            ? "a copy that was taken while the node ran was put back"
+            ? "it was restored from a copy that was made while the node was running"
         : Get("boot") is { } boot && boot != FileIdentity.Boot
-            ? "the machine stopped while the node ran, and a loss of power cannot be told apart "
-                + "from a restored snapshot of the disk"
+            ? "the machine stopped while the node was running, and a power failure cannot be "
+                + "distinguished from a restored disk snapshot"
         : null;
 
     private string? Get(string key) => session.GetMeta(key);

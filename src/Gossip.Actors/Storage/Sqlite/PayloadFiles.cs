@@ -197,7 +197,7 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Fault = $"Deleted payloads cannot be removed from '{file.Path}': {e.Message}";
+            Fault = $"Deleted messages cannot be removed from '{file.Path}': {e.Message}";
             return false;
         }
     }
@@ -211,7 +211,8 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
             .Select(row => (row.GetInt64(0), row.GetInt32(1))).ToList();
         if ((erased.Count > 0 || file.Length > EndOf(file)) && !IsIndexed(file))
         {
-            throw new IOException("its index is damaged. Stop the node: 'gossip store repair'.");
+            throw new IOException(
+                "its index is damaged. Stop the node and run 'gossip store repair'.");
         }
 
         file.Wipe(erased);

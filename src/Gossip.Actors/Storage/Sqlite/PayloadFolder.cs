@@ -68,10 +68,11 @@ internal sealed class PayloadFolder(SqliteSession session, string database)
     /// <summary>Advice on a folder that is not ours; null when nothing is at stake.</summary>
     private string? Mismatch() =>
         SqliteSchema.HasExtents(session) && session.Scalar(InFiles) is not null
-            ? $"'{database}' keeps large payloads in '{Path}', which is gone or of another copy. "
-                + "Put back the folder that belongs to it, or run 'gossip store repair'."
+            ? $"'{database}' keeps large messages in '{Path}', which is missing or belongs to "
+                + "another copy. Restore the matching folder, or run 'gossip store repair'."
         : SegmentFile.AllIn(Path).Any()
-            ? $"'{Path}' holds payloads of another store than '{database}', or of a newer copy. "
-                + "Put that back; or, after a restore or a repair, move the folder away."
+            ? $"'{Path}' holds messages of a store other than '{database}', or of a newer copy of "
+                + "it. Put that store back. After a restore or a repair, move the folder away "
+                + "instead."
         : null;
 }

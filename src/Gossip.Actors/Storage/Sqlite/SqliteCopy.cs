@@ -32,7 +32,8 @@ internal static class SqliteCopy
             copy.Execute("PRAGMA journal_mode=off; PRAGMA synchronous=OFF");
             if (new PayloadFiles(copy, from).Inline(stop) is > 0 and var lost)
             {
-                throw new SqliteDatabase(from).Corrupt($"the payloads of {lost} entries are gone");
+                throw new SqliteDatabase(from).Corrupt(
+                    $"the messages of {lost} {(lost == 1 ? "entry" : "entries")} are missing");
             }
         }
     }

@@ -66,17 +66,17 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
             new StoreException(StoreFault.Full, $"{NoRoom} ({e.Message}).", inner: e),
         _ when IsOfPayloadFile(e) => new StoreException(
             StoreFault.Io,
-            $"The payloads of '{file}' cannot be read or written: "
-            + PrivateFile.Explain(e, "Check their permissions, the disk and the system's log"),
+            $"The message files of '{file}' cannot be read or written: "
+            + PrivateFile.Explain(e, "Check their permissions, the disk and the system log"),
             inner: e),
         _ => e,
     };
 
     public StoreException Corrupt(string what, Exception? inner = null) => new(
         StoreFault.Corrupt,
-        $"'{file}' is damaged or is no gossip store: {what.TrimEnd('.')}. Stop the node and run "
-        + "'gossip store repair'. If that fails too, restore a backup, or move the file away with "
-        + "its -wal, -shm and -payloads: peers bring the entries back.",
+        $"'{file}' is damaged or is not a Gossip store: {what.TrimEnd('.')}. Stop the node and run "
+        + "'gossip store repair'. If that also fails, restore a backup, or move the file away with "
+        + "its -wal, -shm and -payloads, so that the node fetches the entries from its peers.",
         inner: inner);
 
     private static bool IsOfPayloadFile(Exception e) =>
@@ -87,7 +87,8 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
         var (fault, text) = e.SqliteErrorCode switch
         {
             raw.SQLITE_BUSY or raw.SQLITE_LOCKED => (StoreFault.Locked,
-                $"'{file}' is locked by another program. Close it (a database browser, a backup)"),
+                $"'{file}' is locked by another program, such as a database browser or a backup "
+                + "tool. Close that program"),
             raw.SQLITE_FULL => (StoreFault.Full, NoRoom),
             raw.SQLITE_READONLY or raw.SQLITE_CANTOPEN or raw.SQLITE_PERM or raw.SQLITE_AUTH => (
                 StoreFault.ReadOnly,
@@ -95,7 +96,7 @@ internal sealed class SqliteDatabase(string file) : ISqlDatabase
                 + "owner and permissions of both, and that the disk is mounted for writing"),
             raw.SQLITE_CORRUPT or raw.SQLITE_NOTADB => (StoreFault.Corrupt, null),
             _ => (StoreFault.Io,
-                $"'{file}' cannot be read or written. Check the disk and the system's log"),
+                $"'{file}' cannot be read or written. Check the disk and the system log"),
         };
         return text is null
             ? Corrupt($"SQLite {e.SqliteExtendedErrorCode}, {e.Message}", e)

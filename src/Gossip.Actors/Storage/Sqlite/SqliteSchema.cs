@@ -239,7 +239,9 @@ internal static class SqliteSchema
         if (VersionOf(session, file, Migrations.Count) < Migrations.Count)
         {
             throw new StoreException(
-                StoreFault.Io, $"'{file}' is empty, or of an older version: start its node once.");
+                StoreFault.Io,
+                $"'{file}' is empty or was written by an older version. Start its node once to "
+                + "upgrade it.");
         }
     }
 

@@ -198,7 +198,7 @@ internal sealed class SqliteSession : SqlSession
         string text => raw.sqlite3_bind_text(change, index, text),
         byte[] blob => raw.sqlite3_bind_blob(change, index, blob),
         ReadOnlyMemory<byte> blob => raw.sqlite3_bind_blob(change, index, blob.Span),
-        _ => throw new UnreachableException($"BUG! {value.GetType()} is no column's type."),
+        _ => throw new UnreachableException($"BUG! {value.GetType()} is not a column type."),
     };
 
     private static string InDialect(string sql) => sql
