@@ -23,7 +23,8 @@ public sealed partial class DomainTagTests
             1, "as in LogWriter.cs: of an end, which has none"),
         ["Remoting/RemoteAddress.cs"] = (1, "a key's label in its address: only ever made from a "
             + "key that the connection proved, never signed"),
-        ["src/Gossip.Host/Api/AccessToken.cs"] = (1, "of a secret token of the HTTP API, compared "
+        ["src/Gossip.Host/Server/Access/AccessToken.cs"] = (1,
+            "of a secret token of the HTTP API, compared "
             + "with a local file only, never signed"),
         ["SetReconciliation/Merkle/MerkleTree.cs"] = (1, "a byte tells leaves from inner nodes; "
             + "compared in one exchange with one peer, never signed, never stored"),

@@ -1,6 +1,6 @@
 using Gossip.Adversary.Attacks;
 using Gossip.Adversary.Sieges;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Adversary.Tests;
 

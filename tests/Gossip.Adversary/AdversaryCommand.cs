@@ -4,6 +4,8 @@ using Gossip.Adversary.Connections;
 using Gossip.Adversary.Replays;
 using Gossip.Adversary.Wires;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Adversary;
 

@@ -4,6 +4,8 @@ using System.Text.Json;
 using Gossip.Adversary.Attacks;
 using Gossip.Adversary.Sieges;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Adversary;
 

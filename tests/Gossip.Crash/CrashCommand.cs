@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Crash;
 

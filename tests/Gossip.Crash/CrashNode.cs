@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Keys;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Demo;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Crash;
 

@@ -1,4 +1,4 @@
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Crash;
 

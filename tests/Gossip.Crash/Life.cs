@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Demo;
 

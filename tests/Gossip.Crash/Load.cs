@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Crash;
 

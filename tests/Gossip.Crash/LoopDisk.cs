@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Crash;
 

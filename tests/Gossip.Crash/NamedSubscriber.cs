@@ -1,4 +1,4 @@
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 
 namespace Gossip.Crash;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Crash;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Crash;
 

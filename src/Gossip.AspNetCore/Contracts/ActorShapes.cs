@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using Gossip.Actors;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// Status of a topic actor. State is running, restarting or parked; parkedAt is the entry that it

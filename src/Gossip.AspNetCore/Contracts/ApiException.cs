@@ -1,4 +1,4 @@
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>Refusal of a request: HTTP status, stable code and message.</summary>
 internal sealed class ApiException(int status, string code, string message) : Exception(message)

@@ -3,16 +3,11 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Gossip.Host.Client;
-using Gossip.Host.Commands;
-using Gossip.Host.Demo;
-using Gossip.Host.Doctor;
-using Gossip.Host.Node;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
-/// JSON serialization of the shapes that the API and the commands write, generated at build time.
+/// JSON serialization of the shapes that the API reads and writes, generated at build time.
 /// The types of their fields need no line of their own.
 /// </summary>
 [JsonSerializable(typeof(ErrorShape))]
@@ -63,17 +58,6 @@ namespace Gossip.Host.Api;
 [JsonSerializable(typeof(RevokeShape))]
 [JsonSerializable(typeof(CheckpointsShape))]
 [JsonSerializable(typeof(AcceptCheckpointsShape))]
-[JsonSerializable(typeof(ReadyShape))]
-[JsonSerializable(typeof(PublishSummary))]
-[JsonSerializable(typeof(DemoReport))]
-[JsonSerializable(typeof(ConfigShape))]
-[JsonSerializable(typeof(FindingsShape))]
-[JsonSerializable(typeof(TokensShape))]
-[JsonSerializable(typeof(StoreFileShape))]
-[JsonSerializable(typeof(StoreStatsShape))]
-[JsonSerializable(typeof(Actors.StoreCheck))]
-[JsonSerializable(typeof(Actors.StoreRepair))]
-[JsonSerializable(typeof(EntityDiffShape))]
 [JsonSerializable(typeof(JsonNode))]
 internal sealed partial class ApiJson : JsonSerializerContext
 {

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 internal sealed record CheckpointsShape(CheckpointShape[] Checkpoints);
 

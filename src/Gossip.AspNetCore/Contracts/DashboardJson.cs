@@ -1,9 +1,8 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Gossip.Host.Api;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>JSON serialization of what a view holds; fields that are null are left out.</summary>
 [JsonSerializable(typeof(AccessShape))]

@@ -1,9 +1,8 @@
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>What the reader's token permits beside reading: buttons without a right are hidden.
 /// </summary>
@@ -19,7 +18,7 @@ internal sealed record SelfShape(
 {
     public static SelfShape Of(NodeStatus status) => new(
         $"{status.Did}", status.Network, status.Address, status.Store, status.Cluster,
-        NodeRoutes.Version, [.. status.NotReady],
+        ApiNames.Version, [.. status.NotReady],
         [.. status.Partitions.OrderBy(apart => apart.Did, StringComparer.Ordinal)],
         status.Twins.Length, status.ForgettingSuspended);
 }

@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
-using Gossip.Host.Commands;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// Maps the library's error codes to HTTP statuses. 400 and 413: change the request. 404: there is
@@ -54,18 +53,4 @@ internal static class ErrorCodes
 
     public static int StatusOf(string code) =>
         Statuses.GetValueOrDefault(code, StatusCodes.Status500InternalServerError);
-
-    /// <summary>
-    /// Exit code of a command that was answered with this status: 2 for an invalid request, 4 when
-    /// the node refused or failed.
-    /// </summary>
-    public static int ExitCodeOf(int status) => status == StatusCodes.Status400BadRequest
-        ? ExitCode.Usage
-        : ExitCode.Refused;
-
-    /// <summary>Exit code of a node that could not start.</summary>
-    public static int ExitCodeAtStart(string code) =>
-        StatusOf(code) is StatusCodes.Status400BadRequest or StatusCodes.Status409Conflict
-            ? ExitCode.Usage
-            : ExitCode.Failed;
 }

@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>JSON serialization of events; fields that are null are left out.</summary>
 [JsonSerializable(typeof(EventShape))]

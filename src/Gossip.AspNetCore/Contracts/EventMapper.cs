@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>Maps node events to the names and fields that the API shows.</summary>
 internal static class EventMapper

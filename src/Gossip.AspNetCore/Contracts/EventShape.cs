@@ -1,4 +1,4 @@
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// An event of a node: a stable name, the time when the API sent it, and the fields of this kind of

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// What stands under a key: the value that was written last, null when there is none, and those
@@ -21,9 +21,6 @@ internal sealed record SetShape(string Topic, string Key, string[] Members, stri
 
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record SetChangeShape(string[]? Add, string[]? Remove);
-
-/// <summary>Whether two nodes have the same events of an entity, and the same state.</summary>
-internal sealed record EntityDiffShape(bool SameEvents, bool SameState, string Verdict);
 
 /// <summary>An entity on this node: its state, and the newest events that led to it.</summary>
 internal sealed record EntityShape(

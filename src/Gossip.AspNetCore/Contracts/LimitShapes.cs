@@ -1,6 +1,6 @@
 using Gossip.Actors;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>Status of one limit. Use is null where none is tracked; rates are per second.</summary>
 internal sealed record LimitShape(

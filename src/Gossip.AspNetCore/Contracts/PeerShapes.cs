@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// A peer: state of the connection, reputation, cluster membership (null: not a member), and

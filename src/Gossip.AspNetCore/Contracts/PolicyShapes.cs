@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// A topic's policy as this node holds it. Kind is private or trust-gated; scope is global, region

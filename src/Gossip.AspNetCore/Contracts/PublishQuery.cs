@@ -2,7 +2,7 @@ using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// Parses the query of a publish: acknowledgements, their timeout, and the publish key.

@@ -4,9 +4,8 @@ using System.Text.Unicode;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
-using Gossip.Host.Configuration;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// Maps the library's values to the API's shapes, with the same order and the same keys on every
@@ -68,7 +67,34 @@ internal static class ResponseMapper
         [.. topic.Lost.Select(l => new LostShape(Name(l.Log), $"{l.Slots}"))],
         [.. topic.Closures.OrderBy(c => c.Proof.First.Header.Log).Select(Shape)],
         ApiJson.NameOf(topic.Scope),
-        PolicyRoutes.Shape(topic));
+        PolicyOf(topic));
+
+    /// <summary>Maps a topic's policy to its shape; null for a public topic.</summary>
+    public static PolicyShape? PolicyOf(TopicStatus topic) => topic.Policy is not { } policy
+        ? null
+        : new(
+            topic.Name.Value,
+            new TopicRef(topic.Id, topic.Name).ToString(),
+            policy.Owner?.ToString(),
+            policy.Terms is { } terms ? ApiJson.NameOf(terms.Kind) : null,
+            policy.Terms?.MinTrust ?? 0,
+            policy.Terms?.Keep.TotalSeconds ?? 0,
+            policy.Terms?.KeepBytes ?? 0,
+            policy.Terms is { Scope: var scope } ? ApiJson.NameOf(scope) : null,
+            policy.MayWrite,
+            policy.MayGovern,
+            policy.Problem,
+            [.. policy.Members.Select(m => new MemberShape(
+                m.Did.ToString(), m.Right, m.EntriesMax, m.Address, m.IsUnconfirmed))]);
+
+    public static ActorShape Shape(TopicActorStatus actor) => new(
+        actor.Topic.Value, actor.Name, ApiJson.NameOf(actor.State), actor.Position, actor.Lag,
+        actor.Failures, actor.ParkedAt, actor.LastError, [.. actor.Skipped])
+    {
+        ParkedAtIndex = actor.ParkedAtIndex,
+        MessagesToSkip = actor.MessagesToSkip,
+        SkippedMessages = [.. actor.SkippedMessages],
+    };
 
     public static ClosureShape Shape(LogClosure closure) => new(
         Name(closure.Proof.First.Header.Log), closure.Slot, Kind(closure.Proof),
@@ -90,15 +116,16 @@ internal static class ResponseMapper
     }
 
     public static StatusShape Shape(
-        NodeStatus status, GossipOptions options, ApiRefusals refusals) => new(
-        $"{status.Did}", status.Network, status.Address, status.Store, RuntimeSetting.Akka,
+        NodeStatus status, GossipOptions options,
+        IEnumerable<KeyValuePair<string, long>> refusals) => new(
+        $"{status.Did}", status.Network, status.Address, status.Store, ApiNames.Runtime,
         status.UptimeMilliseconds, status.PeersConnected, [.. status.NotReady],
         [.. status.Partitions.OrderBy(apart => apart.Did, StringComparer.Ordinal)],
         [.. status.Twins.Select(twin => new TwinShape(
             twin.Address, twin.Log is { } log ? Name(log) : null, twin.FirstSeen, twin.LastSeen,
             twin.IsConnected))],
         options.Sizes.PayloadBytesMax,
-        new(status.Counters.Concat(refusals.Counters).ToDictionary(), StringComparer.Ordinal),
+        new(status.Counters.Concat(refusals).ToDictionary(), StringComparer.Ordinal),
         [.. status.RecentRefusals], status.ForgettingSuspended, status.Cluster, status.Region)
         {
             AccessWarnings = [.. status.AccessWarnings],

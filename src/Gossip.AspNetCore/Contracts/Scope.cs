@@ -1,4 +1,4 @@
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// Permissions of a token. No scope includes another: publish does not permit reading, and admin
@@ -37,7 +37,7 @@ internal static class Scopes
 
     /// <summary>
     /// Whether a token's scopes admit it to a route. The routes that change a subscription also
-    /// call <see cref="ApiAuthorization.CheckConsumer"/>.
+    /// refuse a caller that may only view.
     /// </summary>
     public static bool Admit(this Scope scopes, Scope need) =>
         scopes.HasFlag(need) || (need == Scope.Read && scopes.HasFlag(Scope.View));

@@ -4,7 +4,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>Answer to a failed request: a stable code, and a sentence for people.</summary>
 internal sealed record ErrorShape(string Error, string Message);

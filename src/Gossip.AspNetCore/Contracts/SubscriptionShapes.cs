@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
 /// A named subscription: its acknowledged position, how many entries are left to read, and its

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using Gossip.Actors.Diagnosis;
 using static System.Text.Json.Serialization.JsonIgnoreCondition;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>The last time that a node refused an entry.</summary>
 internal sealed record EntryRefusalShape(string Code, string? From, long At);

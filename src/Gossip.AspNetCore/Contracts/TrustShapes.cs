@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>Latest attestation of one identity by another; a weight of 0 withdraws it.</summary>
 internal sealed record EdgeShape(

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Gossip.Actors;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>Which topic to verify, and with which peer to compare; null: all.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

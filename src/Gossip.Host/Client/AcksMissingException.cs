@@ -1,11 +1,11 @@
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 
 /// <summary>Published, but fewer peers than requested are known to hold the entry.</summary>
 internal sealed class AcksMissingException(AcksMissingShape answer)
-    : CommandException(Commands.ExitCode.Failed, answer.Error, answer.Message)
+    : CommandException(Contracts.ExitCode.Failed, answer.Error, answer.Message)
 {
     public const string MissingCode = "acks-missing";
 

@@ -3,7 +3,8 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gossip.Actors.Storage;
-using Gossip.Host.Commands;
+using Gossip.Host.Configuration;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 
@@ -25,6 +26,12 @@ internal sealed record ApiEndpoint(
             ? throw CommandException.Usage(
                 $"API address '{Address}': a token would travel in clear; ask with https://.")
         : uri;
+
+    /// <summary>Returns the token that the environment gives; null if there is none.</summary>
+    public static string? TokenOfEnvironment() =>
+        EnvironmentNames.Read(EnvironmentNames.TokenFile) is { } file
+            ? ReadToken(file)
+            : EnvironmentNames.Read(EnvironmentNames.Token);
 
     /// <summary>Reads a token from a file that only its owner may access.</summary>
     public static string ReadToken(string path)

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 
@@ -121,7 +121,7 @@ internal sealed class LinePublisher(
         using var late = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
         await using var interrupted = stop.Register(() => late.CancelAfter(Grace));
         var receipts = await client.PublishAsync(
-            topic, _batch.Body, PublishBody.BatchType, terms, late.Token);
+            topic, _batch.Body, ApiNames.BatchType, terms, late.Token);
         _batch.Clear();
         acknowledged(receipts);
     }

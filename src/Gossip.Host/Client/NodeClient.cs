@@ -4,8 +4,9 @@ using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 
@@ -130,7 +131,7 @@ internal sealed class NodeClient : IDisposable
         {
             var response = await _http.SendAsync(
                 request, HttpCompletionOption.ResponseHeadersRead, stop);
-            if (response.Headers.TryGetValues(TopicWarning.Header, out var warnings))
+            if (response.Headers.TryGetValues(ApiNames.WarningHeader, out var warnings))
             {
                 Warn?.Invoke(string.Join(' ', warnings));
             }
@@ -171,7 +172,7 @@ internal sealed class NodeClient : IDisposable
                     ? new AcksMissingException(
                         JsonSerializer.Deserialize(body, ApiJson.Shared.AcksMissingShape)!)
                     : new CommandException(
-                        ErrorCodes.ExitCodeOf(status), error.Error, error.Message);
+                        ExitCode.OfStatus(status), error.Error, error.Message);
             }
         }
         catch (JsonException)

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Host.Api;
-using Gossip.Host.Dashboard;
+using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Client;
 

@@ -2,7 +2,7 @@ using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 

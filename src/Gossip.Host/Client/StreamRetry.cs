@@ -1,4 +1,5 @@
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 

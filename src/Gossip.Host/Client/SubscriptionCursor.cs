@@ -1,5 +1,5 @@
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
 

@@ -1,5 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using System.Text;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Commands;
 
@@ -45,7 +49,7 @@ internal static class GossipCommand
         {
             if (parsed.CommandResult.Command is RootCommand)
             {
-                terminal.Print(CommandHelp.Overview());
+                terminal.Print(Overview());
                 return ExitCode.Done;
             }
 
@@ -138,4 +142,28 @@ internal static class GossipCommand
 
     private static string Path(Command command) =>
         command is RootCommand ? "" : $"{Path((Command)command.Parents.First())}{command.Name} ";
+
+    /// <summary>The help of <c>gossip</c> itself, which fits on one screen.</summary>
+    private static string Overview()
+    {
+        var text = new StringBuilder($"{Summary}\n\nUsage: gossip COMMAND [options]\n");
+        foreach (var (title, commands) in CreateGroups())
+        {
+            text.Append($"\n{title}:\n");
+            foreach (var command in commands)
+            {
+                text.Append($"  {command.Name,-14}{CommandHelp.SummaryOf(command)}\n");
+            }
+        }
+
+        return text.Append($"""
+
+            Options:
+              --json        {CommandRun.Json.Description}
+              --version     Print the version.
+              -h, --help    Show help, also for a command: gossip publish --help
+
+            {ExitCode.Explanation}
+            """).ToString();
+    }
 }

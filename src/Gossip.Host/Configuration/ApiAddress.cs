@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Net;
+using Gossip.AspNetCore.Api;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Configuration;
 
 /// <summary>Parses the address that the API listens on, and recognises loopback.</summary>
 internal static class ApiAddress
@@ -19,7 +20,7 @@ internal static class ApiAddress
         }
 
         var host = text[..colon];
-        if (Loopback(host) is { } own)
+        if (RequestOrigin.Loopback(host) is { } own)
         {
             return new(own, port);
         }
@@ -35,10 +36,4 @@ internal static class ApiAddress
     }
 
     public static bool IsLoopback(IPEndPoint address) => IPAddress.IsLoopback(address.Address);
-
-    /// <summary>Loopback address that a host name stands for; null when it is another.</summary>
-    public static IPAddress? Loopback(string host) =>
-        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback
-        : IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address) ? address
-        : null;
 }

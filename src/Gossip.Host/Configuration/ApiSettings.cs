@@ -1,4 +1,4 @@
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Configuration;
 
 /// <summary>
 /// Settings of the HTTP API: access, and limits on what callers take of the node. Every default

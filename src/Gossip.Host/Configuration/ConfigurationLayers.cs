@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Text.Json.Nodes;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration.Hocon;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Configuration;
 

@@ -1,5 +1,5 @@
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration.Hocon;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Configuration;
 

@@ -1,7 +1,5 @@
 using System.Text.RegularExpressions;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration.Hocon;
-using Gossip.Host.Node;
 
 namespace Gossip.Host.Configuration;
 
@@ -16,8 +14,8 @@ internal static partial class EnvironmentAndFlags
     // Variables that configure commands, and secrets, which are not settings.
     private static readonly string[] NotSettings =
     [
-        ClientOptions.ApiVariable, ClientOptions.TokenVariable, ClientOptions.TokenFileVariable,
-        ClientOptions.AuthorityVariable, NodeKey.PassphraseVariable,
+        EnvironmentNames.Api, EnvironmentNames.Token, EnvironmentNames.TokenFile,
+        EnvironmentNames.Authority, EnvironmentNames.Passphrase,
     ];
 
     public static HoconNode.Object OfFlags(IEnumerable<Flag> flags)

@@ -1,7 +1,6 @@
 using Gossip.Actors;
-using Gossip.Host.Configuration;
 
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Configuration;
 
 /// <summary>
 /// Role of a node, with its default settings. A seed is a member whose address is known, so that

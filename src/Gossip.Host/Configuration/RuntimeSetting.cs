@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration.Hocon;
 
 namespace Gossip.Host.Configuration;
@@ -14,7 +15,7 @@ internal static class RuntimeSetting
     public const string Variable = "GOSSIP_RUNTIME";
 
     /// <summary>The runtime of every node.</summary>
-    public const string Akka = "akka";
+    public const string Akka = ApiNames.Runtime;
 
     private const string Name = "runtime";
 

@@ -2,7 +2,6 @@ using System.Collections.Frozen;
 using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Node;
 using static Gossip.Host.Configuration.SettingTypes;
 
 namespace Gossip.Host.Configuration;

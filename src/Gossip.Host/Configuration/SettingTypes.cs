@@ -2,9 +2,8 @@ using System.Globalization;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration.Hocon;
-using Gossip.Host.Node;
 
 namespace Gossip.Host.Configuration;
 

@@ -1,9 +1,7 @@
 using System.Net;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
-using Gossip.Host.Node;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Configuration;
 

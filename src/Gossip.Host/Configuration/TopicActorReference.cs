@@ -1,6 +1,6 @@
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Host.Node;
+namespace Gossip.Host.Configuration;
 
 /// <summary>A topic actor in the settings: its topic, assembly, class and name.</summary>
 internal sealed record TopicActorReference(

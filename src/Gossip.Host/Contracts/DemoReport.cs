@@ -1,4 +1,4 @@
-namespace Gossip.Host.Demo;
+namespace Gossip.Host.Contracts;
 
 /// <summary>Result of a demo. Other programs read these fields: their names are fixed.</summary>
 internal sealed record DemoReport(

@@ -1,4 +1,6 @@
-namespace Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.Host.Contracts;
 
 /// <summary>Exit codes of all commands. Stable: scripts branch on them.</summary>
 internal static class ExitCode
@@ -32,4 +34,18 @@ internal static class ExitCode
     public const string Explanation =
         "Exit codes: 0 success, 1 the operation or check failed, 2 invalid usage or settings,\n"
         + "3 no node is reachable, 4 the node refused the request.";
+
+    /// <summary>
+    /// Exit code of a command that was answered with this status: 2 for an invalid request, 4 when
+    /// the node refused or failed.
+    /// </summary>
+    public static int OfStatus(int status) =>
+        status == StatusCodes.Status400BadRequest ? Usage : Refused;
+
+    /// <summary>Exit code of a node that could not start.</summary>
+    public static int AtStart(string code) =>
+        ErrorCodes.StatusOf(code) is StatusCodes.Status400BadRequest
+            or StatusCodes.Status409Conflict
+            ? Usage
+            : Failed;
 }

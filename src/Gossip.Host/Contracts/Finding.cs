@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Gossip.Host.Doctor;
+namespace Gossip.Host.Contracts;
 
 /// <summary>Result of one check, from good to bad.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<FindingLevel>))]

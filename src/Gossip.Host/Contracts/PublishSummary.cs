@@ -1,4 +1,4 @@
-namespace Gossip.Host.Client;
+namespace Gossip.Host.Contracts;
 
 /// <summary>Result of a publish command.</summary>
 internal sealed record PublishSummary(

@@ -1,4 +1,4 @@
-namespace Gossip.Host.Node;
+namespace Gossip.Host.Contracts;
 
 /// <summary>Output of a node with --json once it is ready.</summary>
 internal sealed record ReadyShape(

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Contracts;
 
 /// <summary>JSON output for a token; the token itself only when it is created.</summary>
 internal sealed record TokenShape(

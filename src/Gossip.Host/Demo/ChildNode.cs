@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
-using Gossip.Host.Node;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Demo;
 
@@ -114,7 +113,7 @@ internal sealed class ChildNode : IDisposable
         }
 
         if (line.StartsWith("{\"event\":\"ready\"", StringComparison.Ordinal)
-            && JsonSerializer.Deserialize(line, ApiJson.Shared.ReadyShape) is { } ready)
+            && JsonSerializer.Deserialize(line, CommandJson.Shared.ReadyShape) is { } ready)
         {
             _ready.TrySetResult(ready);
         }

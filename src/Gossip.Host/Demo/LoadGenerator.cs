@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Demo;
 

@@ -1,6 +1,7 @@
 using Gossip.Actors.Diagnostics;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Doctor;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Doctor;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Doctor;
 

@@ -1,7 +1,8 @@
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Doctor;
 
@@ -17,7 +18,7 @@ internal static class NodeCheck
     /// </summary>
     public static async Task<NodeClient?> ConnectAsync(string? directory, CancellationToken stop) =>
         await AddressAsync(directory, stop) is { } address
-            ? ClientOf(address, ClientOptions.TokenOfEnvironment())
+            ? ClientOf(address, ApiEndpoint.TokenOfEnvironment())
             : null;
 
     /// <summary>Null when no node runs there.</summary>
@@ -58,5 +59,5 @@ internal static class NodeCheck
     }
 
     private static NodeClient ClientOf(string address, string? token) => new(new ApiEndpoint(
-        address, token, Environment.GetEnvironmentVariable(ClientOptions.AuthorityVariable)));
+        address, token, Environment.GetEnvironmentVariable(EnvironmentNames.Authority)));
 }

@@ -3,6 +3,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Gossip.Actors.Wire;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Doctor;
 

@@ -1,5 +1,6 @@
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Doctor;
 
@@ -36,7 +37,7 @@ internal static class PeerClockCheck
             .Where(peer => Math.Abs(peer.ClockOffset!.Value) > OffsetMillisecondsMax)
             .Select(peer => new Finding(Name, FindingLevel.Warning,
                 $"The clock of {peer.Did} differs from this node's by "
-                + $"{PeersCommand.OffsetOf(peer)}. Entries still replicate, but one of the two "
+                + $"{ClockText.OffsetOf(peer)}. Entries still replicate, but one of the two "
                 + "writes wrong timestamps. Run a time service on both machines."))
             .DefaultIfEmpty(new(Name, FindingLevel.Ok,
                 $"All are within {OffsetMillisecondsMax / 1000} seconds of this node's clock."));

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Doctor;
 

@@ -1,7 +1,8 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Commands;
+using Gossip.Host.Configuration;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Node;
 
@@ -11,9 +12,6 @@ internal sealed record OpenedKey(Did Did, string? Warning);
 /// <summary>Finds, creates and re-encrypts the key in a data directory.</summary>
 internal static class NodeKey
 {
-    /// <summary>Variable with the passphrase, which no settings file or flag may hold.</summary>
-    public const string PassphraseVariable = "GOSSIP_KEY_PASSPHRASE";
-
     /// <summary>Reads the DID of the directory's key; null when there is no key.</summary>
     public static OpenedKey? Find(string directory, Passphrase? passphrase) =>
         File.Exists(Path.Combine(directory, KeyFile.Name))
@@ -36,7 +34,7 @@ internal static class NodeKey
         try
         {
             return file is not null ? Actors.Keys.Passphrase.FromFile(file)
-                : Environment.GetEnvironmentVariable(PassphraseVariable) is { Length: > 0 } text
+                : EnvironmentNames.Read(EnvironmentNames.Passphrase) is { } text
                     ? new(text)
                 : null;
         }

@@ -1,4 +1,4 @@
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 using Microsoft.Extensions.Logging.Console;
 
 namespace Gossip.Host.Node;

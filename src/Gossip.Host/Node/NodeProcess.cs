@@ -1,10 +1,11 @@
 using System.Net;
 using Akka.Cluster;
 using Gossip.Actors;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
-using Gossip.Host.Dashboard;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using Gossip.Host.Server;
 
 namespace Gossip.Host.Node;
 
@@ -132,7 +133,7 @@ internal static class NodeProcess
             if (e is GossipException refusal)
             {
                 throw new CommandException(
-                    ErrorCodes.ExitCodeAtStart(refusal.Code), refusal.Code, refusal.Message);
+                    ExitCode.AtStart(refusal.Code), refusal.Code, refusal.Message);
             }
 
             throw;
@@ -194,7 +195,7 @@ internal static class NodeProcess
         string[] actors = [.. settings.Actors.Select(actor => $"{actor.Topic}/{actor.Name}")];
         if (settings.IsJson)
         {
-            terminal.Print(ApiJson.Text(new ReadyShape(
+            terminal.Print(CommandJson.Text(new ReadyShape(
                 "ready", node.Did.ToString(), node.Address, api, data, node.StoreDescription,
                 settings.Options.Network, topics, actors)));
             return;

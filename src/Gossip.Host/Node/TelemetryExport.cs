@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
@@ -26,7 +26,7 @@ internal sealed class TelemetryExport : IDisposable
     {
         _lastMilliseconds = (int)(stopTimeout.TotalMilliseconds / 10);
         var resource = ResourceBuilder.CreateEmpty()
-            .AddService("gossip", serviceVersion: NodeRoutes.Version)
+            .AddService("gossip", serviceVersion: ApiNames.Version)
             .AddTelemetrySdk()
             .AddEnvironmentVariableDetector();
         _traces = Sdk.CreateTracerProviderBuilder()

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Reflection;
 using Gossip.Actors;
-using Gossip.Host.Commands;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Node;
 

@@ -1,4 +1,6 @@
-namespace Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+
+namespace Gossip.Host.Output;
 
 /// <summary>
 /// Error that ends a command: a code for scripts, and a message that says what to do.
@@ -12,10 +14,10 @@ internal class CommandException(
     public string Code => code;
 
     public static CommandException Usage(string message) =>
-        new(Commands.ExitCode.Usage, "usage", message);
+        new(Contracts.ExitCode.Usage, "usage", message);
 
     public static CommandException Failed(string code, string message) =>
-        new(Commands.ExitCode.Failed, code, message);
+        new(Contracts.ExitCode.Failed, code, message);
 
     /// <summary>Reads a file that a user named.</summary>
     /// <exception cref="CommandException">usage: it cannot be read.</exception>

@@ -1,4 +1,4 @@
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Output;
 
 /// <summary>Makes control characters visible, so that text cannot control a terminal.</summary>
 internal static class ControlCharacters

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Output;
 
 /// <summary>
 /// Writes lines to a pipe and tells how many bytes its reader has taken. It does not use the

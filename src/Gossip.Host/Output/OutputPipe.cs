@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Output;
 
 /// <summary>
 /// Detects that the reader of standard output has gone (<c>gossip tail news | head -1</c>). .NET

@@ -1,4 +1,4 @@
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Output;
 
 /// <summary>Shows on standard error how far it is.</summary>
 internal sealed class Progress(Terminal terminal, TimeProvider time) : IProgress<string>

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Output;
 
 /// <summary>Standard input, output and error of this process, by their numbers.</summary>
 internal static class StandardStream

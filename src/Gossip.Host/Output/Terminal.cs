@@ -1,7 +1,7 @@
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Commands;
+namespace Gossip.Host.Output;
 
 /// <summary>
 /// Writes results to standard output, and progress and errors to standard error. A result that

@@ -2,14 +2,14 @@ using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
-using Gossip.Host.Dashboard;
+using Gossip.Host.Output;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// The node's HTTP API, for programs that publish, read, stream or administer. On loopback it may

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Gossip.Adversary.Attacks;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Adversary.Sieges;
 

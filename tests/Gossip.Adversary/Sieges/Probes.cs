@@ -1,6 +1,6 @@
 using Gossip.Actors.Transport;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 using Gossip.Tests.Hostile;
 
 namespace Gossip.Adversary.Sieges;

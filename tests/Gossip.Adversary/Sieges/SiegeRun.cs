@@ -1,5 +1,5 @@
 using Gossip.Adversary.Attacks;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Adversary.Sieges;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
 namespace Gossip.Adversary.Sieges;
 

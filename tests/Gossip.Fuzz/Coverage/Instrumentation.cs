@@ -8,7 +8,8 @@ namespace Gossip.Fuzz.Coverage;
 internal static class Instrumentation
 {
     /// <summary>The assemblies whose decoders are fuzzed.</summary>
-    public static readonly string[] Assemblies = ["Gossip.Actors.dll", "gossip.dll"];
+    public static readonly string[] Assemblies =
+        ["Gossip.Actors.dll", "Gossip.AspNetCore.dll", "gossip.dll"];
 
     /// <summary>Writes a copy of the assembly in which every block says that it begins.</summary>
     /// <returns>How many blocks it has.</returns>

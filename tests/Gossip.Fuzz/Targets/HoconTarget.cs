@@ -1,8 +1,8 @@
 using System.Text;
-using Gossip.Host.Configuration;
-using Gossip.Host.Configuration.Hocon;
 using Gossip.Fuzz.Inputs;
 using Gossip.Fuzz.Loops;
+using Gossip.Host.Configuration;
+using Gossip.Host.Configuration.Hocon;
 
 namespace Gossip.Fuzz.Targets;
 

@@ -2,9 +2,10 @@ using System.Collections.Immutable;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Fuzz.Inputs;
 using Gossip.Fuzz.Loops;
-using Gossip.Host.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.WebUtilities;
@@ -23,7 +24,7 @@ internal sealed class PublishBodyTarget : Target
         "{\"data\":\"x\"}", "{\"base64\":\"AAEC\"}", "\"headers\"",
         ",\"headers\":{\"a\":\"b\"}", "data",
         "base64", "{", "}", "[", "]", ":", ",", "\"", "\\", "\\ud800", "\\u0000", "\n", "\r\n", "=",
-        PublishBody.BatchType, "text/plain", "; charset=utf-8");
+        ApiNames.BatchType, "text/plain", "; charset=utf-8");
 
     public override string Name => "http-publish";
 
@@ -34,8 +35,8 @@ internal sealed class PublishBodyTarget : Target
         string[] bodies =
         [
             "\n", "text/plain\nhello", "application/json\n{\"a\":1}",
-            $"{PublishBody.BatchType}\n{{\"data\":\"one\"}}\n\n{{\"base64\":\"AAEC\"}}\n",
-            $"{PublishBody.BatchType}; a=b\n{{\"data\":\"ä\",\"headers\":{{\"k\":\"v\"}}}}",
+            $"{ApiNames.BatchType}\n{{\"data\":\"one\"}}\n\n{{\"base64\":\"AAEC\"}}\n",
+            $"{ApiNames.BatchType}; a=b\n{{\"data\":\"ä\",\"headers\":{{\"k\":\"v\"}}}}",
         ];
         return bodies.Select(Encoding.UTF8.GetBytes);
     }

@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Gossip.Fuzz.Inputs;
 using Gossip.Fuzz.Loops;
-using Gossip.Host.Api;
+using Gossip.Host.Configuration;
 
 namespace Gossip.Fuzz.Targets;
 

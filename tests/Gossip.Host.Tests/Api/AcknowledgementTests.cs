@@ -1,7 +1,9 @@
 using System.Net.ServerSentEvents;
 using System.Text;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Configuration;
+using Gossip.Host.Server;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;

@@ -1,4 +1,4 @@
-using Gossip.Host.Api;
+using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Tests.Api;
 

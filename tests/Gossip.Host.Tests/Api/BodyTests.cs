@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Actors;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -19,7 +20,7 @@ public sealed class BodyTests
         {
             var request = Request("");
             request.HttpContext.Features.Set<IHttpMaxRequestBodySizeFeature>(new Largest());
-            request.ContentType = PublishBody.BatchType;
+            request.ContentType = ApiNames.BatchType;
             request.ContentLength = request.HttpContext.Features
                 .GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize;
             var before = GC.GetAllocatedBytesForCurrentThread();

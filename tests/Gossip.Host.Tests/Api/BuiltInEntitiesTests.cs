@@ -1,7 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Api;

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Server;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Api;

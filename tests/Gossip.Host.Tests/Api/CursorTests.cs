@@ -1,4 +1,4 @@
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Tests.Api;
 

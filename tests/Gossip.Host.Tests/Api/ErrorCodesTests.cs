@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;
@@ -99,7 +99,7 @@ public sealed partial class ErrorCodesTests
     [InlineData("key-exposed", ExitCode.Failed)]
     [InlineData("store-newer", ExitCode.Failed)]
     public void A_node_that_cannot_start_says_whether_its_settings_or_its_world_is_wrong(
-        string code, int exitCode) => Assert.Equal(exitCode, ErrorCodes.ExitCodeAtStart(code));
+        string code, int exitCode) => Assert.Equal(exitCode, ExitCode.AtStart(code));
 
     /// <summary>A code that is new in the library must be given a meaning here.</summary>
     [Fact]

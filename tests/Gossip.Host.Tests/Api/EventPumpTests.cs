@@ -1,7 +1,8 @@
 using System.Net.ServerSentEvents;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

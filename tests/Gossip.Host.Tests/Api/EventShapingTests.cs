@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;

@@ -1,5 +1,5 @@
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.Host.Server;
 
 namespace Gossip.Host.Tests.Api;
 

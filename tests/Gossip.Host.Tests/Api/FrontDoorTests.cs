@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Configuration;
+using Gossip.Host.Server;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;

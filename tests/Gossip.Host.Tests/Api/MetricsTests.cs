@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
 using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,8 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
+using Gossip.Host.Server;
 
 namespace Gossip.Host.Tests.Api;
 
@@ -120,9 +121,9 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
     [InlineData("GET", "/topics/news/entries?limit=99999999999", 400, "limit-invalid", 0, "")]
     [InlineData("POST", "/topics/news/entries", 413, "payload-too-large", 300_000, "text/plain")]
     [InlineData("POST", "/topics/news/entries", 413, "body-too-large", 7_000_000,
-        PublishBody.BatchType)]
+        ApiNames.BatchType)]
     [InlineData("POST", "/topics/news/entries", 413, "payloads-too-many", -2_000_000,
-        PublishBody.BatchType)]
+        ApiNames.BatchType)]
     [InlineData("POST", "/sync", 413, "body-too-large", 70_000, "application/json")]
     [InlineData("PUT", "/topics/news/subscriptions/s", 413, "body-too-large", 70_000, "text/x")]
     [InlineData("GET", "/status", 431, "", -1, "")]
@@ -312,7 +313,7 @@ public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
             "{entry}", new string('0', 64), StringComparison.Ordinal));
         request.Content = body is null
             ? null
-            : new StringContent(body, null, PublishBody.BatchType);
+            : new StringContent(body, null, ApiNames.BatchType);
         var client = node.Rig.Client(token is null ? null : node.Tokens[token]);
         using var answer = await client.SendAsync(request);
         Assert.Equal((status, code), await ApiRig.ReadAsync(answer));

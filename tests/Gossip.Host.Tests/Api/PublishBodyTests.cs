@@ -1,6 +1,7 @@
 using System.Text;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.ServerSentEvents;
 using System.Net.Sockets;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Tests;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Tests.Compatibility;
 using Gossip.Tests;
 
@@ -21,9 +21,7 @@ public sealed partial class ReferencePageTests
     [Fact]
     public void Every_other_listed_code_is_one_of_the_HTTP_API()
     {
-        var host = string.Concat(SourceTree.CSharp
-            .Where(file => file.StartsWith("src/Gossip.Host/", StringComparison.Ordinal))
-            .Select(SourceTree.Read));
+        var host = string.Concat(HostSources.All.Select(SourceTree.Read));
         var listed = Code().Matches(SourceTree.Read("docs/error-codes.md"))
             .Select(match => match.Groups[1].Value).Except(ErrorCodes.Statuses.Keys).ToList();
         Assert.NotEmpty(listed);

@@ -1,5 +1,6 @@
 using System.Net;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Server;
 using Microsoft.AspNetCore.Http;
 
 namespace Gossip.Host.Tests.Api;

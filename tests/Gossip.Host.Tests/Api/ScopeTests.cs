@@ -1,4 +1,6 @@
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Routing.Patterns;

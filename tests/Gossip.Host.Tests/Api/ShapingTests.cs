@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;

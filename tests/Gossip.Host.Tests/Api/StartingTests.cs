@@ -1,5 +1,5 @@
 using Gossip.Actors;
-using Gossip.Host.Api;
+using Gossip.Host.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;

@@ -1,6 +1,7 @@
 using System.Net.ServerSentEvents;
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Tests.Api;
 

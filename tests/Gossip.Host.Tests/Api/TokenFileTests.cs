@@ -1,5 +1,6 @@
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
+using Gossip.Host.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;

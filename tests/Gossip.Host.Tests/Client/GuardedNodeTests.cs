@@ -1,6 +1,7 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Storage;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 
 namespace Gossip.Host.Tests.Client;

@@ -1,4 +1,5 @@
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Tests.Commands;
 

@@ -1,7 +1,7 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 using Gossip.Host.Doctor;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;

@@ -1,5 +1,7 @@
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Host.Node;
+using Gossip.Host.Output;
 using Gossip.Host.Tests.Api;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 

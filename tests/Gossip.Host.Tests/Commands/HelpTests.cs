@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;

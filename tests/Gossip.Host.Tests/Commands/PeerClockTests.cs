@@ -1,7 +1,7 @@
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Doctor;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Tests.Commands;
 
@@ -20,7 +20,7 @@ public sealed class PeerClockTests
         var peer = PeerShape.Of(
             new PeerView("did:key:z1", "b:1", "connected", 1, 1, 1, null) { ClockOffset = offset });
 
-        Assert.Equal(shown, PeersCommand.OffsetOf(peer));
+        Assert.Equal(shown, ClockText.OffsetOf(peer));
         Assert.Equal(
             level,
             PeerClockCheck.Judge([peer]).Select(f => ApiJson.NameOf(f.Level)).SingleOrDefault());

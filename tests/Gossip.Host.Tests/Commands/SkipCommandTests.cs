@@ -1,6 +1,6 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 using Gossip.Tests.Hostile;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Gossip.Actors;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Commands;

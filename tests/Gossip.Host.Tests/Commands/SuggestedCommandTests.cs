@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Keys;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Commands;
-using Gossip.Host.Dashboard;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 

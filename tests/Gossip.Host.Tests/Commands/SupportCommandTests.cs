@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 
 namespace Gossip.Host.Tests.Commands;

@@ -1,5 +1,6 @@
 using System.Net;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 
 namespace Gossip.Host.Tests.Commands;

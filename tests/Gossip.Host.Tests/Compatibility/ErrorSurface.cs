@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Tests.Compatibility;
 
@@ -12,7 +13,7 @@ internal static partial class ErrorSurface
     [
         .. ErrorCodes.Statuses.Select(code => $"{code.Key}: HTTP status {code.Value}"),
         .. ErrorCodes.Statuses.Keys,
-        .. HostSources.Find(Code()),
+        .. HostSources.Find(Code(), HostSources.All),
         Terminal.Unwritable,
         .. typeof(ExitCode).GetFields().Where(field => field.FieldType == typeof(int))
             .Select(field => $"exit code {field.GetValue(null)}: {field.Name}"),

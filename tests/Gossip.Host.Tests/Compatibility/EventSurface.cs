@@ -8,10 +8,13 @@ namespace Gossip.Host.Tests.Compatibility;
 /// </summary>
 internal static partial class EventSurface
 {
+    private static IEnumerable<string> Sources =>
+        HostSources.Api.Where(file => !file.Contains("/Dashboard/", StringComparison.Ordinal));
+
     public static IEnumerable<string> List() =>
     [
-        .. HostSources.Find(NodeEventName(), "Api/").Select(name => $"node event {name}"),
-        .. HostSources.Find(StreamEventName(), "Api/").Select(name => $"stream event {name}"),
+        .. HostSources.Find(NodeEventName(), Sources).Select(name => $"node event {name}"),
+        .. HostSources.Find(StreamEventName(), Sources).Select(name => $"stream event {name}"),
     ];
 
     [GeneratedRegex("""\b(?:new|Shape)\(\s*"(?<name>[a-z-]+)",\s*time\b""")]

@@ -9,11 +9,19 @@ namespace Gossip.Host.Tests.Compatibility;
 /// </summary>
 internal static class HostSources
 {
-    /// <summary>Returns what the pattern's group <c>name</c> captures below a folder.</summary>
-    public static IEnumerable<string> Find(Regex pattern, string folder = "") =>
-        from file in SourceTree.CSharp
-        where file.StartsWith($"src/Gossip.Host/{folder}", StringComparison.Ordinal)
+    /// <summary>The files of the package that serves the HTTP API.</summary>
+    public static IEnumerable<string> Api => Below("src/Gossip.AspNetCore/");
+
+    /// <summary>The files of the command and of the HTTP API.</summary>
+    public static IEnumerable<string> All => Api.Concat(Below("src/Gossip.Host/"));
+
+    /// <summary>Returns what the pattern's group <c>name</c> captures in these files.</summary>
+    public static IEnumerable<string> Find(Regex pattern, IEnumerable<string> files) =>
+        from file in files
         from match in pattern.Matches(SourceTree.Read(file))
         from capture in match.Groups["name"].Captures
         select capture.Value;
+
+    private static IEnumerable<string> Below(string folder) =>
+        SourceTree.CSharp.Where(file => file.StartsWith(folder, StringComparison.Ordinal));
 }

@@ -2,8 +2,8 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using Gossip.Host.Api;
-using Gossip.Host.Dashboard;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Tests.Compatibility;
 
@@ -14,7 +14,8 @@ namespace Gossip.Host.Tests.Compatibility;
 internal static class JsonTypeSurface
 {
     public static IEnumerable<string> List() =>
-        from context in typeof(ApiJson).Assembly.GetTypes()
+        from assembly in new[] { typeof(ApiJson).Assembly, typeof(CommandJson).Assembly }
+        from context in assembly.GetTypes()
         where context.IsSubclassOf(typeof(JsonSerializerContext))
             && context != typeof(DashboardJson)
         from attribute in context.GetCustomAttributesData()

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.Host.Server;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Compatibility;

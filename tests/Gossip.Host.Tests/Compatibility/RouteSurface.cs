@@ -1,4 +1,4 @@
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
 using Gossip.Host.Tests.Api;
 using Microsoft.AspNetCore.Routing;
 

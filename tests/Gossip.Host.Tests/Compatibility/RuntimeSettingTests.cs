@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 
 namespace Gossip.Host.Tests.Compatibility;

@@ -57,12 +57,16 @@ internal static class SettingSurface
         }
     }
 
-    /// <summary>Variables that are not settings have constants named <c>…Variable</c>.</summary>
+    /// <summary>
+    /// Variables that are not settings are constants of <see cref="EnvironmentNames"/>, or
+    /// constants named <c>…Variable</c>.
+    /// </summary>
     private static IEnumerable<string> OtherVariables() =>
         from type in typeof(Schema).Assembly.GetTypes()
         from field in type.GetFields(
             BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
-        where field.IsLiteral && field.Name.EndsWith("Variable", StringComparison.Ordinal)
+        where field.IsLiteral && (type == typeof(EnvironmentNames)
+            || field.Name.EndsWith("Variable", StringComparison.Ordinal))
         select $"variable {field.GetRawConstantValue()}";
 
     private static IEnumerable<string> Presets() =>

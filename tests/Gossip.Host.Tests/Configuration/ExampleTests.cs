@@ -1,5 +1,5 @@
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 using Gossip.Host.Demo;
 using Gossip.Tests;
 using Gossip.Tests.Protocol;

@@ -1,7 +1,8 @@
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Configuration;

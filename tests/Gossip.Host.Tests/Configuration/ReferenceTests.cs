@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Tests;

@@ -1,4 +1,4 @@
-using Gossip.Host.Api;
+using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;

@@ -1,7 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
-using Gossip.Host.Api;
+using Gossip.Host.Server;
 using Gossip.Samples.Actors;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;

@@ -7,7 +7,7 @@ namespace Gossip.Host.Tests.Dashboard;
 /// <summary>The dashboard's files, without a browser.</summary>
 public sealed partial class PageTests : IDisposable
 {
-    private const string Folder = "src/Gossip.Host/Dashboard/Page/";
+    private const string Folder = "src/Gossip.AspNetCore/Api/Dashboard/Page/";
 
     private readonly string _tokens = Directory.CreateTempSubdirectory("gossip-page-").FullName;
 

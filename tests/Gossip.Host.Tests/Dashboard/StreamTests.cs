@@ -1,8 +1,9 @@
 using System.Net.ServerSentEvents;
 using System.Text.Json;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
-using Gossip.Host.Dashboard;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 

@@ -1,7 +1,9 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;
@@ -75,7 +77,7 @@ public sealed class ActorTests : IDisposable
 
         Assert.Equal(
             $"news/sum goes on without {expected}",
-            ActorCommand.DescribeSkip(Host.Api.ActorRoutes.Shape(status)));
+            ActorCommand.DescribeSkip(ResponseMapper.Shape(status)));
     }
 
     [Fact]

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;

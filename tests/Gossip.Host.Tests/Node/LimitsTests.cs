@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;

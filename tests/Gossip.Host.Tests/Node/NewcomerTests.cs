@@ -4,7 +4,7 @@ using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Storage;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 using Microsoft.Extensions.Logging;
 

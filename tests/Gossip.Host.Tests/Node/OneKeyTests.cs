@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Gossip.Actors.Storage;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Xunit.Abstractions;

@@ -4,9 +4,10 @@ using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
+using Gossip.Host.Server;
 using Gossip.Host.Tests.Upgrade;
 
 namespace Gossip.Host.Tests.Node;

@@ -1,8 +1,8 @@
-using System.Net.Sockets;
 using System.Net.ServerSentEvents;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;

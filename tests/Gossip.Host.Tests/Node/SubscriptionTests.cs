@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

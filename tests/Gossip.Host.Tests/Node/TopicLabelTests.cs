@@ -2,8 +2,8 @@ using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Upgrade;
 
@@ -93,7 +93,7 @@ public sealed class TopicLabelTests
         var (code, output, error) = await RunAsync(rig, "tail", "news", "--no-follow");
 
         Assert.Contains(
-            owned.Name.Value, Assert.Single(response.Headers.GetValues(TopicWarning.Header)),
+            owned.Name.Value, Assert.Single(response.Headers.GetValues(ApiNames.WarningHeader)),
             StringComparison.Ordinal);
         Assert.Equal((ExitCode.Done, "x\n"), (code, output));
         Assert.Equal(

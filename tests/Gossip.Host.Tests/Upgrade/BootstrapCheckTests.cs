@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Host.Contracts;
 using Gossip.Host.Doctor;
 using Gossip.Tests.Nodes;
 

@@ -1,4 +1,4 @@
-using Gossip.Host.Doctor;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Tests.Upgrade;
 

@@ -1,6 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Gossip.Host.Commands;
+using Gossip.Host.Contracts;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;

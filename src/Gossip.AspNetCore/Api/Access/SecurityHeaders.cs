@@ -1,4 +1,4 @@
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Adds headers that keep browsers from running, framing or caching an answer.</summary>
 internal static class SecurityHeaders

@@ -1,4 +1,4 @@
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Parses the origin of a web page: its scheme, host and port.</summary>
 internal static class WebOrigin

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Gives every open dashboard the views of one node: one look for all of them, about once a second,

@@ -1,4 +1,4 @@
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Sends the dashboard's page: static files inside the assembly, the same for everybody. They tell

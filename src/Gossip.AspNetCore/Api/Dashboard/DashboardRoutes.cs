@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Gossip.Actors;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Routes for the dashboard: its page, and a stream of what changes on it. The page's buttons use
@@ -34,7 +34,7 @@ internal sealed class DashboardRoutes(
         DashboardView? seen = null;
         await foreach (var view in _feed.ReadAsync(stop))
         {
-            var scopes = ApiAuthorization.ScopesOf(context);
+            var scopes = Caller.ScopesOf(context);
             if (!scopes.Admit(Scope.Read))
             {
                 yield break;

@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// What the dashboard shows at one moment: JSON values by key, as <c>topics/news</c>. A browser is

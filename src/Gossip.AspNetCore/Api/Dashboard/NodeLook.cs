@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Looks at a node and puts all that the dashboard shows into one view.</summary>
 internal sealed class NodeLook(
@@ -30,7 +30,7 @@ internal sealed class NodeLook(
 
         foreach (var actor in node.Actors())
         {
-            view.Set($"actors/{actor.Topic}/{actor.Name}", ActorRoutes.Shape(actor));
+            view.Set($"actors/{actor.Topic}/{actor.Name}", ResponseMapper.Shape(actor));
         }
 
         foreach (var limit in node.Limits().Where(limit => limit.Use is not null))

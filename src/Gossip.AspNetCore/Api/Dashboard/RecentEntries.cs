@@ -4,8 +4,9 @@ using System.Text.Unicode;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// The entries that this node delivered last, of all topics. A busy node delivers more than anybody

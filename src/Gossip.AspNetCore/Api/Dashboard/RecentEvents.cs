@@ -1,7 +1,7 @@
 using Gossip.Actors.Protocol;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Dashboard;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// The node's last events, and its last round with each peer. Entries are not among them: they are

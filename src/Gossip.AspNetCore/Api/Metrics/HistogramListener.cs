@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Sums up what the histograms of one scope record from now on, for Prometheus: an instrument keeps

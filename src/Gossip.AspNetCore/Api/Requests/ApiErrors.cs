@@ -1,7 +1,8 @@
 using Gossip.Actors;
 using Gossip.Actors.Storage;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Answers every failure in one form: an HTTP status, a stable code and a message.

@@ -1,6 +1,7 @@
+using Gossip.AspNetCore.Contracts;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Limits and checks at which the API refuses a request or a connection.</summary>
 internal enum ApiLimit

@@ -1,4 +1,6 @@
-namespace Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Writes the answers of routes as JSON.</summary>
 internal static class JsonAnswer

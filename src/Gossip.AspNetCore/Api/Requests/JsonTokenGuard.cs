@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Finds words and names in JSON that no parser accepts. Parsers repeat all the text after such a

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Reads the payloads of a publish request. With <c>application/x-ndjson</c> each line is one:
@@ -11,8 +12,6 @@ namespace Gossip.Host.Api;
 /// </summary>
 internal static class PublishBody
 {
-    public const string BatchType = "application/x-ndjson";
-
     public static async Task<ImmutableArray<Payload>> ReadAsync(
         HttpRequest request, GossipOptions options, CancellationToken stop)
     {
@@ -33,7 +32,7 @@ internal static class PublishBody
 
     private static bool IsBatch(ReadOnlySpan<char> type) =>
         (type.IndexOf(';') is >= 0 and var end ? type[..end] : type).Trim()
-        .Equals(BatchType, StringComparison.OrdinalIgnoreCase);
+        .Equals(ApiNames.BatchType, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Parses a batch in place: the payloads keep and overwrite these bytes.</summary>
     internal static ImmutableArray<Payload> ParseLines(Memory<byte> bytes)

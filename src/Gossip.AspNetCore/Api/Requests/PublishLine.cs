@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Parses the payload in one line of a batch, in place: decoding escapes or base64 never makes a

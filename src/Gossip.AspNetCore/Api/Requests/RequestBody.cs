@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gossip.AspNetCore.Contracts;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Reads the body of a request. The buffer grows with what has arrived, never with the length that
@@ -38,7 +39,7 @@ internal static class RequestBody
                 request.BodyReader.AdvanceTo(body.End);
                 if (bytes is not null)
                 {
-                    request.HttpContext.Features.Get<Connections.Open>()?.Trust();
+                    request.HttpContext.Features.Get<IEvictableConnection>()?.Trust();
                 }
 
                 return bytes;

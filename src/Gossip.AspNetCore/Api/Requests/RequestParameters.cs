@@ -1,9 +1,10 @@
 using System.Globalization;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Contracts;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Reads parameters from the path and the query of a request.</summary>
 internal static class RequestParameters

@@ -1,4 +1,6 @@
-namespace Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Declares the query parameters and the body that a route reads. Any others are refused: they are

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Gossip.Actors;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Writes items as server-sent events until the reader disconnects, and a comment when there are

@@ -1,7 +1,8 @@
 using Gossip.Actors;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes for this node's topic actors: list them, and resume a parked one.</summary>
 internal sealed class ActorRoutes(GossipNode node)
@@ -20,7 +21,7 @@ internal sealed class ActorRoutes(GossipNode node)
         var actors = new List<ActorShape>();
         foreach (var actor in node.Actors())
         {
-            actors.Add(Shape(actor) with
+            actors.Add(ResponseMapper.Shape(actor) with
             {
                 Lag = await node.CountAsync(actor.Topic, actor.Position, context.RequestAborted),
             });
@@ -40,15 +41,6 @@ internal sealed class ActorRoutes(GossipNode node)
         var skip = RequestParameters.Flag(context, "skip");
         var before = node.Actors().FirstOrDefault(a => a.Topic == topic && a.Name == name);
         await node.ResumeActorAsync(topic, name, skip, context.RequestAborted);
-        return Shape(before!);
+        return ResponseMapper.Shape(before!);
     }
-
-    internal static ActorShape Shape(TopicActorStatus actor) => new(
-        actor.Topic.Value, actor.Name, ApiJson.NameOf(actor.State), actor.Position, actor.Lag,
-        actor.Failures, actor.ParkedAt, actor.LastError, [.. actor.Skipped])
-    {
-        ParkedAtIndex = actor.ParkedAtIndex,
-        MessagesToSkip = actor.MessagesToSkip,
-        SkippedMessages = [.. actor.SkippedMessages],
-    };
 }

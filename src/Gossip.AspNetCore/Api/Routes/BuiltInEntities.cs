@@ -3,7 +3,7 @@ using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Runs the classes of <c>gossip kv</c> in a topic from the first request on.</summary>
 internal sealed class BuiltInEntities(GossipNode node)

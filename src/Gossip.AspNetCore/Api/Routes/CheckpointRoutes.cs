@@ -1,9 +1,10 @@
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes that list the checkpoints of entities, and accept withdrawn ones.</summary>
 internal sealed class CheckpointRoutes(GossipNode node)

@@ -4,9 +4,10 @@ using System.Text.Json.Nodes;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Routes for values, counters and sets under keys, and for how any entity came to its state.

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Gossip.Actors;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Streams the node's events from now on as server-sent events. Events that a slow reader misses

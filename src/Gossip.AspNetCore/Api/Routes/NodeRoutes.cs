@@ -1,22 +1,21 @@
 using System.Runtime.InteropServices;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes for the node: status, limits, metrics, health, sync and key rotation.</summary>
 internal sealed class NodeRoutes(
     GossipNode node, GossipOptions options, ApiRefusals refusals, HistogramListener histograms,
     Func<bool> isStopping)
 {
-    public static string Version { get; } =
-        typeof(NodeRoutes).Assembly.GetName().Version!.ToString(3);
-
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/status", Json(_ => Task.FromResult(
-            ResponseMapper.Shape(node.Status(), options, refusals)))).Needs(Scope.Read);
+            ResponseMapper.Shape(node.Status(), options, refusals.Counters))))
+            .Needs(Scope.Read);
         routes.MapGet("/status/actors", Json(_ => Task.FromResult(
             new ActorTreeShape([.. node.ActorTree()])))).Needs(Scope.Read);
         routes.MapGet("/limits", Json(_ => Task.FromResult(
@@ -30,7 +29,8 @@ internal sealed class NodeRoutes(
         routes.MapGet("/healthz", AnswerLive).Needs(Scope.Open);
         routes.MapGet("/readyz", ReadyAsync).Needs(Scope.Open);
         routes.MapGet("/version", Json(_ => Task.FromResult(new VersionShape(
-            Version, ProtocolLimits.ProtocolVersion, RuntimeInformation.FrameworkDescription))))
+            ApiNames.Version, ProtocolLimits.ProtocolVersion,
+            RuntimeInformation.FrameworkDescription))))
             .Needs(Scope.Read);
     }
 
@@ -72,7 +72,7 @@ internal sealed class NodeRoutes(
             : node.EntityFault is { } fault ? (StatusCodes.Status200OK, "degraded", new[] { fault })
             : (StatusCodes.Status200OK, "ready", reasons);
         await WriteAsync(
-            context, code, new HealthShape(state, ApiAuthorization.IsKnown(context) ? why : []));
+            context, code, new HealthShape(state, Caller.IsKnown(context) ? why : []));
     }
 
     /// <summary>Compares with one peer, or with all when none is given.</summary>

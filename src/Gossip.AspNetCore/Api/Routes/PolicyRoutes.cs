@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes for topics with an owner: create, invite, revoke, appoint and show.</summary>
 internal sealed class PolicyRoutes(GossipNode node)
@@ -57,24 +58,6 @@ internal sealed class PolicyRoutes(GossipNode node)
             })).ReadsBody().Needs(Scope.Admin);
     }
 
-    /// <summary>Maps a topic's policy to its shape; null for a public topic.</summary>
-    public static PolicyShape? Shape(TopicStatus topic) => topic.Policy is not { } policy
-        ? null
-        : new(
-            topic.Name.Value,
-            new TopicRef(topic.Id, topic.Name).ToString(),
-            policy.Owner?.ToString(),
-            policy.Terms is { } terms ? ApiJson.NameOf(terms.Kind) : null,
-            policy.Terms?.MinTrust ?? 0,
-            policy.Terms?.Keep.TotalSeconds ?? 0,
-            policy.Terms?.KeepBytes ?? 0,
-            policy.Terms is { Scope: var scope } ? ApiJson.NameOf(scope) : null,
-            policy.MayWrite,
-            policy.MayGovern,
-            policy.Problem,
-            [.. policy.Members.Select(m => new MemberShape(
-                m.Did.ToString(), m.Right, m.EntriesMax, m.Address, m.IsUnconfirmed))]);
-
     private async Task<CreatedShape> CreateAsync(HttpContext context)
     {
         var asked = await ReadAsync(
@@ -109,7 +92,8 @@ internal sealed class PolicyRoutes(GossipNode node)
     private async Task<PolicyShape> ShowAsync(HttpContext context)
     {
         var name = RequestParameters.Topic(context);
-        return Shape(await TopicRoutes.TopicAsync(node, name, context.RequestAborted))
+        var topic = await TopicRoutes.TopicAsync(node, name, context.RequestAborted);
+        return ResponseMapper.PolicyOf(topic)
             ?? throw new ApiException(
                 StatusCodes.Status409Conflict, "topic-public",
                 $"'{name}' is public: anyone may read and write it, and nobody owns it.");

@@ -3,8 +3,9 @@ using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Streams a topic as server-sent events: every payload after a cursor, then new ones, each once,
@@ -47,8 +48,8 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
     private async Task StreamAsync(
         HttpContext context, TopicName topic, string name, Cursor? after)
     {
-        ApiAuthorization.CheckConsumer(context);
-        HostHeaderFilter.RefuseEmbedded(context.Request);
+        Caller.CheckConsumer(context);
+        RequestOrigin.RefuseEmbedded(context.Request);
         var reader = (string?)context.Request.Query["reader"]
             ?? $"{context.Connection.RemoteIpAddress}:{context.Connection.RemotePort}";
         var subscription = await node.SubscribeAsync(topic, name, reader, context.RequestAborted);

@@ -1,8 +1,9 @@
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes for named subscriptions: list, acknowledge, move and remove them.</summary>
 internal sealed class SubscriptionRoutes(GossipNode node)
@@ -33,7 +34,7 @@ internal sealed class SubscriptionRoutes(GossipNode node)
     private async Task<SubscriptionShape> PutAsync(HttpContext context)
     {
         var (topic, stop) = (RequestParameters.Topic(context), context.RequestAborted);
-        ApiAuthorization.CheckConsumer(context);
+        Caller.CheckConsumer(context);
         var asked = await RequestAsync(context);
         var subscription = await node.SubscribeAsync(
             topic, RequestParameters.LastSegment(context), asked?.Reader, stop);

@@ -1,8 +1,9 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes for topics and entries: join, publish, read, find, end and erase.</summary>
 internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<bool> isStopping)

@@ -1,7 +1,8 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Adds a header to the response when a request names a public topic whose name is also the label
@@ -9,8 +10,6 @@ namespace Gossip.Host.Api;
 /// </summary>
 internal sealed class TopicWarning(GossipNode node)
 {
-    public const string Header = "Gossip-Warning";
-
     /// <summary>Checks the topic in the path or the query of every request.</summary>
     public Task Guard(HttpContext context, RequestDelegate next)
     {
@@ -30,7 +29,7 @@ internal sealed class TopicWarning(GossipNode node)
     {
         if (node.AmbiguityOf(name) is { } warning)
         {
-            context.Response.Headers[Header] = warning;
+            context.Response.Headers[ApiNames.WarningHeader] = warning;
         }
     }
 }

@@ -1,8 +1,9 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes that tell what became of an entry, and why a node lacks it.</summary>
 internal sealed class TraceRoutes(GossipNode node)

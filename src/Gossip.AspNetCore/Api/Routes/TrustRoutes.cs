@@ -1,9 +1,10 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Trust;
-using static Gossip.Host.Api.JsonAnswer;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes for trust: list and explain scores, attest, revoke an attestation.</summary>
 internal sealed class TrustRoutes(GossipNode node, GossipOptions options)

@@ -1,8 +1,9 @@
 using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Contracts;
 
-namespace Gossip.Host.Api;
+namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Verifies what is stored, and streams what is found as server-sent events: <c>progress</c> while

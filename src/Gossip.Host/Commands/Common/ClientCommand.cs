@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Gossip.Host.Client;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Commands;
 

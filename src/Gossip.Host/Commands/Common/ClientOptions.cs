@@ -2,6 +2,8 @@ using System.CommandLine;
 using Gossip.Actors.Diagnostics;
 using Gossip.Host.Client;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -12,26 +14,22 @@ namespace Gossip.Host.Commands;
 /// </summary>
 internal sealed class ClientOptions
 {
-    public const string ApiVariable = "GOSSIP_API";
-    public const string TokenVariable = "GOSSIP_TOKEN";
-    public const string TokenFileVariable = "GOSSIP_TOKEN_FILE";
-    public const string AuthorityVariable = "GOSSIP_CA";
-
     private const string Default = "http://127.0.0.1:7780";
 
     private readonly Option<string?> _api = Option<string?>("--api", "URL",
-        $"The URL of the node's HTTP API. Default: {ApiVariable}, or else {Default}.");
+        $"The URL of the node's HTTP API. Default: {EnvironmentNames.Api}, or else {Default}.");
 
     private readonly Option<DirectoryInfo?> _data = Option<DirectoryInfo?>(
         "--data", "DIR", "Use the node that runs on this data directory.");
 
     private readonly Option<string?> _token = Option<string?>("--token-file", "FILE",
-        $"A file with the API token, readable only by you (0600). Default: {TokenFileVariable}. "
-        + $"Alternatively, set {TokenVariable} to the token.");
+        "A file with the API token, readable only by you (0600). Default: "
+        + $"{EnvironmentNames.TokenFile}. Alternatively, set {EnvironmentNames.Token} to the "
+        + "token.");
 
     private readonly Option<string?> _authority = Option<string?>("--ca", "FILE",
-        $"A PEM file with the node's certificate or its issuer. Default: {AuthorityVariable}, or "
-        + "else the system's certificates.");
+        "A PEM file with the node's certificate or its issuer. Default: "
+        + $"{EnvironmentNames.Authority}, or else the system's certificates.");
 
     public void AddTo(Command command)
     {
@@ -54,17 +52,12 @@ internal sealed class ClientOptions
         var file = result.GetValue(_token);
         return new(new ApiEndpoint(
             Address(result, api ?? result.GetValue(_api)),
-            file is null ? TokenOfEnvironment() : ApiEndpoint.ReadToken(file),
-            result.GetValue(_authority) ?? Variable(AuthorityVariable)))
+            file is null ? ApiEndpoint.TokenOfEnvironment() : ApiEndpoint.ReadToken(file),
+            result.GetValue(_authority) ?? EnvironmentNames.Read(EnvironmentNames.Authority)))
         {
             Warn = terminal.Warn,
         };
     }
-
-    /// <summary>Returns the token that the environment gives; null if there is none.</summary>
-    public static string? TokenOfEnvironment() => Variable(TokenFileVariable) is { } file
-        ? ApiEndpoint.ReadToken(file)
-        : Variable(TokenVariable);
 
     private string Address(ParseResult result, string? api)
     {
@@ -76,7 +69,7 @@ internal sealed class ClientOptions
 
         if (result.GetValue(_data) is not { } data)
         {
-            return Variable(ApiVariable) ?? Default;
+            return EnvironmentNames.Read(EnvironmentNames.Api) ?? Default;
         }
 
         try
@@ -91,8 +84,4 @@ internal sealed class ClientOptions
                 + ShellCommand.Option("--data", $"{data}"));
         }
     }
-
-    /// <summary>Value of an environment variable; null when it is not set or empty.</summary>
-    private static string? Variable(string name) =>
-        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Help;
-using System.Text;
 
 namespace Gossip.Host.Commands;
 
@@ -30,30 +29,5 @@ internal static class CommandHelp
         {
             subcommand.Description = SummaryOf(subcommand);
         }
-    }
-
-    /// <summary>The help of <c>gossip</c> itself, which fits on one screen.</summary>
-    public static string Overview()
-    {
-        var text = new StringBuilder(
-            $"{GossipCommand.Summary}\n\nUsage: gossip COMMAND [options]\n");
-        foreach (var (title, commands) in GossipCommand.CreateGroups())
-        {
-            text.Append($"\n{title}:\n");
-            foreach (var command in commands)
-            {
-                text.Append($"  {command.Name,-14}{SummaryOf(command)}\n");
-            }
-        }
-
-        return text.Append($"""
-
-            Options:
-              --json        {CommandRun.Json.Description}
-              --version     Print the version.
-              -h, --help    Show help, also for a command: gossip publish --help
-
-            {ExitCode.Explanation}
-            """).ToString();
     }
 }

@@ -32,6 +32,9 @@ internal static class Inputs
     public static Option<bool> Flag(string name, string description) =>
         new(name) { Description = description };
 
+    /// <summary>Why a value of --count is refused; null when it is not.</summary>
+    public static string? AtLeastOne(long? count) => count < 1 ? "--count: 1 or more." : null;
+
     /// <summary>Refuses every value but these.</summary>
     public static Option<string> AcceptOnly(this Option<string> option, params string[] values)
     {

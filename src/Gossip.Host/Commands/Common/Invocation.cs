@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Commands;
 

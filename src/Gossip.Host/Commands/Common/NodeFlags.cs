@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Gossip.Host.Configuration;
-using Gossip.Host.Node;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;

@@ -2,8 +2,9 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Contracts;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -68,7 +69,7 @@ internal static class BugReportCommand
         ["architecture"] = $"{RuntimeInformation.OSArchitecture}",
         ["processors"] = Environment.ProcessorCount,
         ["memoryBytes"] = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
-        ["command"] = NodeRoutes.Version,
+        ["command"] = ApiNames.Version,
     };
 
     private static IEnumerable<(string Kind, string Word)> WordsOf(

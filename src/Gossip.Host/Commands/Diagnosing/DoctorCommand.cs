@@ -1,7 +1,9 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 using Gossip.Host.Doctor;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Commands;
 
@@ -13,7 +15,7 @@ internal static class DoctorCommand
 {
     public static Command Create(TimeProvider time)
     {
-        var role = ConfigCommand.Role();
+        var role = RoleOption.Create();
         var flags = new NodeFlags(NodeRole.Seed);
         var command = new Command("doctor",
             CommandHelp.Of(
@@ -27,7 +29,7 @@ internal static class DoctorCommand
         flags.AddTo(command);
         return command.Does(async (result, terminal, stop) =>
         {
-            var configuration = flags.Read(ConfigCommand.RoleOf(result, role), result);
+            var configuration = flags.Read(RoleOption.Read(result, role), result);
             Finding[] findings = [.. await ExamineAsync(configuration, time, stop)];
             Print(findings, terminal);
             return findings.Any(finding => finding.Level == FindingLevel.Failure)
@@ -65,7 +67,7 @@ internal static class DoctorCommand
     {
         if (terminal.IsJson)
         {
-            terminal.Print(ApiJson.Text(new FindingsShape(findings)));
+            terminal.Print(CommandJson.Text(new FindingsShape(findings)));
             return;
         }
 

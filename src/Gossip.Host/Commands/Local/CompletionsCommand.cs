@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Commands;
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gossip.Host.Api;
 using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -10,13 +11,11 @@ namespace Gossip.Host.Commands;
 /// </summary>
 internal static class ConfigCommand
 {
-    private static readonly NodeRole[] Roles = [NodeRole.Seed, NodeRole.Member];
-
     /// <summary><c>gossip check FILE</c>: exit 0 when a node would accept the file.</summary>
     public static Command CreateCheck()
     {
         var file = new Argument<FileInfo>("FILE") { Description = "The configuration file." };
-        var role = Role();
+        var role = RoleOption.Create();
         return new Command("check",
             CommandHelp.Of(
                 "Validates a configuration file.",
@@ -27,8 +26,8 @@ internal static class ConfigCommand
             file, role,
         }.Does((result, terminal, _) => Task.FromResult(Report(
             ConfigurationLayers.Read(
-                RoleOf(result, role), $"{result.GetValue(file)}", ConfigurationLayers.Environment,
-                []),
+                RoleOption.Read(result, role), $"{result.GetValue(file)}",
+                ConfigurationLayers.Environment, []),
             $"{result.GetValue(file)}", true, terminal)));
     }
 
@@ -49,7 +48,7 @@ internal static class ConfigCommand
 
     private static Command CreateShow()
     {
-        var role = Role();
+        var role = RoleOption.Create();
         var origin = Flag("--origin", "Show where each value comes from.");
         var flags = new NodeFlags(NodeRole.Seed);
         var command = new Command("show",
@@ -62,7 +61,7 @@ internal static class ConfigCommand
         };
         flags.AddTo(command);
         return command.Does((result, terminal, _) => Task.FromResult(Report(
-            flags.Read(RoleOf(result, role), result),
+            flags.Read(RoleOption.Read(result, role), result),
             null, result.GetValue(origin), terminal)));
     }
 
@@ -71,7 +70,7 @@ internal static class ConfigCommand
     {
         if (terminal.IsJson)
         {
-            terminal.Print(ApiJson.Text(ConfigShape.Of(result, file)));
+            terminal.Print(CommandJson.Text(Shape(result, file)));
             return result.Errors.Count == 0 ? ExitCode.Done : ExitCode.Usage;
         }
 
@@ -93,12 +92,24 @@ internal static class ConfigCommand
         return ExitCode.Done;
     }
 
-    /// <summary>The option by which a command reads settings as <c>seed</c> or <c>member</c> would.
-    /// </summary>
-    internal static Option<string> Role() =>
-        Option("--role", "seed|member", "The command whose defaults apply.", NodeRole.Seed.Name)
-            .AcceptOnly([.. Roles.Select(r => r.Name)]);
-
-    internal static NodeRole RoleOf(ParseResult result, Option<string> role) =>
-        Roles.Single(r => r.Name == result.GetValue(role));
+    private static ConfigShape Shape(ConfigurationResult configured, string? file)
+    {
+        var isValid = configured.Errors.Count == 0;
+        return new(
+            file,
+            isValid,
+            [
+                .. Schema.Keys.Where(_ => isValid).Select(key => new SettingShape(
+                    key.Path, key.Show(configured.Settings),
+                    configured.Origins[key.Path].Origin, key.Expected)),
+            ],
+            [
+                .. configured.Errors.Select(error => new MistakeShape(
+                    error.Location.Source.Name,
+                    error.Location.Source.HasLines ? error.Location.Line : null,
+                    error.Location.Source.HasLines ? error.Location.Column : null,
+                    error.Message)),
+            ],
+            [.. configured.Notes, .. configured.Missing]);
+    }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.Host.Contracts;
 using Gossip.Host.Demo;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -82,7 +83,7 @@ internal static class DemoCommand
     {
         if (terminal.IsJson)
         {
-            terminal.Print(ApiJson.Text(report));
+            terminal.Print(CommandJson.Text(report));
         }
         else
         {

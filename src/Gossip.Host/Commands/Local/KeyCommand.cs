@@ -1,8 +1,11 @@
 using System.CommandLine;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Keys;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 using Gossip.Host.Node;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -91,7 +94,7 @@ internal static class KeyCommand
             "--data", "DIR", "The data directory.", NodeRole.Member.Options.DataDirectory!);
         var file = Option<string?>(FileOption, "FILE",
             "A file with the passphrase in its first line, readable only by you (0600). "
-            + $"Alternatively, set {NodeKey.PassphraseVariable}.");
+            + $"Alternatively, set {EnvironmentNames.Passphrase}.");
         command.Options.Add(data);
         command.Options.Add(file);
         return command.Does((result, terminal, _) =>
@@ -116,7 +119,7 @@ internal static class KeyCommand
 
     private static Passphrase Needed(Passphrase? passphrase) => passphrase
         ?? throw CommandException.Usage($"Which passphrase? Name a file that holds it: "
-            + $"{FileOption} FILE, or set {NodeKey.PassphraseVariable}.");
+            + $"{FileOption} FILE, or set {EnvironmentNames.Passphrase}.");
 
     private static CommandException Missing(string directory) => CommandException.Failed(
         "key-missing",

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
 using Gossip.Host.Node;
 
 namespace Gossip.Host.Commands;

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Gossip.Actors;
 using Gossip.Actors.Storage;
-using Gossip.Host.Api;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -144,7 +146,7 @@ internal static class StoreCommand
             {
                 var done = await action(result, result.GetValue(data)!, progress, stop);
                 progress.End();
-                terminal.Print(terminal.IsJson ? ApiJson.Text(done) : text(done));
+                terminal.Print(terminal.IsJson ? CommandJson.Text(done) : text(done));
                 return isGood?.Invoke(done) is false ? ExitCode.Failed : ExitCode.Done;
             }
             catch (GossipException e)
@@ -155,11 +157,3 @@ internal static class StoreCommand
         });
     }
 }
-
-/// <summary>A file that was written, and its size.</summary>
-internal sealed record StoreFileShape(string File, long Bytes);
-
-/// <summary>The size of a store's file, and what its topics hold.</summary>
-internal sealed record StoreStatsShape(long FileBytes, StoredShape[] Topics);
-
-internal sealed record StoredShape(string Topic, StoreStatistics Held);

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using Gossip.Host.Server;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -66,7 +69,7 @@ internal static class TokenCommand
                 var all = new TokenFile(result.GetValue(tokens)!).Read();
                 if (terminal.IsJson)
                 {
-                    terminal.Print(ApiJson.Text(
+                    terminal.Print(CommandJson.Text(
                         new TokensShape([.. all.Select(token => Shape(token, null))])));
                 }
                 else
@@ -155,7 +158,7 @@ internal static class TokenCommand
     {
         if (terminal.IsJson)
         {
-            terminal.Print(ApiJson.Text(Shape(token, text)));
+            terminal.Print(CommandJson.Text(Shape(token, text)));
             return;
         }
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;

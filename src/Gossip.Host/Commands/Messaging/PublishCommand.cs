@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -166,7 +168,7 @@ internal static class PublishCommand
             var seconds = Math.Round(time.GetElapsedTime(_started).TotalSeconds, 3);
             if (terminal.IsJson)
             {
-                terminal.Print(ApiJson.Text(new PublishSummary(
+                terminal.Print(CommandJson.Text(new PublishSummary(
                     "published", topic, _payloads, _entries, seconds, isComplete)));
             }
             else if (isComplete)

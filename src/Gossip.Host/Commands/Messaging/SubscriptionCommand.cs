@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Gossip.Actors.Diagnostics;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;

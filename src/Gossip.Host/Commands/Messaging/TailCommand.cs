@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -26,7 +27,7 @@ internal static class TailCommand
         var count = Option<long?>("--count", "N",
             "Exit after this number of messages, or with --name after the entry that contains the "
             + "last of them.")
-            .Check(EventsCommand.AtLeastOne);
+            .Check(AtLeastOne);
         return new Command("tail",
             CommandHelp.Of(
                 "Prints the messages of a topic.",

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -26,9 +27,6 @@ internal static class EventsCommand
         }.Follows((result, connect, terminal, stop) =>
             FollowAsync(connect, terminal, result.GetValue(count) ?? long.MaxValue, time, stop));
     }
-
-    /// <summary>Why a value of --count is refused; null when it is not.</summary>
-    public static string? AtLeastOne(long? count) => count < 1 ? "--count: 1 or more." : null;
 
     private static async Task FollowAsync(
         Func<NodeClient> connect, Terminal terminal, long max, TimeProvider time,

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Commands;
 

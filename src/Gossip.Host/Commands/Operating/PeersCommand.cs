@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Actors.Diagnostics;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -42,7 +43,7 @@ internal static class PeersCommand
         call.Terminal.Table(answer.Peers,
             ("STATE", p => p.State), ("SINCE", SinceOf), ("CLUSTER", ClusterOf),
             ("REGION", p => p.Region ?? "-"), ("ADDRESS", p => p.Address),
-            ("TRIES", p => p.Attempts), ("OK", p => p.Successes), ("CLOCK", OffsetOf),
+            ("TRIES", p => p.Attempts), ("OK", p => p.Successes), ("CLOCK", ClockText.OffsetOf),
             ("STANDING", p => p.Reputation.Standing), ("SCORE", p => $"{p.Reputation.Score:0.#}"),
             ("DID", p => p.Did ?? "not known yet"), ("LAST ERROR", p => p.LastError));
         foreach (var peer in answer.Peers.Where(p => p.Reputation.Standing != "good"))
@@ -68,26 +69,6 @@ internal static class PeersCommand
     /// <summary>Time of the last connection, or since when the cluster misses the peer.</summary>
     private static string SinceOf(PeerShape peer) => Terminal.Time(
         peer.LastSeen != 0 ? peer.LastSeen : peer.Member?.GoneSince ?? 0);
-
-    /// <summary>Formats how far the peer's clock is ahead of the node's, or behind it.</summary>
-    internal static string OffsetOf(PeerShape peer)
-    {
-        var (unit, milliseconds) = Math.Abs(peer.ClockOffset ?? 0) switch
-        {
-            < 120_000 => ("s", 1000.0),
-            < 7_200_000 => ("min", 60_000.0),
-            < 172_800_000 => ("h", 3_600_000.0),
-            _ => ("d", 86_400_000.0),
-        };
-        return peer.ClockOffset switch
-        {
-            null => "-",
-
-            // The estimate includes the delay of the hello, which is seconds on a busy machine.
-            > -5000 and < 5000 => "<5s",
-            { } offset => $"{(long)Math.Round(offset / milliseconds):+0;-0}{unit}",
-        };
-    }
 
     private static string ClusterOf(PeerShape peer) => peer.Member switch
     {

@@ -1,5 +1,7 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Gossip.Actors;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Gossip.Actors.Diagnostics;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Contracts;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;

@@ -1,6 +1,8 @@
 using System.CommandLine;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -52,7 +54,7 @@ internal static class EntityCommand
             : "diverged: the same events give different states. Unless a checkpoint is on its "
                 + "way, Apply is no pure function, or the nodes run different versions of it";
         call.Terminal.Print(call.Terminal.IsJson
-            ? ApiJson.Text(new EntityDiffShape(events, state, verdict))
+            ? CommandJson.Text(new EntityDiffShape(events, state, verdict))
             : verdict);
         return events && state ? ExitCode.Done : ExitCode.Failed;
 

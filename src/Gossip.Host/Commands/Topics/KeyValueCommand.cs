@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Contracts;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -94,7 +95,7 @@ internal static class KeyValueCommand
     {
         var (topic, key) = (Topic(), Key());
         var count = Option<long?>("--count", "N", "Exit after this number of values.")
-            .Check(EventsCommand.AtLeastOne);
+            .Check(AtLeastOne);
         return new Command("watch", CommandHelp.Of(
             "Prints the value under a key, and then each new one.",
             "gossip kv watch settings theme"))

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Gossip.Actors.Diagnostics;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using static Gossip.Host.Commands.Inputs;
 

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Trust;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;

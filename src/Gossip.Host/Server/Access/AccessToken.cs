@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using Gossip.AspNetCore.Contracts;
+using ScopeNames = Gossip.AspNetCore.Contracts.Scopes;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// An API token as a node stores it: its name, its scopes and its hash. The token itself, 256
@@ -32,11 +34,11 @@ internal sealed record AccessToken(string Name, Scope Scopes, byte[] Hash)
         return words is [var name, var scopes, { Length: 2 * SHA256.HashSizeInBytes } hex]
             && IsName(name)
             && hex.All(char.IsAsciiHexDigit)
-            && Api.Scopes.Parse(scopes) is { } parsed
+            && ScopeNames.Parse(scopes) is { } parsed
                 ? new(name, parsed, Convert.FromHexString(hex))
                 : null;
     }
 
     public override string ToString() =>
-        $"{Name} {Api.Scopes.Show(Scopes)} {Convert.ToHexStringLower(Hash)}";
+        $"{Name} {ScopeNames.Show(Scopes)} {Convert.ToHexStringLower(Hash)}";
 }

@@ -1,4 +1,7 @@
-namespace Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Authorizes requests. With tokens, every route but the open ones needs a token with the route's
@@ -26,38 +29,18 @@ internal sealed class ApiAuthorization(
         if (need != Scope.Open)
         {
             Check(context, need, given, token);
-            context.Features.Set(new Caller(tokens, given));
+            context.Features.Set(CallerOf(given));
             if (token is not null || !RequestBody.IsExpected(context))
             {
-                context.Features.Get<Connections.Open>()?.Trust();
+                context.Features.Get<IEvictableConnection>()?.Trust();
             }
         }
         else if (tokens is null || token?.Scopes.Admit(Scope.Read) == true)
         {
-            context.Features.Set(new Caller(tokens, given));
+            context.Features.Set(CallerOf(given));
         }
 
         await next(context);
-    }
-
-    /// <summary>Whether the caller may see details in the answer of an open route.</summary>
-    public static bool IsKnown(HttpContext context) => context.Features.Get<Caller>() is not null;
-
-    /// <summary>
-    /// Scopes that the caller has now. During a long answer they may change: tokens are revoked.
-    /// </summary>
-    public static Scope ScopesOf(HttpContext context) =>
-        context.Features.Get<Caller>()?.Scopes ?? Scope.Open;
-
-    /// <summary>Refuses a caller that may only view: subscriptions belong to consumers.</summary>
-    public static void CheckConsumer(HttpContext context)
-    {
-        if (!ScopesOf(context).HasFlag(Scope.Read))
-        {
-            throw new ApiException(StatusCodes.Status403Forbidden, "scope-missing",
-                "A token with the scope view cannot use or move a named subscription. That needs "
-                + "the scope read.");
-        }
     }
 
     /// <summary>
@@ -97,10 +80,8 @@ internal sealed class ApiAuthorization(
             ? header[Scheme.Length..].Trim()
             : null;
 
-    private sealed class Caller(TokenRegistry? tokens, string? given)
-    {
-        public Scope Scopes => tokens is null ? Scope.Read | Scope.Publish | Scope.Admin
-            : given is null ? Scope.Open
-            : tokens.Find(given)?.Scopes ?? Scope.Open;
-    }
+    private Caller CallerOf(string? given) => new(() =>
+        tokens is null ? Caller.Everything
+        : given is null ? Scope.Open
+        : tokens.Find(given)?.Scopes ?? Scope.Open);
 }

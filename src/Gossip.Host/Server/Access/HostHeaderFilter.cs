@@ -1,7 +1,9 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Configuration;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Refuses requests that were meant for another host. The Host header reveals DNS rebinding: a page
@@ -43,20 +45,6 @@ internal sealed class HostHeaderFilter(
         await next(context);
     }
 
-    /// <summary>
-    /// Refuses a GET that changes something if another site's page caused it. Browsers send no
-    /// Origin for an image, a frame or a link, but they say where the request came from.
-    /// </summary>
-    public static void RefuseEmbedded(HttpRequest request)
-    {
-        if (request.Headers.Origin.Count == 0
-            && (string?)request.Headers["Sec-Fetch-Site"] is "same-site" or "cross-site")
-        {
-            throw new ApiException(StatusCodes.Status403Forbidden, "origin-refused",
-                "Pages of other origins may not open a named subscription.");
-        }
-    }
-
     /// <summary>The names and addresses that a certificate is for.</summary>
     private static IEnumerable<string> Of(X509Certificate2? certificate) =>
         certificate?.Extensions.OfType<X509SubjectAlternativeNameExtension>()
@@ -69,25 +57,19 @@ internal sealed class HostHeaderFilter(
     /// that name may replace the Host header.
     /// </summary>
     private bool IsAllowed(HttpRequest request, Uri page) =>
-        IsSameOrigin(request, page) || _origins.Contains(page) || Matches(_hosts, page.Host);
+        RequestOrigin.IsSameOrigin(request, page)
+        || _origins.Contains(page)
+        || Matches(_hosts, page.Host);
 
     private static bool Matches(HashSet<string> names, string host) =>
         names.Contains(host)
         || names.Contains($"*{host[Math.Max(0, host.IndexOf('.', StringComparison.Ordinal))..]}");
 
-    /// <summary>
-    /// Whether a page came from the host and port that the request is addressed to. An HTTPS page
-    /// may arrive over HTTP, through a proxy that terminates TLS; the reverse is another site.
-    /// </summary>
-    private static bool IsSameOrigin(HttpRequest request, Uri page) =>
-        (page.Scheme == Uri.UriSchemeHttps || !request.IsHttps)
-        && page.Equals(WebOrigin.Parse($"{page.Scheme}://{request.Host}"));
-
     /// <summary>Whether a host is this node. DNS rebinding cannot use IP addresses.</summary>
     private bool IsOwn(HttpContext context, string host) =>
         Matches(_hosts, host)
         || Matches(_certified, host)
-        || ApiAddress.Loopback(host) is not null
+        || RequestOrigin.Loopback(host) is not null
         || (IPAddress.TryParse(host, out var address)
             && context.Connection.LocalIpAddress is { } local
             && address.MapToIPv6().Equals(local.MapToIPv6()));

@@ -1,4 +1,7 @@
-namespace Gossip.Host.Api;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Configuration;
+
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Limits the memory that request bodies take together. A request reserves its bytes before the

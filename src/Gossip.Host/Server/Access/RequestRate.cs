@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Configuration;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Limits requests per second. Each token has a bucket of its own; without a token, each address

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
-using Gossip.Host.Commands;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// File of the API's tokens, one a line. Only its owner may access it: it holds just hashes, but

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Gossip.Host.Commands;
+using Gossip.Host.Output;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Looks up tokens. The file is read again when it has changed, so that a revocation takes effect

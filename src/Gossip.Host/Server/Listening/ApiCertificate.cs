@@ -2,9 +2,10 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
-using Gossip.Host.Commands;
+using Gossip.Host.Configuration;
+using Gossip.Host.Output;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>Loads the API's TLS certificate, followed by those of its issuers.</summary>
 internal static class ApiCertificate

@@ -1,10 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Configuration;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Accepts connections and hands each to Kestrel once its first request has arrived. Until then it
@@ -176,7 +178,7 @@ internal sealed class ApiConnectionListener(
             return null;
         }
 
-        connection.Features.Set(open);
+        connection.Features.Set<IEvictableConnection>(open);
         connection.ConnectionClosed.UnsafeRegister(
             static open => ((Connections.Open)open!).Leave(), open);
         return connection;

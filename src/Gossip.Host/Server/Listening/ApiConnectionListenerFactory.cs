@@ -1,8 +1,10 @@
 using System.Net;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Configuration;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>Makes Kestrel listen through <see cref="ApiConnectionListener"/>.</summary>
 internal sealed class ApiConnectionListenerFactory(

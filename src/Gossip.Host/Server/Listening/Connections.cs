@@ -1,6 +1,9 @@
 using System.Net;
+using Gossip.AspNetCore.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Configuration;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Limits the API's open connections: those without a first request, and those with one. At a
@@ -116,6 +119,7 @@ internal sealed class Connections(ApiSettings settings, ApiRefusals refusals)
 
     /// <summary>One connection; it can be evicted until a request on it is authorized.</summary>
     public sealed class Open(Connections all, IPAddress? address, Action sendAway)
+        : IEvictableConnection
     {
         /// <summary>Whether the connection was evicted or has closed.</summary>
         public bool IsGone

@@ -1,6 +1,8 @@
 using System.Net.Sockets;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Configuration;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Waits for the first request of a new connection. Sockets are polled; nothing is awaited or

@@ -1,8 +1,9 @@
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Host.Configuration;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>Limits of Kestrel for each caller; none is left at its default.</summary>
 internal static class KestrelSettings

@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using Gossip.AspNetCore.Api;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Gossip.Host.Api;
+namespace Gossip.Host.Server;
 
 /// <summary>
 /// Counts requests that Kestrel refuses itself, before the API sees them: heads that are too large,

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Configuration;
+using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
@@ -65,7 +67,7 @@ internal static class HttpRows
             AskAsync(s.Http, async rig =>
             {
                 using var body = new StringContent(
-                    $"{{\"data\":\"{new string('x', 2048)}\"}}", null, PublishBody.BatchType);
+                    $"{{\"data\":\"{new string('x', 2048)}\"}}", null, ApiNames.BatchType);
                 using var answer = await rig.Client().PostAsync("/topics/news/entries", body);
                 return $"{answer.StatusCode}";
             })),

@@ -1,4 +1,3 @@
-using Gossip.Host.Commands;
 using Gossip.Host.Configuration;
 using Gossip.Tests;
 

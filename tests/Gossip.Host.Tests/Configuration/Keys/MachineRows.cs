@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
-using ActorRefs = Akka.Actor.ActorRefs;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Runtime;
 using Gossip.Host.Configuration;
 using Gossip.Tests.Protocol;
+using ActorRefs = Akka.Actor.ActorRefs;
 
 namespace Gossip.Host.Tests.Configuration.Keys;
 

@@ -4,8 +4,9 @@ using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Trust;
-using Gossip.Host.Api;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
+using Gossip.Host.Server;
 using Gossip.Tests.Trust;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,0 +1,35 @@
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.AspNetCore.Api;
+
+/// <summary>
+/// The authorized caller of a request. Whatever admits a request sets this feature, and routes ask
+/// it what the caller may do.
+/// </summary>
+/// <param name="scopes">Returns the caller's current scopes.</param>
+internal sealed class Caller(Func<Scope> scopes)
+{
+    public const Scope Everything = Scope.Read | Scope.Publish | Scope.Admin;
+
+    private Scope Scopes => scopes();
+
+    /// <summary>Whether the caller may see details in the answer of an open route.</summary>
+    public static bool IsKnown(HttpContext context) => context.Features.Get<Caller>() is not null;
+
+    /// <summary>
+    /// Scopes that the caller has now. During a long answer they may change: tokens are revoked.
+    /// </summary>
+    public static Scope ScopesOf(HttpContext context) =>
+        context.Features.Get<Caller>()?.Scopes ?? Scope.Open;
+
+    /// <summary>Refuses a caller that may only view: subscriptions belong to consumers.</summary>
+    public static void CheckConsumer(HttpContext context)
+    {
+        if (!ScopesOf(context).HasFlag(Scope.Read))
+        {
+            throw new ApiException(StatusCodes.Status403Forbidden, "scope-missing",
+                "A token with the scope view cannot use or move a named subscription. That needs "
+                + "the scope read.");
+        }
+    }
+}

@@ -1,0 +1,27 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.Host.Contracts;
+
+/// <summary>JSON serialization of the shapes that only commands write.</summary>
+[JsonSerializable(typeof(ReadyShape))]
+[JsonSerializable(typeof(PublishSummary))]
+[JsonSerializable(typeof(DemoReport))]
+[JsonSerializable(typeof(ConfigShape))]
+[JsonSerializable(typeof(FindingsShape))]
+[JsonSerializable(typeof(TokensShape))]
+[JsonSerializable(typeof(StoreFileShape))]
+[JsonSerializable(typeof(StoreStatsShape))]
+[JsonSerializable(typeof(Actors.StoreCheck))]
+[JsonSerializable(typeof(Actors.StoreRepair))]
+[JsonSerializable(typeof(EntityDiffShape))]
+internal sealed partial class CommandJson : JsonSerializerContext
+{
+    public static readonly CommandJson Shared =
+        new(new JsonSerializerOptions(ApiJson.Shared.Options) { TypeInfoResolver = null });
+
+    public static string Text<T>(T shape) =>
+        JsonSerializer.Serialize(shape, (JsonTypeInfo<T>)Shared.GetTypeInfo(typeof(T))!);
+}
