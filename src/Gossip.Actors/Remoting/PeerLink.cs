@@ -9,7 +9,7 @@ namespace Gossip.Actors.Remoting;
 /// (as in HTTP/2), since Akka.Remote itself limits no sender. It is bound to the connections that
 /// its first messages took: when one of them ends, so does the session.
 /// </summary>
-internal sealed partial class PeerLink(
+internal sealed class PeerLink(
     Link id, Did peer, string remoteAddress, IActorRef recipient, GossipLimitOptions sizes)
 {
     /// <summary>
@@ -31,6 +31,9 @@ internal sealed partial class PeerLink(
     private long _unconfirmed;
     private volatile bool _isLost;
     private volatile bool _isSilent;
+
+    private long _ungranted = sizes.CreditBytes - InitialWindow;
+    private long _owed;
 
     public Link Id => id;
 
@@ -192,11 +195,47 @@ internal sealed partial class PeerLink(
         Volatile.Read(ref _outbound)?.Release(this);
     }
 
+    /// <summary>Bytes received and not yet stored or refused.</summary>
+    public long ReceivedBytes => Volatile.Read(ref _inbound)?.Window.Used ?? 0;
+
+    /// <summary>Whether its connection still lacks bytes that were received.</summary>
+    public bool IsOwing => Interlocked.Read(ref _owed) > 0 && _inbound?.IsOpen == true;
+
+    /// <summary>Counts received bytes until <see cref="GiveBack"/> returns them.</summary>
+    public void Owe(int bytes) => Interlocked.Add(ref _owed, bytes);
+
+    /// <summary>
+    /// Returns bytes of messages that are stored or refused. Thread-safe; the peer gets a window
+    /// update for a quarter of its window at a time.
+    /// </summary>
+    public void GiveBack(long bytes)
+    {
+        Interlocked.Add(ref _owed, -bytes);
+        Volatile.Read(ref _inbound)?.Window.GiveBack(bytes);
+        if (Interlocked.Add(ref _ungranted, bytes) >= sizes.CreditBytes / 4
+            && !_closed.Task.IsCompleted)
+        {
+            Grant();
+        }
+    }
+
     private void Tell(SessionMessage message)
     {
         var cost = Signal.Frame.CostOf(message.Body);
         _window -= cost;
         _unconfirmed = Math.Min(_unconfirmed + cost, 2L * sizes.CreditBytes);
         _recipient.Tell(message with { Link = this }, _session);
+    }
+
+    private void Grant()
+    {
+        var bytes = Interlocked.Exchange(ref _ungranted, 0);
+        if (bytes > 0 && _inbound is not null)
+        {
+            var update = new byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(update, bytes);
+            _recipient.Tell(
+                new SessionMessage(SessionMessage.WindowUpdate, update) { Link = this }, _session);
+        }
     }
 }

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// One session with a peer, <c>/user/gossip/sessions/…</c>: receives the messages of the peer's
 /// session actor, over one connection. It ends with that, and is not restarted after a fault.
 /// </summary>
-internal sealed partial class SessionActor : MachineActor
+internal sealed class SessionActor : MachineActor
 {
     private readonly PeerLink _link;
     private readonly TimeSpan _writeTimeout;
@@ -100,6 +100,15 @@ internal sealed partial class SessionActor : MachineActor
         Node.ConnectionTable.Remove(_link);
     }
 
+    /// <summary>Performs <see cref="Effect.ExtendSendDeadlines"/>.</summary>
+    public void ExtendSendDeadlines()
+    {
+        if (_link.ExtendWriteDeadline())
+        {
+            Timers.Cancel(nameof(Stalled));
+        }
+    }
+
     private void Hear(SessionMessage message, IActorRef sender)
     {
         if (!_link.Accepts(message, sender))
@@ -133,6 +142,24 @@ internal sealed partial class SessionActor : MachineActor
         }
     }
 
+    /// <summary>Bounds the time for which messages wait for the peer's window.</summary>
+    private void LimitWait(TimeSpan now)
+    {
+        if (_link.DropOverdue(now) is > 0 and var dropped)
+        {
+            Node.Reports.CountDropped(_link, SendPriority.Own, dropped);
+        }
+
+        if (!Timers.IsTimerActive(nameof(Stalled)))
+        {
+            var stalled = new Stalled(now + _writeTimeout);
+            Timers.StartSingleTimer(nameof(Stalled), stalled, _writeTimeout);
+        }
+    }
+
     /// <summary>The message with which the peer began an accepted session.</summary>
     public sealed record FirstMessage(SessionMessage Message, IActorRef Sender);
+
+    /// <summary>Signals that messages waited too long for the peer's window.</summary>
+    private sealed record Stalled(TimeSpan Due);
 }

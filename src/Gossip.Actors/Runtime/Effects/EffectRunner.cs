@@ -10,13 +10,18 @@ namespace Gossip.Actors.Runtime;
 /// Performs the effects of all state machines: sends, store access, timers, answers to callers.
 /// Nothing here waits; an effect that takes time answers with a signal.
 /// </summary>
-internal sealed partial class EffectRunner
+internal sealed class EffectRunner
 {
+    /// <summary>Wait before a damaged header is read again: as long as a repair takes.</summary>
+    private static readonly TimeSpan RepairWait = TimeSpan.FromSeconds(1);
+
     private readonly IEntryStore _store;
     private readonly NodeOutputs _outputs;
     private readonly CarriedTopics _topics;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
+
+    private volatile Signal.PeerRestrictions? _restrictions;
 
     public EffectRunner(
         IEntryStore store, NodeClock clock, NodeOutputs outputs, CarriedTopics topics,
@@ -131,6 +136,75 @@ internal sealed partial class EffectRunner
         }
     }
 
+    /// <summary>Peers that get no session, or are asked last.</summary>
+    public Signal.PeerRestrictions Restrictions => _restrictions ?? Signal.PeerRestrictions.None;
+
+    /// <summary>
+    /// Signals that a new state machine needs before it gets changes from the others. After a
+    /// restart the others also resend their state.
+    /// </summary>
+    public IEnumerable<Signal> FactsFor(MachineId id) => id switch
+    {
+        MachineId.VersionVectors or MachineId.Session or MachineId.Retention => _topics.Carried,
+        MachineId.Topic or MachineId.PeerBook or MachineId.AntiEntropy =>
+            _restrictions is { } restrictions ? [restrictions] : [],
+        _ => [],
+    };
+
+    /// <summary>
+    /// Called when a state machine starts. Announces a topic before any signal about it, and shares
+    /// it with nobody until its replica tells who may read it: peers then forget the mesh links and
+    /// lanes that they agreed on with the replica before.
+    /// </summary>
+    public void OnStarting(MachineId id)
+    {
+        if (id is MachineId.Topic(var topic))
+        {
+            Router.Tell(new Signal.TopicCarried(topic, _topics.NameOf(topic))
+            {
+                Readers = ReadAccess.Nobody,
+            });
+        }
+    }
+
+    /// <summary>
+    /// Called when a state machine failed, or could not be created: fails the calls that wait.
+    /// </summary>
+    public void OnFailed(SupervisedMachine machine, Exception fault, bool isNews)
+    {
+        _outputs.Status.CountRestart();
+        if (isNews)
+        {
+            // A refusal by the store is no bug, so its stack trace is not logged.
+            _logger.ActorFailed(
+                machine.Id.ToString(), fault.Message, fault is StoreException ? null : fault);
+        }
+
+        machine.Fault = fault is StoreException ? fault.Message : $"{machine.Id}: {fault.Message}";
+        machine.Started.TrySetException(fault);
+        _outputs.Calls.FailAll(machine.Id, CallErrors.Of(fault));
+    }
+
+    /// <summary>Handles an undeliverable signal: returns received bytes, and fails calls.</summary>
+    public void OnUndeliverable(Signal signal)
+    {
+        switch (signal)
+        {
+            case Signal.Received(var link, _, var message, var bytes):
+                var dropped = $"{link}: {message.GetType().Name} dropped";
+                ConnectionTable.GiveBack(link, bytes);
+                Reports.Exceed(LimitKind.Mailbox, 1, dropped);
+                _outputs.Status.Refuse(RefusalCode.QueueFull, dropped);
+                break;
+            case Signal.Called { Call: var call }:
+                _outputs.Calls.Fail(call, CallErrors.Busy);
+                break;
+            case Signal.SyncAsked(var call, _, _):
+                _outputs.Calls.Fail(call, CallErrors.Busy);
+                break;
+        }
+    }
+
     private void Transmit(Effect.Transmit transmit)
     {
         var (id, frame, priority, name) = transmit;
@@ -185,6 +259,63 @@ internal sealed partial class EffectRunner
 #pragma warning restore CA1031
         {
             actor.Fail(e);
+        }
+    }
+
+    private async Task AskStoreAsync(MachineActor actor, Effect effect)
+    {
+        try
+        {
+            if (await AskPastDamageAsync(actor, effect).ConfigureAwait(false) is { } answer)
+            {
+                actor.Answer(answer is Signal.StorageMeasured measured
+                    ? await _outputs.Holds.ApplyAsync(measured, _store, Stopping)
+                        .ConfigureAwait(false)
+                    : answer);
+            }
+        }
+        catch (StoreException)
+            when (effect is Effect.FollowClock or Effect.RestoreEntry or Effect.ExpirePublishKeys)
+        {
+            // All are tried again; retention and reading must continue on a full disk.
+        }
+        catch (StoreException e)
+            when (effect is Effect.SaveDenylistEntry or Effect.DeleteDenylistEntry)
+        {
+            // The decision holds until the process ends.
+            _logger.ExclusionNotKept(e.Message);
+        }
+    }
+
+    /// <summary>Waits for a repair, which only a topic that runs can fetch.</summary>
+    private async Task<Signal?> AskPastDamageAsync(MachineActor actor, Effect effect)
+    {
+        while (!actor.IsStopped)
+        {
+            try
+            {
+                return await StoreEffects.PerformAsync(_store, effect, Stopping)
+                    .ConfigureAwait(false);
+            }
+            catch (StoreException e) when (e.Entry is not null)
+            {
+                await Task.Delay(RepairWait, Clock.Time, Stopping).ConfigureAwait(false);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Keeps the facts that state machines get when they start.</summary>
+    private void Keep(Signal signal)
+    {
+        if (signal is Signal.TopicCarried carried)
+        {
+            _topics.Note(carried);
+        }
+        else if (signal is Signal.PeerRestrictions restrictions)
+        {
+            _restrictions = restrictions;
         }
     }
 }

@@ -5,6 +5,7 @@ using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
+using ActorMessagePlace = Gossip.Actors.Wire.Proto.ActorMessagePlace;
 using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
 
 namespace Gossip.Actors.Runtime;
@@ -14,7 +15,7 @@ namespace Gossip.Actors.Runtime;
 /// through Akka.Persistence. A replay puts each event between the same entries as before. Ends when
 /// a write fails, like any persistent actor: the supervisor then restarts it from what is durable.
 /// </summary>
-internal sealed partial class TopicActorFeed : ReceivePersistentActor
+internal sealed class TopicActorFeed : ReceivePersistentActor
 {
     private readonly NodeCore _node;
     private readonly TopicActorProgress _progress;
@@ -23,6 +24,7 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
     private readonly Queue<ActorEvent> _events = [];
     private readonly Queue<DeliveredEntry> _page = [];
     private readonly Dictionary<LogId, long> _closed = [];
+    private readonly List<TaskCompletionSource> _awaiting = [];
     private ActorSnapshot? _snapshot;
     private string? _unreadable;
     private TopicActorSource.Past _past = null!;
@@ -34,6 +36,10 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
     private bool _isBusy = true;
     private bool _isCaughtUp;
     private bool _isStopping;
+    private TopicActorMessage.Save? _saving;
+    private TaskCompletionSource? _persisting;
+    private long _savedAt;
+    private long _savedEvents;
 
     public TopicActorFeed(
         NodeCore node, TopicActorProgress progress, TopicActorBeginning beginning)
@@ -83,6 +89,15 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
     public override Recovery Recovery => _beginning.IsAnew
         ? new(SnapshotSelectionCriteria.None)
         : Recovery.Default;
+
+    protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
+    {
+        _persisting?.TrySetException(EventRefused(cause));
+        base.OnPersistFailure(cause, @event, sequenceNr);
+    }
+
+    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) =>
+        _persisting?.TrySetException(EventRefused(cause));
 
     private void Recall(SnapshotOffer offer)
     {
@@ -360,6 +375,211 @@ internal sealed partial class TopicActorFeed : ReceivePersistentActor
         (_isBusy, _progress.Position) = (false, position);
         SaveIfDue();
         Next();
+    }
+
+    private void BeginFrom(FormerSnapshot former)
+    {
+        if (former.Refusal is { } refusal)
+        {
+            RefuseFormer(refusal);
+            return;
+        }
+
+        _last = new(former.Position, _past.Last ?? default);
+        (_savedAt, _progress.Position) = (former.Position, former.Position);
+        _actor.Tell(new TopicActorMessage.Begin(former.State, former.Position) { IsFormer = true });
+    }
+
+    /// <summary>
+    /// Records that the state includes the entries that were removed, so that no later replay of
+    /// the remaining entries replaces it.
+    /// </summary>
+    private void AcceptFormer()
+    {
+        _past = _past with { History = _past.History with { Forgotten = 0 } };
+        _node.Logger.FormerStateRestored(_progress.Registration.Name, _last.Position);
+    }
+
+    /// <summary>Rebuilds the state by a replay if all entries are left; parks otherwise.</summary>
+    private void RefuseFormer(string reason)
+    {
+        var refusal = $"snapshot of Gossip 228347b cannot be used: {reason.TrimEnd('.')}";
+        if (_past.History.Forgotten > 0)
+        {
+            throw new PastLostException(
+                $"Its {refusal}. A replay cannot rebuild the state, because retention has removed "
+                + "entries. The snapshot is kept; see docs/upgrading.md.");
+        }
+
+        Restart($"its {refusal}");
+    }
+
+    private static GossipException EventRefused(Exception cause) => new(
+        "actor-event", $"An event of a topic actor is not kept: {cause.Message}", cause);
+
+    private void SaveIfDue()
+    {
+        if (_progress.Position == _last.Position
+            && Math.Max(_last.Position - _savedAt, LastSequenceNr - _savedEvents)
+                >= _node.Options.Sizes.ActorSnapshotEvery)
+        {
+            Save();
+        }
+    }
+
+    /// <summary>
+    /// Starts a snapshot, unless the actor has not received all its events yet: a snapshot replaces
+    /// them all.
+    /// </summary>
+    private bool Save()
+    {
+        if (!_hasState || _saving is not null || _events.Count > 0)
+        {
+            return false;
+        }
+
+        _saving = _last;
+        _actor.Tell(_last);
+        return true;
+    }
+
+    /// <summary>Saves a snapshot before retention removes entries, unless it is new.</summary>
+    private void Save(TopicActorMessage.SaveNow asked)
+    {
+        if (_saving is not null || (_savedAt != _last.Position && Save()))
+        {
+            _awaiting.Add(asked.Done);
+        }
+        else
+        {
+            asked.Done.TrySetResult();
+        }
+    }
+
+    private void Keep(TopicActorMessage.Saved saved)
+    {
+        _savedEvents = LastSequenceNr;
+        if (saved.State is not { } state)
+        {
+            if (!_isRunning)
+            {
+                throw new TopicActorFault(null, new InvalidOperationException(
+                    $"Its state cannot be saved: {saved.Refusal}"));
+            }
+
+            EndSave();
+            return;
+        }
+
+        SaveSnapshot(new ActorSnapshot
+        {
+            Version = SnapshotFormat.Version,
+            Position = (ulong)saved.Asked.Position,
+            Entry = ByteString.CopyFrom(saved.Asked.Id.Hash.ToArray()),
+            TakenBack = (ulong)_past.History.TakenBack,
+            Forgotten = (ulong)_past.History.Forgotten,
+            Skipped = { _progress.Skipped.Select(p => (ulong)p) },
+            SkippedMessages =
+            {
+                _progress.SkippedMessages.Select(message => new ActorMessagePlace
+                {
+                    Position = (ulong)message.Position,
+                    Index = (uint)message.Index,
+                }),
+            },
+            Shape = { saved.Shape.ToDictionary() },
+            State = UnsafeByteOperations.UnsafeWrap(state),
+        }.ToByteArray());
+    }
+
+    private void EndSave(SaveSnapshotSuccess saved)
+    {
+        // Akka's in-memory store takes "up to 0" for all snapshots.
+        // See tests/upstream/akka-snapshots-before-the-first.sh.
+        if (saved.Metadata.SequenceNr > 1)
+        {
+            DeleteSnapshots(new(saved.Metadata.SequenceNr - 1));
+        }
+
+        EndSave();
+    }
+
+    private void EndSave(SaveSnapshotFailure failure)
+    {
+        _node.Logger.SnapshotFailed(_progress.Registration.Name, failure.Cause.Message);
+        if (!_isRunning)
+        {
+            throw failure.Cause;
+        }
+
+        EndSave();
+    }
+
+    /// <summary>Ends a snapshot. After a failure the next is due no sooner.</summary>
+    private void EndSave()
+    {
+        _savedAt = _saving?.Position ?? _savedAt;
+        _saving = null;
+        _awaiting.ForEach(done => done.TrySetResult());
+        _awaiting.Clear();
+        if (_isRunning)
+        {
+            SaveIfDue();
+            Rest();
+        }
+        else
+        {
+            Run();
+        }
+    }
+
+    private void Keep(TopicActorMessage.Persist persist)
+    {
+        if (_events.Count > 0)
+        {
+            persist.Done.SetException(EventRefused(new InvalidOperationException(
+                "it has not had all of its earlier events yet")));
+            return;
+        }
+
+        _persisting = persist.Done;
+        var kept = new ActorEvent
+        {
+            Position = (ulong)persist.Position,
+            Type = persist.Payload.Headers[0].Value,
+            Data = UnsafeByteOperations.UnsafeWrap(persist.Payload.Data),
+        };
+        Persist(kept.ToByteArray(), written =>
+        {
+            _ = AnswerAsync(
+                _node.Actors.ConfirmEventAsync(PersistenceId, LastSequenceNr), persist.Done, Self);
+            SaveIfDue();
+        });
+    }
+
+    /// <summary>Answers when the event is durable. A failure restarts the feed.</summary>
+    private static async Task AnswerAsync(Task durable, TaskCompletionSource done, IActorRef feed)
+    {
+        await durable.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (durable.IsCompletedSuccessfully)
+        {
+            done.TrySetResult();
+            return;
+        }
+
+        var refusal = EventRefused(durable.Exception?.InnerException ?? new TimeoutException());
+        feed.Tell(new Status.Failure(refusal), ActorRefs.NoSender);
+        done.TrySetException(refusal);
+    }
+
+    /// <summary>Stops the actor if asked to, after its current entry and a last snapshot.</summary>
+    private void Rest()
+    {
+        if (_isStopping && !_isBusy && _saving is null
+            && ((_savedAt, _savedEvents) == (_last.Position, LastSequenceNr) || !Save()))
+        {
+            Context.Stop(Self);
+        }
     }
 
     private sealed record Moved;
