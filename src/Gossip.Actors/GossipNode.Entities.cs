@@ -23,7 +23,7 @@ public sealed partial class GossipNode
 
     /// <summary>A class is named like the topic actor that runs it.</summary>
     /// <exception cref="GossipException">actor-name.</exception>
-    internal static void CheckEntityType(string type) => TopicActors.CheckName(type);
+    internal static void CheckEntityType(string type) => TopicActorNames.Check(type);
 
     /// <summary>A topic with an owner is not found by its name: it must be carried.</summary>
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
@@ -35,10 +35,10 @@ public sealed partial class GossipNode
 
     /// <summary>Reads the topic's store, and reports its faults as those of the node.</summary>
     internal Task ReadStoreAsync(TopicName topic, Func<IEntryStore, TopicId, Task> read) =>
-        _node.DoAsync(store => read(store, IdOf(topic)));
+        _node.Storage.DoAsync(store => read(store, IdOf(topic)));
 
     internal Task<DeliveryHistory> HistoryAsync(TopicName topic, CancellationToken stop) =>
-        _node.AskAsync(store => store.HistoryAsync(IdOf(topic), stop));
+        _node.Storage.AskAsync(store => store.HistoryAsync(IdOf(topic), stop));
 
     /// <summary>
     /// Whether old entries of a topic were removed by retention, here or before it came here.
@@ -56,14 +56,15 @@ public sealed partial class GossipNode
 
     /// <summary>Runs work that uses <see cref="Store"/>; its errors become a code and advice.
     /// </summary>
-    internal Task<T> AskStoreAsync<T>(Func<Task<T>> ask) => _node.AskAsync(_ => ask());
+    internal Task<T> AskStoreAsync<T>(Func<Task<T>> ask) => _node.Storage.AskAsync(_ => ask());
 
     /// <inheritdoc cref="RemovalMarks.LacksNoEventsAsync"/>
     internal Task<bool> LacksNoEventsAsync(TopicName topic, string type, CancellationToken stop) =>
-        _node.AskAsync(store => RemovalMarks.LacksNoEventsAsync(IdOf(topic), type, store, stop));
+        _node.Storage.AskAsync(
+            store => RemovalMarks.LacksNoEventsAsync(IdOf(topic), type, store, stop));
 
     internal Task GovernAsync(TopicName topic, PolicyCommand wish, CancellationToken stop) =>
-        _node.GovernAsync(topic, wish, stop);
+        _node.TopicAdministration.GovernAsync(topic, wish, stop);
 
     /// <summary>Publishes payloads of a stored entry, whatever this node's size limits.</summary>
     internal Task RepublishAsync(
@@ -93,7 +94,7 @@ public sealed partial class GossipNode
     /// </summary>
     internal bool HasWritten(TopicName topic, LogId log)
     {
-        var closures = _node.Outputs.Closures.GetValueOrDefault(IdOf(topic), []);
+        var closures = _node.Outputs.Facts.ClosuresOf(IdOf(topic));
         return log.Author.Equals(Did) || KeySuccession.Follow(log.Author, Successors).Contains(Did);
 
         IEnumerable<Did> Successors(Did key) => closures
@@ -105,7 +106,7 @@ public sealed partial class GossipNode
         _node.Outputs.Status.Latest<StatusView.Policy>(IdOf(topic))?.Said;
 
     internal Task SavePositionAsync(TopicName topic, string subscription, long position) =>
-        _node.DoAsync(store => store.WriteReaderAsync(
+        _node.Storage.DoAsync(store => store.WriteReaderAsync(
             IdOf(topic), new(subscription, position), CancellationToken.None));
 
     /// <summary>See <see cref="RetentionHolds"/>.</summary>
@@ -129,7 +130,7 @@ public sealed partial class GossipNode
         TopicName topic, long position, int payload, Acks acks, CancellationToken stop)
     {
         var id = IdOf(topic);
-        var page = await _node
+        var page = await _node.Storage
             .AskAsync(store => store.ReadDeliveredAsync(id, position - 1, 1, PageBytes, stop))
             .ConfigureAwait(false);
         if (page is not [var found] || found.Position != position

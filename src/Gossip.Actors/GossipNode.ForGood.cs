@@ -24,7 +24,7 @@ public sealed partial class GossipNode
     /// </exception>
     public async Task EraseAsync(EntryId id, CancellationToken stop)
     {
-        var entry = await _node.AskAsync(store => store.FindAsync(id, stop)).ConfigureAwait(false)
+        var entry = await FindAsync(id, stop).ConfigureAwait(false)
             ?? throw new GossipException(
                 "entry-unknown",
                 $"This node does not hold {id}: ask one that does, or wait until it is here.");
@@ -49,8 +49,8 @@ public sealed partial class GossipNode
                 $"This node does not carry the topic of {id} any more: join it, then erase.");
         }
 
-        var policy = _node.Outputs.Status.Latest<StatusView.Policy>(entry.SignedHeader.Topic)?.Said;
-        if (await _node
+        var policy = _node.Outputs.Facts.Policies.Of(topic);
+        if (await _node.Storage
             .AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))
             .ConfigureAwait(false))
         {

@@ -23,7 +23,7 @@ public sealed partial class GossipNode
     {
         var id = IdOf(topic);
         await CheckAsync(topic, after, stop).ConfigureAwait(false);
-        return await _node
+        return await _node.Storage
             .AskAsync(store => store.ReadDeliveredAsync(id, after, entriesMax, PageBytes, stop))
             .ConfigureAwait(false);
     }
@@ -80,7 +80,7 @@ public sealed partial class GossipNode
         }
 
         var newest = _node.Outputs.Watermarks.Of(id);
-        if (position < 0 || (position > newest && await _node
+        if (position < 0 || (position > newest && await _node.Storage
             .AskAsync(store => store.CountAfterAsync(id, position, stop))
             .ConfigureAwait(false) < 0))
         {

@@ -12,7 +12,7 @@ public sealed partial class GossipNode
     public async Task<long> CountAsync(TopicName topic, long after, CancellationToken stop)
     {
         var id = IdOf(topic);
-        return Math.Max(0, await _node
+        return Math.Max(0, await _node.Storage
             .AskAsync(store => store.CountAfterAsync(id, after, stop))
             .ConfigureAwait(false));
     }
@@ -34,7 +34,8 @@ public sealed partial class GossipNode
     /// </summary>
     public Task<Subscription> SubscribeAsync(
         TopicName topic, string name, string? reader, CancellationToken stop) =>
-        Subscription.OpenAsync(this, _node, IdOf(topic), topic, name, reader, stop);
+        Subscription.OpenAsync(
+            this, _node.Storage, _node.Outputs, IdOf(topic), topic, name, reader, stop);
 
     /// <summary>The named subscriptions of a topic, and how far each is behind.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
@@ -43,7 +44,7 @@ public sealed partial class GossipNode
     {
         var id = IdOf(topic);
         var all = ImmutableArray.CreateBuilder<SubscriptionStatus>();
-        foreach (var offset in await _node
+        foreach (var offset in await _node.Storage
             .AskAsync(store => store.ReadersAsync(id, stop))
             .ConfigureAwait(false))
         {
@@ -68,6 +69,7 @@ public sealed partial class GossipNode
     public Task UnsubscribeAsync(TopicName topic, string name, CancellationToken stop)
     {
         var id = IdOf(topic);
-        return _node.DoAsync(store => _node.Outputs.Holds.RemoveAsync(id, name, store, stop));
+        return _node.Storage.DoAsync(
+            store => _node.Outputs.Holds.RemoveAsync(id, name, store, stop));
     }
 }

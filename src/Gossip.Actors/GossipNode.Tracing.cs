@@ -40,7 +40,8 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public Task<ImmutableArray<MissingEntries>> DiagnoseMissingAsync(
         Did node, TopicName? topic, CancellationToken stop) =>
-        new MissingEntrySearch(_node).RunAsync(node, RefOf(topic), stop);
+        new MissingEntrySearch(_node.Inquiry, _node.Topics, _node.Outputs.Status)
+            .RunAsync(node, RefOf(topic), stop);
 
     /// <summary>
     /// Does what can be mended without a risk: dials a node that is not connected, and compares

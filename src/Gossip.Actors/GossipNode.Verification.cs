@@ -37,8 +37,9 @@ public sealed partial class GossipNode
             foreach (var one in topics)
             {
                 var peers = PeersOf(one.Id, rounds);
-                await foreach (var found in new TopicVerifier(_node, one).RunAsync(stop)
-                    .ConfigureAwait(false))
+                var verifier = new TopicVerifier(
+                    _node.Context, _node.Storage, _node.Outputs.Facts, _node.Signer, one);
+                await foreach (var found in verifier.RunAsync(stop).ConfigureAwait(false))
                 {
                     yield return found with { Peers = peers };
                 }

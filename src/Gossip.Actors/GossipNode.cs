@@ -30,7 +30,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     private GossipNode(NodeCore node)
     {
         _node = node;
-        _meter = new(this, node);
+        _meter = new(this, node.Outputs, node.Store, node.Time);
         Checkpoints = new(this);
     }
 
@@ -48,7 +48,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     internal TimeProvider Time => _node.Time;
 
     /// <summary>By topic, how many connected peers may hold entries that this node lacks.</summary>
-    internal IEnumerable<(TopicName Topic, int Peers)> NotCaughtUp => _node.NotCaughtUp;
+    internal IEnumerable<(TopicName Topic, int Peers)> NotCaughtUp => _node.TopicStatus.NotCaughtUp;
 
     /// <summary>Identity of this node.</summary>
     public Did Did => _node.Self.Did;
@@ -126,7 +126,7 @@ public sealed partial class GossipNode : IAsyncDisposable
             }
 
             setup.Complete(node);
-            _ = node.Checkpoints.RunAsync(running.Stopping);
+            _ = node.Checkpoints.RunAsync(running.Context.Stopping);
             return node;
         }
         catch (Exception e)
@@ -148,7 +148,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     public async Task<bool> JoinAsync(TopicRef topic, CancellationToken stop) =>
         _node.Topics.IsOnlyLabel(topic.Name)
             ? throw new GossipException("topic-ambiguous", _node.Topics.Labels.Advice(topic.Name))
-            : await _node.JoinAsync(topic, null, stop).ConfigureAwait(false);
+            : await _node.TopicAdministration.JoinAsync(topic, null, stop).ConfigureAwait(false);
 
     /// <summary>
     /// Joins a public topic even if its name is the label of an owned topic on this node. The name
@@ -157,7 +157,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// <exception cref="FormatException">The name has an owner.</exception>
     /// <exception cref="GossipException">store-….</exception>
     public Task<bool> JoinPublicAsync(TopicName topic, CancellationToken stop) =>
-        _node.JoinAsync(TopicRef.Public(topic), null, stop);
+        _node.TopicAdministration.JoinAsync(TopicRef.Public(topic), null, stop);
 
     /// <summary>
     /// Returns a warning for users if this is the name of a public topic on this node and also the
@@ -173,7 +173,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     public TopicRef? Find(TopicName topic) => _node.Topics.Find(topic);
 
     /// <summary>Commands for topics with an owner: create, invite, revoke.</summary>
-    public TopicPolicies Policies => new(_node);
+    public TopicPolicies Policies => new(_node.TopicAdministration);
 
     /// <summary>
     /// Runs a topic actor under a name that is unique in its topic; joins the topic if it is not
@@ -225,7 +225,7 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     /// <summary>An entry by its id; null when this node does not hold it.</summary>
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) =>
-        _node.AskAsync(store => store.FindAsync(id, stop));
+        _node.Storage.AskAsync(store => store.FindAsync(id, stop));
 
     /// <summary>
     /// Runs an anti-entropy round with one peer, or with all, now. Empty when no peer is connected.
@@ -250,7 +250,7 @@ public sealed partial class GossipNode : IAsyncDisposable
                 + $"{string.Join(", ", GossipAntiEntropyOptions.MethodNames)}.");
         }
 
-        var results = await _node.SyncAsync(peer, method, stop).ConfigureAwait(false);
+        var results = await _node.Calls.SyncAsync(peer, method, stop).ConfigureAwait(false);
         return peer is not null && results.IsEmpty
             ? throw new GossipException(
                 "peer-unknown", $"{peer} is not connected, or shares no topic with this node.")
@@ -263,7 +263,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         var topics = ImmutableArray.CreateBuilder<TopicStatus>();
         foreach (var (id, name) in _node.Topics.All.ToArray())
         {
-            topics.Add(await _node.StatusOfAsync(id, name, stop).ConfigureAwait(false));
+            topics.Add(await _node.TopicStatus.ReadAsync(id, name, stop).ConfigureAwait(false));
         }
 
         return topics.DrainToImmutable();
@@ -293,7 +293,7 @@ public sealed partial class GossipNode : IAsyncDisposable
             foreach (var (log, slot, proof) in ends)
             {
                 var slots = new SeqRange(slot, Dot.SeqMax);
-                var disputed = await _node
+                var disputed = await _node.Storage
                     .AskAsync(store => store.CountAsync(id, log, slots, stop))
                     .ConfigureAwait(false);
                 closed.Add(new(name, log, slot, proof, disputed));
@@ -303,17 +303,17 @@ public sealed partial class GossipNode : IAsyncDisposable
         return closed.DrainToImmutable();
     }
 
-    public NodeStatus Status() => _node.Status();
+    public NodeStatus Status() => _node.Status.Read();
 
     /// <summary>
     /// Lists why a publish would fail now, as text for people; empty when the node is ready. Writes
     /// to the store to test it.
     /// </summary>
     public Task<ImmutableArray<string>> CheckAsync(CancellationToken stop) =>
-        _node.CheckAsync(stop);
+        _node.Readiness.CheckAsync(stop);
 
     /// <summary>The node's own Akka actors, by path.</summary>
-    public ImmutableArray<ActorStatus> ActorTree() => _node.ActorTree;
+    public ImmutableArray<ActorStatus> ActorTree() => _node.Machines.All;
 
     /// <summary>Current use of every limit, and how often each was reached.</summary>
     public ImmutableArray<LimitStatus> Limits() => _node.Limits.All;

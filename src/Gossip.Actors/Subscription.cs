@@ -15,9 +15,6 @@ public sealed record SubscriptionStatus(
     public int AcknowledgedPayloads { get; init; }
 }
 
-/// <summary>Reader of a named subscription, and when it began.</summary>
-public sealed record SubscriptionReader(string Name, DateTimeOffset Since);
-
 /// <summary>
 /// Named consumer of a topic, whose position the node stores: acknowledged entries are not
 /// delivered again, also after a restart; all others are. One reader at a time.
@@ -30,7 +27,9 @@ public sealed partial class Subscription
     private static int _readers;
 
     private readonly GossipNode _node;
-    private readonly NodeCore _running;
+    private readonly StoreAccess _storage;
+    private readonly SubscriptionReaders _leases;
+    private readonly DeliveryWatermarks _watermarks;
     private readonly TopicId _id;
     private readonly string? _reader;
     private readonly SemaphoreSlim _writing = new(1);
@@ -38,9 +37,13 @@ public sealed partial class Subscription
     private volatile int _payloads;
 
     private Subscription(
-        GossipNode node, NodeCore running, TopicId id, TopicName topic, string name,
-        string? reader) =>
-        (_node, _running, _id, Topic, Name, _reader) = (node, running, id, topic, name, reader);
+        GossipNode node, StoreAccess storage, NodeOutputs outputs, TopicId id,
+        TopicName topic, string name, string? reader)
+    {
+        (_node, _storage) = (node, storage);
+        (_leases, _watermarks) = (outputs.Readers, outputs.Watermarks);
+        (_id, Topic, Name, _reader) = (id, topic, name, reader);
+    }
 
     public TopicName Topic { get; }
 
@@ -71,7 +74,7 @@ public sealed partial class Subscription
     public async IAsyncEnumerable<DeliveredEntry> ReadAsync(
         [EnumeratorCancellation] CancellationToken stop)
     {
-        using var lease = await _running.Outputs.Readers
+        using var lease = await _leases
             .TakeAsync((_id, Name), _reader ?? NewReader(), stop)
             .ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, lease.Lost);
@@ -92,11 +95,11 @@ public sealed partial class Subscription
     /// subscription-taken: another reader goes on; the message names it and its start.
     /// </exception>
     public Task WaitUntilFreeAsync(CancellationToken stop) =>
-        _running.Outputs.Readers.WaitUntilFreeAsync((_id, Name), stop);
+        _leases.WaitUntilFreeAsync((_id, Name), stop);
 
     /// <summary>Ends the current reader, which gets subscription-taken.</summary>
     public void TakeOver() =>
-        _running.Outputs.Readers.TakeOver((_id, Name), _reader ?? NewReader());
+        _leases.TakeOver((_id, Name), _reader ?? NewReader());
 
     /// <summary>
     /// Acknowledges all entries up to a position; durable when the task completes. A position below
@@ -155,7 +158,7 @@ public sealed partial class Subscription
         try
         {
             if (_reader is not null
-                && _running.Outputs.Readers.Of((_id, Name)) is { } other
+                && _leases.Of((_id, Name)) is { } other
                 && other.Name != _reader)
             {
                 throw SubscriptionReaders.Taken(Name, other);
@@ -177,8 +180,8 @@ public sealed partial class Subscription
         $"reader {Interlocked.Increment(ref _readers)} in process {Environment.ProcessId}";
 
     internal static async Task<Subscription> OpenAsync(
-        GossipNode node, NodeCore running, TopicId id, TopicName topic, string name,
-        string? reader, CancellationToken stop)
+        GossipNode node, StoreAccess storage, NodeOutputs outputs, TopicId id,
+        TopicName topic, string name, string? reader, CancellationToken stop)
     {
         if (!IsName(name) || (reader is not null && !IsName(reader)))
         {
@@ -188,7 +191,7 @@ public sealed partial class Subscription
                 + "characters.");
         }
 
-        var opened = new Subscription(node, running, id, topic, name, reader);
+        var opened = new Subscription(node, storage, outputs, id, topic, name, reader);
         if (!await opened.LoadAsync(stop).ConfigureAwait(false))
         {
             await opened.WriteAsync(0, 0, stop).ConfigureAwait(false);
@@ -203,7 +206,7 @@ public sealed partial class Subscription
     /// <summary>Reads the position from the store; false when it has none.</summary>
     private async Task<bool> LoadAsync(CancellationToken stop)
     {
-        var record = await _running.AskAsync(store => store.FindReaderAsync(_id, Name, stop))
+        var record = await _storage.AskAsync(store => store.FindReaderAsync(_id, Name, stop))
             .ConfigureAwait(false);
         Interlocked.Exchange(ref _position, record?.Position ?? 0);
         _payloads = record?.Payloads ?? 0;
@@ -213,7 +216,7 @@ public sealed partial class Subscription
     private async Task WriteAsync(long position, int payloads, CancellationToken stop)
     {
         var offset = new ConsumerOffset(Name, position) { Payloads = payloads };
-        await _running.DoAsync(store => store.WriteReaderAsync(_id, offset, stop))
+        await _storage.DoAsync(store => store.WriteReaderAsync(_id, offset, stop))
             .ConfigureAwait(false);
         Interlocked.Exchange(ref _position, position);
         _payloads = payloads;

@@ -11,9 +11,9 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed class TopicPolicies
 {
-    private readonly NodeCore _node;
+    private readonly TopicAdministration _topics;
 
-    internal TopicPolicies(NodeCore node) => _node = node;
+    internal TopicPolicies(TopicAdministration topics) => _topics = topics;
 
     /// <summary>
     /// Creates a topic that this node owns, and carries it. Give its <see cref="TopicRef"/>, as
@@ -35,7 +35,7 @@ public sealed class TopicPolicies
         }
 
         Check(terms);
-        return _node.CreateAsync(label, terms, 0, stop);
+        return _topics.CreateAsync(label, terms, 0, stop);
     }
 
     /// <summary>
@@ -117,7 +117,7 @@ public sealed class TopicPolicies
     }
 
     private Task GovernAsync(TopicName topic, PolicyCommand wish, CancellationToken stop) =>
-        _node.GovernAsync(topic, wish, stop);
+        _topics.GovernAsync(topic, wish, stop);
 
     /// <summary>
     /// The address as members dial it; empty when unknown. It is signed into the policy for good,
@@ -133,7 +133,7 @@ public sealed class TopicPolicies
 
     private void Check(PolicyTerms terms)
     {
-        if (_node.RefusalOf(terms.Scope) is { } refusal)
+        if (_topics.RefusalOf(terms.Scope) is { } refusal)
         {
             throw new GossipException("policy-terms", $"scope: {refusal}.");
         }

@@ -10,8 +10,8 @@ namespace Gossip.Actors.Remoting;
 /// </summary>
 internal sealed class MessageFilter(AkkaAddress self, AkkaAddress peer, bool isMember)
 {
-    private readonly byte[] _sessions = PathAt(
-        self, $"user/{Runtime.NodeSupervisor.Name}/{Runtime.SessionSupervisor.Name}/");
+    private readonly byte[] _sessions =
+        PathAt(self, $"user/{ActorPaths.Node}/{ActorPaths.Sessions}/");
 
     private readonly byte[] _ownPaths = PathAt(peer, "");
 

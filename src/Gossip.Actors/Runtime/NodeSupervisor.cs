@@ -1,44 +1,137 @@
 using Akka.Actor;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// The parent of a node's actors, <c>/user/gossip</c>: starts one for each state machine, topics
-/// below <c>topics</c>, and restarts those that fail. Below <c>sessions</c> are the sessions with
-/// peers, which are not restarted.
+/// The supervisor of a node, <c>/user/gossip</c>. It has child actors for peer sessions, topic
+/// subscriptions, vector-clock bookkeeping and timer-driven anti-entropy, and a few that support
+/// them. Most run a state machine of the protocol; the state machines of two nodes talk in
+/// <see cref="GossipMessage"/>s, which their sessions carry.
+/// <code>
+/// sessions/…      SessionActor        PeerSession      one for each connected peer
+/// topics/NAME     TopicReplicaActor   TopicReplica     one for each topic
+/// vector-clocks   VectorClockActor    VersionVectors
+/// anti-entropy    AntiEntropyActor    AntiEntropy
+/// peers           PeerBookActor       PeerBook
+/// peer-exchange   PeerExchangeActor   PeerExchange
+/// scores          ReputationActor     Reputation
+/// retention       RetentionActor      Retention
+/// </code>
+/// A child that fails is restarted, except for a session, whose peer connects again.
 /// </summary>
 internal sealed class NodeSupervisor : ReceiveActor
 {
-    public const string Name = "gossip";
+    private readonly ActorParts _parts;
 
-    public NodeSupervisor(EffectRunner node)
+    public NodeSupervisor(ActorParts parts)
     {
-        var topics = Context.ActorOf(Props.Create(() => new Topics(node)), "topics");
-        var sessions = Context.ActorOf(
-            Props.Create(() => new SessionSupervisor(node)), SessionSupervisor.Name);
-        Context.ActorOf(Props.Create(() => new DeadLetterListener(node)), "dead-letters");
-        Receive<SupervisedMachine>(machine => machine.Id is MachineId.Topic, topics.Forward);
-        Receive<SupervisedMachine>(machine => Start(machine, node));
-        Receive<SessionSupervisor.Open>(sessions.Forward);
+        _parts = parts;
+
+        var sessions = Start(PeerSessions());
+        Receive<NewSession>(sessions.Forward);
+
+        var topics = Start(new("topics", ActorProps.Of<TopicSupervisor>(() => new())));
+        Receive<SupervisedMachine>(
+            machine => machine.Id is MachineId.Topic,
+            machine => topics.Tell(TopicSubscription(machine)));
+
+        // These start one at a time, because their order matters: see NodeActors.
+        Receive<SupervisedMachine>(machine => Start(machine.Id switch
+        {
+            MachineId.VersionVectors => VectorClocks(machine),
+            MachineId.AntiEntropy => AntiEntropy(machine),
+            MachineId.PeerBook => Peers(machine),
+            MachineId.PeerExchange => PeerExchange(machine),
+            MachineId.Reputation => Scores(machine),
+            MachineId.Retention => Retention(machine),
+            _ => throw new InvariantException($"no actor runs {machine.Id}"),
+        }));
+
+        Start(DeadLetters());
+        Start(ReadRepair());
+        Start(TrustGraph());
+        Receive<NodeStarted>(_ => Start(TrustGates()));
     }
 
-    protected override SupervisorStrategy SupervisorStrategy() => Restart;
-
-    /// <summary>Restarts failed actors; the node itself logs failures and retries.</summary>
+    /// <summary>Restarts failed actors, which log their own failures.</summary>
     private static OneForOneStrategy Restart => new(
         maxNrOfRetries: -1,
         withinTimeMilliseconds: Timeout.Infinite,
         localOnlyDecider: _ => Directive.Restart,
         loggingEnabled: false);
 
-    private static void Start(SupervisedMachine machine, EffectRunner node) =>
-        Context.ActorOf(RestartingActor.Of(machine, node), machine.Name);
+    protected override SupervisorStrategy SupervisorStrategy() => Restart;
 
-    private sealed class Topics : ReceiveActor
+    private static IActorRef Start(Child child) => Context.ActorOf(child.Props, child.Name);
+
+    private Child PeerSessions() => new(
+        ActorPaths.Sessions,
+        ActorProps.Of<SessionSupervisor>(() => new(_parts.Connections, PeerSession)));
+
+    private Props PeerSession(NewSession session, SessionActor.FirstMessage? first) =>
+        ActorProps.OfMachine<SessionActor>(() => new(
+            session, first, _parts.Node, _parts.Effects, _parts.Topics, _parts.Connections,
+            _parts.Queries));
+
+    private Child TopicSubscription(SupervisedMachine machine)
     {
-        public Topics(EffectRunner node) =>
-            Receive<SupervisedMachine>(machine => Start(machine, node));
+        var id = ((MachineId.Topic)machine.Id).Id;
+        var topic = new TopicRef(id, _parts.Topics.NameOf(id));
+        var name = Uri.EscapeDataString(topic.Name.Value);
+        return new(name, ActorProps.OfMachine<TopicReplicaActor>(() => new(
+            machine, _parts.Node, _parts.Effects, topic, _parts.Store, _parts.Signer,
+            _parts.Outputs, _parts.Connections)));
+    }
+
+    private Child VectorClocks(SupervisedMachine machine) =>
+        new("vector-clocks", ActorProps.OfMachine<VectorClockActor>(() => new(
+            machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Outputs.ReplicationAcks)));
+
+    private Child AntiEntropy(SupervisedMachine machine) =>
+        new("anti-entropy", ActorProps.OfMachine<AntiEntropyActor>(() => new(
+            machine, _parts.Node, _parts.Effects, _parts.Outputs.Facts)));
+
+    private Child Peers(SupervisedMachine machine) =>
+        new("peers", ActorProps.OfMachine<PeerBookActor>(() => new(
+            machine, _parts.Node, _parts.Effects, _parts.Outputs.Facts, _parts.Dialer,
+            _parts.Connections, _parts.Discovered)));
+
+    private Child PeerExchange(SupervisedMachine machine) =>
+        new("peer-exchange", ActorProps.OfMachine<PeerExchangeActor>(() => new(
+            machine, _parts.Node, _parts.Effects, _parts.Signer, _parts.KnownPeers)));
+
+    private Child Scores(SupervisedMachine machine) =>
+        new("scores", ActorProps.OfMachine<ReputationActor>(() => new(
+            machine, _parts.Node, _parts.Effects, _parts.Store)));
+
+    private Child Retention(SupervisedMachine machine) =>
+        new("retention", ActorProps.OfMachine<RetentionActor>(() => new(
+            machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Store,
+            _parts.Outputs.Holds, _parts.BeforeTrim)));
+
+    private Child DeadLetters() => new(
+        "dead-letters", ActorProps.Of<DeadLetterListener>(() => new(_parts.Effects.Undeliverable)));
+
+    private Child ReadRepair() => new("read-repair", ActorProps.Of<ReadRepairActor>(() => new(
+        _parts.Node, _parts.Damaged, _parts.Store, _parts.Effects.Router)));
+
+    private Child TrustGraph() =>
+        new("trust-graph", ActorProps.Of<TrustGraphActor>(() => new(_parts.Node, _parts.Trust)));
+
+    private Child TrustGates() =>
+        new("trust-gates", ActorProps.Of<TrustGateActor>(() => new(_parts.Node, _parts.Trust)));
+
+    /// <summary>Tells the supervisor that all topics run and that peers can connect.</summary>
+    public sealed record NodeStarted;
+
+    private sealed record Child(string Name, Props Props);
+
+    /// <summary>The parent of the topics' actors, <c>/user/gossip/topics</c>.</summary>
+    private sealed class TopicSupervisor : ReceiveActor
+    {
+        public TopicSupervisor() => Receive<Child>(child => Start(child));
 
         protected override SupervisorStrategy SupervisorStrategy() => Restart;
     }

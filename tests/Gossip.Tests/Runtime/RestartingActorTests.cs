@@ -31,16 +31,16 @@ public sealed class RestartingActorTests : TestKit
     private readonly IEntryStore _store = DispatchProxy.Create<IEntryStore, HeldStore>();
     private readonly NodeOutputs _outputs;
     private readonly EffectRunner _node;
-    private readonly NodeActors _actors;
+    private readonly NodeContext _context;
+    private readonly SupervisedMachines _actors;
 
     public RestartingActorTests()
         : base(NodeSystem.RemotingOf(new()))
     {
         _outputs = new(new(), new(Some.Author(1), 0), TimeProvider.System);
-        _node = new(_store, _clock, _outputs, _topics, _log);
-        _node.ConnectionTable = new(
-            Sys, null!, new(Some.Author(1), 1, "test", ""), new(), _node, _ => { });
-        _actors = new(Sys, _node, TimeSpan.FromSeconds(10));
+        _context = new(new(Some.Author(1), 1, "test", ""), new(), _clock, _log, default);
+        _node = new(_context, _store, _outputs, _topics, new(_context, _outputs.Facts));
+        _actors = new(_node.Router);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public sealed class RestartingActorTests : TestKit
         var (generations, restated) = (new ConcurrentQueue<(long, string?)>(), 0);
         await StartAsync(new MachineId.VersionVectors(), signal =>
             Interlocked.Add(ref restated, signal is Signal.ResendState ? 1 : 0));
-        await _actors.StartAsync(AntiEntropy, "rounds", (generation, fault) =>
+        await StartAsync(AntiEntropy, "rounds", (generation, fault) =>
         {
             generations.Enqueue((generation, fault?.Message));
             return Machine(Fail);
@@ -92,7 +92,7 @@ public sealed class RestartingActorTests : TestKit
     {
         await _topics.AddAsync(new(Topic.Id, new("news")), () => Task.CompletedTask);
         using var going = new SemaphoreSlim(0);
-        await _actors.StartAsync(new MachineId.Topic(Topic.Id), "news", async (generation, _) =>
+        await StartAsync(new MachineId.Topic(Topic.Id), "news", async (generation, _) =>
         {
             if (generation > 1)
             {
@@ -117,7 +117,7 @@ public sealed class RestartingActorTests : TestKit
     public async Task A_machine_that_cannot_be_made_says_why_and_is_tried_again()
     {
         var attempts = 0;
-        var starting = _actors.StartAsync(AntiEntropy, "rounds", (_, _) => ++attempts < 3
+        var starting = StartAsync(AntiEntropy, "rounds", (_, _) => ++attempts < 3
             ? throw new InvalidOperationException($"attempt {attempts}")
             : Machine(_ => { }));
         await Assert.ThrowsAsync<InvalidOperationException>(() => starting);
@@ -130,7 +130,7 @@ public sealed class RestartingActorTests : TestKit
     public async Task What_goes_wrong_again_and_again_is_logged_once()
     {
         var attempts = 0;
-        var starting = _actors.StartAsync(AntiEntropy, "rounds", (_, _) => ++attempts < 4
+        var starting = StartAsync(AntiEntropy, "rounds", (_, _) => ++attempts < 4
             ? throw new StoreException(StoreFault.Full, "No room is left.")
             : Machine(_ => { }));
         await Assert.ThrowsAsync<StoreException>(() => starting);
@@ -145,7 +145,7 @@ public sealed class RestartingActorTests : TestKit
     {
         var delay = TimeSpan.FromMilliseconds(milliseconds);
         var (started, due) = (TimeSpan.Zero, new TaskCompletionSource<TimeSpan>());
-        await _actors.StartAsync(
+        await StartAsync(
             AntiEntropy, "rounds", (_, _) => Task.FromResult<IStateMachine>(
                 new Probe((signal, outbox) =>
                 {
@@ -168,7 +168,7 @@ public sealed class RestartingActorTests : TestKit
     {
         var heard = new ConcurrentQueue<Signal>();
         var asked = 0;
-        await _actors.StartAsync(AntiEntropy, "rounds", (generation, _) =>
+        await StartAsync(AntiEntropy, "rounds", (generation, _) =>
             Task.FromResult<IStateMachine>(new Probe((signal, outbox) =>
             {
                 if (signal is Signal.Started)
@@ -192,8 +192,17 @@ public sealed class RestartingActorTests : TestKit
         Assert.IsType<Signal.StorageMeasured>(Assert.Single(heard));
     }
 
+    private Task StartAsync(
+        MachineId id, string name, Func<long, Exception?, Task<IStateMachine>> create)
+    {
+        var machine = _actors.Add(id);
+        Sys.ActorOf(
+            ActorProps.OfMachine<Scripted>(() => new(machine, _context, _node, create)), name);
+        return machine.Started.Task;
+    }
+
     private Task StartAsync(MachineId id, Action<Signal> handle) =>
-        _actors.StartAsync(id, id.GetType().Name, (_, _) => Machine(handle));
+        StartAsync(id, id.GetType().Name, (_, _) => Machine(handle));
 
     private async Task Publish()
     {
@@ -215,6 +224,15 @@ public sealed class RestartingActorTests : TestKit
 
     private static Task UntilAsync(Func<bool> condition) =>
         Cluster.UntilAsync(() => Task.FromResult(condition()), () => "it did not happen");
+
+    private sealed class Scripted(
+        SupervisedMachine machine, NodeContext node, EffectRunner effects,
+        Func<long, Exception?, Task<IStateMachine>> create)
+        : RestartingActor(machine, node, effects)
+    {
+        protected override Task<IStateMachine> CreateAsync() =>
+            create(Generation, Supervised.LastFault);
+    }
 
     private sealed class Probe(Action<Signal, Outbox> handle) : IStateMachine
     {

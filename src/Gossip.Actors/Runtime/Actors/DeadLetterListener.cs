@@ -11,10 +11,10 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class DeadLetterListener : ReceiveActor
 {
-    public DeadLetterListener(EffectRunner node)
+    public DeadLetterListener(UndeliverableSignals undeliverable)
     {
         Receive<AllDeadLetters>(letter => letter.Message is Signal,
-            letter => node.OnUndeliverable((Signal)letter.Message));
+            letter => undeliverable.Handle((Signal)letter.Message));
         Receive<AllDeadLetters>(letter => letter.Message is SessionMessage, letter =>
         {
             var message = (SessionMessage)letter.Message;

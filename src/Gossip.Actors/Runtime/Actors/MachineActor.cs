@@ -13,72 +13,50 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal abstract class MachineActor : UntypedActor, IWithTimers
 {
-    private readonly EffectRunner _node;
     private readonly Outbox _outbox = new();
     private readonly OwedBytes _owed = new();
 
     /// <summary>Ends the timers, which hold this actor and all that it refers to.</summary>
     private readonly CancellationTokenSource _stopped = new();
 
-    protected MachineActor(MachineId id, EffectRunner node) => (Id, _node, Ref) = (id, node, Self);
+    protected MachineActor(MachineId id, NodeContext node, EffectRunner effects) =>
+        (Id, Node, Effects, Ref) = (id, node, effects, Self);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public MachineId Id { get; }
-
-    /// <summary>
-    /// Counts the state machines that were made under this id; the store refuses older ones.
-    /// </summary>
-    public virtual long Generation => 1;
-
-    public bool IsStopped => _stopped.IsCancellationRequested;
+    protected MachineId Id { get; }
 
     protected IActorRef Ref { get; }
 
     /// <summary>The state machine; null until it is created.</summary>
     protected IStateMachine? StateMachine { get; set; }
 
-    protected EffectRunner Node => _node;
+    protected NodeContext Node { get; }
+
+    protected EffectRunner Effects { get; }
 
     /// <summary>Akka's queue of this actor, to read how many messages wait.</summary>
     protected static SignalQueue Queue => (SignalQueue)((ActorCell)Context).Mailbox!.MessageQueue;
-
-    /// <summary>
-    /// Sends this actor a signal after a delay, never early: a state machine that finds nothing due
-    /// would wait for ever. Akka's timers are too coarse: in the node's own system a tick is 100
-    /// ms, since one of 10 ms, Akka's default, takes 2 % of a core from an idle node.
-    /// </summary>
-    public void TellLater(TimeSpan delay, Signal signal) =>
-        _ = TellAsync(new(this, _node.Clock.Now.Elapsed + delay, signal), delay);
-
-    /// <summary>Delivers the answer to an effect. Thread-safe.</summary>
-    public void Answer(Signal signal) =>
-        Ref.Tell(new Due(this, default, signal), ActorRefs.NoSender);
-
-    /// <summary>
-    /// Ends this state machine, because an effect cannot be performed. Thread-safe.
-    /// </summary>
-    public void Fail(Exception reason) => Ref.Tell(new Failed(this, reason), ActorRefs.NoSender);
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
             case Signal signal when StateMachine is null:
-                _node.OnUndeliverable(signal);
+                Effects.Undeliverable.Handle(signal);
                 break;
             case Signal signal:
                 Take(signal);
                 break;
             case Awaited awaited when StateMachine is null:
-                _node.Calls.Fail(awaited.Call, CallErrors.Busy);
+                Effects.Calls.Fail(awaited.Call, CallErrors.Busy);
                 break;
             case Awaited awaited:
                 Take(awaited.Signal);
-                _node.Calls.Answer(awaited.Call, true);
+                Effects.Calls.Answer(awaited.Call, true);
                 break;
-            case Due due when due.For == this && due.At > _node.Clock.Now.Elapsed:
-                TellLater(due.At - _node.Clock.Now.Elapsed, due.Signal);
+            case Due due when due.For == this && due.At > Node.Now.Elapsed:
+                TellLater(due.At - Node.Now.Elapsed, due.Signal);
                 break;
             case Due due when due.For == this:
                 Take(due.Signal);
@@ -100,14 +78,49 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
         _owed.Note(signal);
         using (CpuProfile.Measure(StageOf(signal)))
         {
-            StateMachine!.Handle(signal, _node.Clock.Now, _outbox);
+            StateMachine!.Handle(signal, Node.Now, _outbox);
             foreach (var effect in _outbox.Drain())
             {
                 _owed.Note(effect);
-                _node.Perform(this, effect);
+                Perform(effect);
             }
         }
     }
+
+    /// <summary>
+    /// Performs an effect on the actor's turn, without waiting. An override performs the effects
+    /// that only its state machine causes, and passes the others on.
+    /// </summary>
+    protected virtual void Perform(Effect effect)
+    {
+        if (effect is Effect.After(var delay, var signal))
+        {
+            TellLater(delay, signal);
+        }
+        else if (!Effects.TryPerform(effect))
+        {
+            Run(AnswerFromStoreAsync(effect));
+        }
+    }
+
+    /// <summary>The stage of the CPU profile in which a signal is counted.</summary>
+    protected virtual Stage StageOf(Signal signal) => Stage.Ledger;
+
+    /// <summary>Watches an asynchronous effect; an exception ends this state machine.</summary>
+    protected void Run(Task effect) => _ = RunAsync(effect);
+
+    /// <summary>Performs an effect on the store, and returns its answer if it has one.</summary>
+    protected Task<Signal?> AskStoreAsync(Effect effect) =>
+        Effects.AskStoreAsync(effect, _stopped.Token);
+
+    /// <summary>Delivers the answer to an effect. Thread-safe.</summary>
+    protected void Answer(Signal signal) =>
+        Ref.Tell(new Due(this, default, signal), ActorRefs.NoSender);
+
+    /// <summary>
+    /// Ends this state machine, because an effect cannot be performed. Thread-safe.
+    /// </summary>
+    protected void Fail(Exception reason) => Ref.Tell(new Failed(this, reason), ActorRefs.NoSender);
 
     /// <summary>Returns received bytes that are not stored yet, also after a fault.</summary>
     protected override void PostStop()
@@ -115,28 +128,55 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
         _stopped.Cancel();
         foreach (var debt in _owed.Debts)
         {
-            _node.Perform(this, debt);
+            Perform(debt);
         }
     }
+
+    /// <summary>
+    /// Sends this actor a signal after a delay, never early: a state machine that finds nothing due
+    /// would wait for ever. Akka's timers are too coarse: in the node's own system a tick is 100
+    /// ms, since one of 10 ms, Akka's default, takes 2 % of a core from an idle node.
+    /// </summary>
+    private void TellLater(TimeSpan delay, Signal signal) =>
+        _ = TellAsync(new(this, Node.Now.Elapsed + delay, signal), delay);
 
     private async Task TellAsync(Due due, TimeSpan delay)
     {
         // Timers count whole milliseconds, up to weeks. What comes early waits again.
         var wait = Math.Clamp(Math.Ceiling(delay.TotalMilliseconds), 1, int.MaxValue);
-        await Task.Delay(TimeSpan.FromMilliseconds(wait), _node.Clock.Time, _stopped.Token)
+        await Task.Delay(TimeSpan.FromMilliseconds(wait), Node.Time, _stopped.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!IsStopped)
+        if (!_stopped.IsCancellationRequested)
         {
             Ref.Tell(due, ActorRefs.NoSender);
         }
     }
 
-    private Stage StageOf(Signal signal) => Id switch
+    private async Task AnswerFromStoreAsync(Effect effect)
     {
-        MachineId.Topic => Stage.Topic,
-        MachineId.Session => signal is Signal.Frame ? Stage.Decode : Stage.Encode,
-        _ => Stage.Ledger,
-    };
+        if (await AskStoreAsync(effect).ConfigureAwait(false) is { } answer)
+        {
+            Answer(answer);
+        }
+    }
+
+    private async Task RunAsync(Task effect)
+    {
+        try
+        {
+            await effect.ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (Node.Stopping.IsCancellationRequested)
+        {
+            // The node stops.
+        }
+#pragma warning disable CA1031 // Not swallowed: the supervisor decides about the actor.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            Fail(e);
+        }
+    }
 
     /// <summary>A signal whose sender waits until its effects have been performed.</summary>
     public sealed record Awaited(Signal Signal, CallId Call) : IDeadLetterSuppression;

@@ -1,5 +1,7 @@
 using Akka.Actor;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -8,19 +10,37 @@ namespace Gossip.Actors.Runtime;
 /// a growing backoff and creates a new generation from the store. The other state machines then
 /// resend their state. Until it runs, messages to it are undeliverable.
 /// </summary>
-internal sealed class RestartingActor(SupervisedMachine machine, EffectRunner node)
-    : MachineActor(machine.Id, node)
+internal abstract class RestartingActor(
+    SupervisedMachine machine, NodeContext node, EffectRunner effects)
+    : MachineActor(machine.Id, node, effects)
 {
-    private readonly TimeSpan _born = node.Clock.Now.Elapsed;
+    private readonly TimeSpan _born = node.Now.Elapsed;
 
-    public override long Generation { get; } = ++machine.Generation;
+    /// <summary>
+    /// Counts the state machines that were made under this id, from 1. The store refuses commits of
+    /// older ones.
+    /// </summary>
+    protected long Generation { get; } = ++machine.Generation;
 
-    public static Props Of(SupervisedMachine machine, EffectRunner node) =>
-        Props.Create(() => new RestartingActor(machine, node)).WithMailbox(SignalMailbox.Path);
+    /// <summary>What this actor remembers through its restarts.</summary>
+    protected SupervisedMachine Supervised => machine;
+
+    /// <summary>
+    /// Signals that a new state machine needs before it gets changes from the others.
+    /// </summary>
+    protected virtual IEnumerable<Signal> InitialSignals => [];
+
+    /// <summary>Creates the state machine, at the first start and after each fault.</summary>
+    protected abstract Task<IStateMachine> CreateAsync();
+
+    /// <summary>Called before a new state machine gets its first signal.</summary>
+    protected virtual void OnStarting()
+    {
+    }
 
     protected override void PreStart()
     {
-        Node.Router.Add(Id, Ref, Queue);
+        Effects.Router.Add(Id, Ref, Queue);
         if (machine.LastFault is null)
         {
             Load();
@@ -33,13 +53,13 @@ internal sealed class RestartingActor(SupervisedMachine machine, EffectRunner no
 
     protected override void PreRestart(Exception reason, object message)
     {
-        machine.Wait = machine.Backoff.After(Node.Clock.Now.Elapsed - _born);
+        machine.Wait = machine.Backoff.After(Node.Now.Elapsed - _born);
 
         // A repeated fault, as on a full disk, is logged once.
         var isNews = machine.Wait == RestartBackoff.Min
             || reason.Message != machine.LastFault?.Message;
         machine.LastFault = reason;
-        Node.OnFailed(machine, reason, isNews);
+        OnFailed(reason, isNews);
 
         // The children are kept: topic actors restart with their topic.
         PostStop();
@@ -51,11 +71,6 @@ internal sealed class RestartingActor(SupervisedMachine machine, EffectRunner no
         {
             case LoadDue:
                 Load();
-                break;
-            case Attachment(var props, var name):
-                // A child that is just ending still has its name.
-                Sender.Tell(Context.ActorOf(
-                    props, Context.Child(name).IsNobody() ? name : null));
                 break;
             case Loaded loaded when loaded.By == this:
                 Begin(loaded.StateMachine);
@@ -72,7 +87,7 @@ internal sealed class RestartingActor(SupervisedMachine machine, EffectRunner no
     {
         try
         {
-            var made = await machine.Create(Generation, machine.LastFault).ConfigureAwait(false);
+            var made = await CreateAsync().ConfigureAwait(false);
             Ref.Tell(new Loaded(this, made), ActorRefs.NoSender);
         }
 #pragma warning disable CA1031 // Not swallowed: the supervisor decides about the actor.
@@ -86,16 +101,16 @@ internal sealed class RestartingActor(SupervisedMachine machine, EffectRunner no
     private void Begin(IStateMachine made)
     {
         StateMachine = made;
-        Node.OnStarting(Id);
+        OnStarting();
         Take(new Signal.Started());
-        foreach (var fact in Node.FactsFor(Id))
+        foreach (var signal in InitialSignals)
         {
-            Take(fact);
+            Take(signal);
         }
 
         if (Generation > 1)
         {
-            Node.Router.TellAll(id => !id.Equals(Id), new Signal.ResendState());
+            Effects.Router.TellAll(id => !id.Equals(Id), new Signal.ResendState());
         }
 
         machine.Fault = null;
@@ -103,9 +118,22 @@ internal sealed class RestartingActor(SupervisedMachine machine, EffectRunner no
     }
 
     /// <summary>
-    /// Request for a child, which restarts with its parent; the answer is its reference.
+    /// Called when the state machine failed, or could not be created: fails the calls that wait.
     /// </summary>
-    public sealed record Attachment(Props Props, string Name);
+    private void OnFailed(Exception fault, bool isNews)
+    {
+        Effects.Reports.CountRestart();
+        if (isNews)
+        {
+            // A refusal by the store is no bug, so its stack trace is not logged.
+            Node.Logger.ActorFailed(
+                Id.ToString(), fault.Message, fault is StoreException ? null : fault);
+        }
+
+        machine.Fault = fault is StoreException ? fault.Message : $"{Id}: {fault.Message}";
+        machine.Started.TrySetException(fault);
+        Effects.Calls.FailAll(Id, CallErrors.Of(fault));
+    }
 
     /// <summary>Signals that the wait after a fault has ended.</summary>
     private sealed record LoadDue;

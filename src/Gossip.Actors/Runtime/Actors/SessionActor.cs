@@ -1,39 +1,45 @@
 using Akka.Actor;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// One session with a peer, <c>/user/gossip/sessions/…</c>: receives the messages of the peer's
-/// session actor, over one connection. It ends with that, and is not restarted after a fault.
+/// One session with a peer, <c>/user/gossip/sessions/…</c>. It runs a <see cref="PeerSession"/>,
+/// which encodes and decodes each <see cref="GossipMessage"/>, and it exchanges the frames with the
+/// peer's session actor over one connection. It ends with that connection, and is not restarted
+/// after a fault.
 /// </summary>
 internal sealed class SessionActor : MachineActor
 {
     private readonly PeerLink _link;
+    private readonly CarriedTopics _topics;
+    private readonly ConnectionTable _connections;
+    private readonly IEntryQueries _queries;
     private readonly TimeSpan _writeTimeout;
     private readonly FirstMessage? _first;
     private bool _isEndedByPeer;
     private bool _isOver;
 
-    public SessionActor(SessionSupervisor.Open open, FirstMessage? first, EffectRunner node)
-        : base(new MachineId.Session(open.Link.Id), node)
+    public SessionActor(
+        NewSession session, FirstMessage? first, NodeContext node, EffectRunner effects,
+        CarriedTopics topics, ConnectionTable connections, IEntryQueries queries)
+        : base(new MachineId.Session(session.Link.Id), node, effects)
     {
-        (_link, StateMachine, _first) = (open.Link, open.StateMachine, first);
-        _writeTimeout = node.ConnectionTable.WriteTimeout;
+        (_link, StateMachine, _first) = (session.Link, session.StateMachine, first);
+        (_topics, _connections, _queries) = (topics, connections, queries);
+        _writeTimeout = node.Options.Times.WriteTimeout;
     }
-
-    public static Props Of(SessionSupervisor.Open open, FirstMessage? first, EffectRunner node) =>
-        Props.Create(() => new SessionActor(open, first, node)).WithMailbox(SignalMailbox.Path);
 
     protected override void PreStart()
     {
         _link.Open(Ref);
-        Node.Router.Add(Id, Ref, Queue);
+        Effects.Router.Add(Id, Ref, Queue);
         Take(new Signal.Started());
-        foreach (var fact in Node.FactsFor(Id))
+        foreach (var topic in _topics.Carried)
         {
-            Take(fact);
+            Take(topic);
         }
 
         // After this side's hello, so that the answer to it cannot overtake the peer's own.
@@ -51,8 +57,8 @@ internal sealed class SessionActor : MachineActor
                 Hear(told, Sender);
                 break;
             case Stalled(var due) when _link.IsStalled
-                && !LocalHealth.WasHeldUp(due, Node.Clock.Now.Elapsed):
-                Node.Reports.Refuse(
+                && !LocalHealth.WasHeldUp(due, Node.Now.Elapsed):
+                Effects.Reports.Refuse(
                     RefusalCode.QueueFull, $"{_link.RemoteAddress} takes nothing");
                 _link.Hangup($"the peer took nothing for {_writeTimeout}");
                 break;
@@ -78,7 +84,7 @@ internal sealed class SessionActor : MachineActor
         }
         else if (_link.IsStalled)
         {
-            LimitWait(Node.Clock.Now.Elapsed);
+            LimitWait(Node.Now.Elapsed);
         }
         else
         {
@@ -89,23 +95,62 @@ internal sealed class SessionActor : MachineActor
     protected override void PostStop()
     {
         base.PostStop();
-        Node.Router.Remove(Id);
+        Effects.Router.Remove(Id);
         if (!_isOver)
         {
             // The session failed, or the node stops without closing it.
-            Node.Router.Tell(new Signal.PeerDown(_link.Id, "a fault on this side"));
+            Effects.Router.Tell(new Signal.PeerDown(_link.Id, "a fault on this side"));
         }
 
         _link.Close(_isEndedByPeer);
-        Node.ConnectionTable.Remove(_link);
+        _connections.Remove(_link);
     }
 
-    /// <summary>Performs <see cref="Effect.ExtendSendDeadlines"/>.</summary>
-    public void ExtendSendDeadlines()
+    protected override Stage StageOf(Signal signal) =>
+        signal is Signal.Frame ? Stage.Decode : Stage.Encode;
+
+    protected override void Perform(Effect effect)
     {
-        if (_link.ExtendWriteDeadline())
+        switch (effect)
         {
-            Timers.Cancel(nameof(Stalled));
+            case Effect.Transmit transmit:
+                Transmit(transmit);
+                break;
+            case Effect.ExtendSendDeadlines:
+                if (_link.ExtendWriteDeadline())
+                {
+                    Timers.Cancel(nameof(Stalled));
+                }
+
+                break;
+            case Effect.Hangup hangup:
+                _link.Hangup(hangup.Reason, hangup.IsSilent);
+                break;
+            case Effect.AnswerQuery(var link, var query):
+                Run(_queries.AnswerAsync(link, query));
+                break;
+            case Effect.TakeTrace(var link, var request, var trace):
+                _queries.Take(link, request, trace);
+                break;
+            default:
+                base.Perform(effect);
+                break;
+        }
+    }
+
+    private void Transmit(Effect.Transmit transmit)
+    {
+        var (_, frame, priority, name) = transmit;
+        if (_link.Send(new(name, frame), priority, Node.Now.Elapsed))
+        {
+            return;
+        }
+
+        Effects.Reports.CountDropped(_link, priority, 1);
+        if (priority == SendPriority.Control)
+        {
+            // After a dropped control message the two sides would disagree about their state.
+            _link.Hangup("it does not take what it is sent");
         }
     }
 
@@ -114,7 +159,7 @@ internal sealed class SessionActor : MachineActor
         if (!_link.Accepts(message, sender))
         {
             message.Discard();
-            Node.Reports.Refuse(
+            Effects.Reports.Refuse(
                 RefusalCode.IdentityWrong, $"{_link.Id}: {message.Name} of another session");
             return;
         }
@@ -147,7 +192,7 @@ internal sealed class SessionActor : MachineActor
     {
         if (_link.DropOverdue(now) is > 0 and var dropped)
         {
-            Node.Reports.CountDropped(_link, SendPriority.Own, dropped);
+            Effects.Reports.CountDropped(_link, SendPriority.Own, dropped);
         }
 
         if (!Timers.IsTimerActive(nameof(Stalled)))

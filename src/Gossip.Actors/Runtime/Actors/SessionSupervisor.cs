@@ -11,20 +11,21 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class SessionSupervisor : ReceiveActor
 {
-    public const string Name = "sessions";
-    private const string Accept = "accept";
-
-    private readonly EffectRunner _node;
+    private readonly ConnectionTable _connections;
+    private readonly Func<NewSession, SessionActor.FirstMessage?, Props> _sessionProps;
     private readonly Dictionary<IActorRef, IActorRef> _byPeer = [];
     private readonly Dictionary<IActorRef, IActorRef> _peers = [];
 
-    public SessionSupervisor(EffectRunner node)
+    public SessionSupervisor(
+        ConnectionTable connections,
+        Func<NewSession, SessionActor.FirstMessage?, Props> sessionProps)
     {
-        _node = node;
+        (_connections, _sessionProps) = (connections, sessionProps);
         var parent = Self;
         Context.ActorOf(
-            Props.Create(() => new Acceptor(parent)).WithMailbox(SignalMailbox.Path), Accept);
-        Receive<Open>(open => Start(open, null));
+            Props.Create(() => new Acceptor(parent)).WithMailbox(SignalMailbox.Path),
+            ActorPaths.Acceptor);
+        Receive<NewSession>(open => Start(open, null));
         Receive<SessionMessage>(AcceptFirst);
         Receive<Terminated>(ended =>
         {
@@ -35,17 +36,11 @@ internal sealed class SessionSupervisor : ReceiveActor
         });
     }
 
-    /// <summary>The actor of a node that accepts new sessions.</summary>
-    public static IActorRef AcceptorAt(ActorSystem system, Address node) =>
-        ((ExtendedActorSystem)system).Provider.ResolveActorRef(
-            new RootActorPath(node) / "user" / NodeSupervisor.Name / Name / Accept);
-
     protected override SupervisorStrategy SupervisorStrategy() =>
         new OneForOneStrategy(_ => Directive.Stop);
 
-    private IActorRef Start(Open open, SessionActor.FirstMessage? first) => Context.ActorOf(
-        SessionActor.Of(open, first, _node),
-        $"{open.Link.Id.Number}-{open.Link.Peer.Tail}");
+    private IActorRef Start(NewSession open, SessionActor.FirstMessage? first) => Context.ActorOf(
+        _sessionProps(open, first), $"{open.Link.Id.Number}-{open.Link.Peer.Tail}");
 
     /// <summary>
     /// Starts a session for a peer's first message; further early messages go to the same session.
@@ -61,7 +56,7 @@ internal sealed class SessionSupervisor : ReceiveActor
         {
             message.Discard();
         }
-        else if (_node.ConnectionTable.TryAccept(origin, Sender) is { } open)
+        else if (_connections.TryAccept(origin, Sender) is { } open)
         {
             session = Context.Watch(Start(open, new(message, Sender)));
             (_byPeer[Sender], _peers[session]) = (session, Sender);
@@ -75,9 +70,6 @@ internal sealed class SessionSupervisor : ReceiveActor
             Sender.Tell(new SessionMessage(SessionMessage.End, default));
         }
     }
-
-    /// <summary>Request to start the session of a connection.</summary>
-    public sealed record Open(PeerLink Link, IStateMachine StateMachine);
 
     /// <summary>Forwards messages to the supervisor, which peers cannot reach themselves.</summary>
     private sealed class Acceptor : UntypedActor

@@ -3,28 +3,21 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Creates the state machine of one actor at each start, the first and those after a fault, and
-/// keeps what must survive a restart.
+/// What the actor of a state machine must remember through its restarts. As a message, it asks the
+/// supervisor to start that actor.
 /// </summary>
-/// <param name="id">Id of the state machine.</param>
-/// <param name="name">Name of the actor, in its path.</param>
-/// <param name="create">
-/// Creates the state machine from the store alone, given its generation (1 is the first) and the
-/// error that ended the previous one.
-/// </param>
-internal sealed class SupervisedMachine(
-    MachineId id, string name, Func<long, Exception?, Task<IStateMachine>> create)
+internal sealed class SupervisedMachine(MachineId id)
 {
     public MachineId Id => id;
-
-    public string Name => name;
-
-    public Func<long, Exception?, Task<IStateMachine>> Create => create;
 
     public long Generation { get; set; }
 
     /// <summary>The error that ended the previous generation.</summary>
     public Exception? LastFault { get; set; }
+
+    /// <summary>Whether a commit of any earlier generation may or may not have been written.
+    /// </summary>
+    public bool HasUncertainCommit { get; set; }
 
     /// <summary>Why the state machine is not running, for people; null when it is.</summary>
     public volatile string? Fault;

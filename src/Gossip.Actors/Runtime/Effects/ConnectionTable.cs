@@ -3,8 +3,6 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
-using Gossip.Actors.Storage;
-using Gossip.Actors.Transport;
 
 namespace Gossip.Actors.Runtime;
 
@@ -12,13 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// The sessions with peers. Each dialled or accepted one gets a <see cref="PeerLink"/> and a state
 /// machine.
 /// </summary>
-internal sealed class ConnectionTable(
-    ActorSystem system,
-    PeerConnections connections,
-    LocalNode self,
-    GossipOptions options,
-    EffectRunner effectRunner,
-    Action<SessionSupervisor.Open> openSession)
+internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
 {
     private readonly ConcurrentDictionary<Link, PeerLink> _links = new();
 
@@ -32,18 +24,18 @@ internal sealed class ConnectionTable(
 
     public IEnumerable<PeerLink> All => _links.Values;
 
-    public TimeSpan WriteTimeout => options.Times.WriteTimeout;
-
     public PeerLink? Find(Link link) => _links.GetValueOrDefault(link);
 
-    public void Dial(string address) => _ = DialAsync(address);
+    /// <summary>Opens a session on a connection that this node has dialled.</summary>
+    public NewSession AddDialed(Association connection, string address, IActorRef acceptor) =>
+        Open(connection, address, acceptor, address);
 
     /// <summary>
     /// Opens a session for a peer's first message. Null when the connection already has its two:
     /// one begun by the peer, one by this node.
     /// </summary>
-    public SessionSupervisor.Open? TryAccept(Association origin, IActorRef peer) =>
-        origin.SessionCount < options.Sizes.ConnectionsPerProcessMax
+    public NewSession? TryAccept(Association origin, IActorRef peer) =>
+        origin.SessionCount < node.Options.Sizes.ConnectionsPerProcessMax
             ? Open(origin, origin.SocketAddress, peer, null)
             : null;
 
@@ -80,74 +72,13 @@ internal sealed class ConnectionTable(
     /// <summary>Waits until every session has sent its last messages and ended.</summary>
     public Task DrainAsync() => Task.WhenAll(_links.Values.Select(link => link.Closed));
 
-    /// <summary>Reads the page that a peer asked for, and sends it.</summary>
-    public async Task ServeAsync(Effect.ServePull serve, IEntryStore store)
-    {
-        if (Find(serve.Link) is not { } link)
-        {
-            return;
-        }
-
-        if (!await link.Pages.BeginAsync(effectRunner.Stopping).ConfigureAwait(false))
-        {
-            effectRunner.Reports.Refuse(
-                RefusalCode.QueueFull, $"{serve.Link}: too many pulls at once");
-            return;
-        }
-
-        try
-        {
-            var page = await PullPageReader
-                .ReadAsync(store, serve, options.Sizes, effectRunner.Stopping)
-                .ConfigureAwait(false);
-            effectRunner.Reports.Count(Counter.EntriesServed, page.Entries.Length);
-
-            // The session ends the turn when it has sent the page, so only a few pages wait there.
-            effectRunner.Router.Tell(new Signal.Send(serve.Link, page));
-        }
-        catch
-        {
-            link.Pages.End();
-            throw;
-        }
-    }
-
-    private async Task DialAsync(string address)
-    {
-        try
-        {
-            var dialed = await connections
-                .DialAsync(address, effectRunner.Stopping).ConfigureAwait(false);
-            var remote = dialed.RemoteAddress;
-            var acceptor = SessionSupervisor.AcceptorAt(
-                system, remote.WithProtocol($"akka.{remote.Protocol}"));
-            openSession(Open(dialed, address, acceptor, address));
-        }
-        catch (Exception e) when (e is not OperationCanceledException)
-        {
-            // Whatever it was: who waits for the result would else wait for ever.
-            var isSelf = e is TransportException { IsSelf: true };
-            if (isSelf)
-            {
-                effectRunner.Reports.Refuse(RefusalCode.SelfDialed, e.Message);
-            }
-
-            effectRunner.Router.Tell(new Signal.DialFailed(
-                address, isSelf ? GoodbyeCode.SelfDial : GoodbyeCode.None, e.Message));
-        }
-        catch (OperationCanceledException)
-        {
-            // The node stops.
-        }
-    }
-
-    private SessionSupervisor.Open Open(
+    private NewSession Open(
         Association connection, string remoteAddress, IActorRef recipient, string? dialedAddress)
     {
         var id = new Link(Interlocked.Increment(ref _last));
         var peer = connection.Peer;
-        var link = _links[id] = new(id, peer, remoteAddress, recipient, options.Sizes);
-        if (effectRunner.Restrictions.Barred.TryGetValue(peer, out var reason))
+        var link = _links[id] = new(id, peer, remoteAddress, recipient, node.Options.Sizes);
+        if (facts.Restrictions?.Barred.GetValueOrDefault(peer) is { } reason)
         {
             // A barred peer only gets a goodbye; its messages are not read.
             return new(link, new RejectedSession(id, peer, dialedAddress, reason));
@@ -156,7 +87,7 @@ internal sealed class ConnectionTable(
         var nonce = new Nonce(
             BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16)));
         return new(link, new PeerSession(
-            id, peer, dialedAddress, nonce, self, options, connection.Allowance,
+            id, peer, dialedAddress, nonce, node.Self, node.Options, connection.Allowance,
             connection.IsMember));
     }
 }

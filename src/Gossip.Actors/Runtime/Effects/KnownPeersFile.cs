@@ -16,6 +16,11 @@ internal sealed class KnownPeersFile(string? dataDirectory)
     private readonly string? _path =
         dataDirectory is null ? null : Path.Combine(dataDirectory, Name);
 
+    private volatile Task _saved = Task.CompletedTask;
+
+    /// <summary>Completes when all saves that have begun have ended.</summary>
+    public Task Saved => _saved;
+
     /// <summary>Reads the addresses; none when the file is missing or cannot be read.</summary>
     public ImmutableArray<PeerRecord> Load()
     {
@@ -31,7 +36,14 @@ internal sealed class KnownPeersFile(string? dataDirectory)
         }
     }
 
-    public void Save(ImmutableArray<PeerRecord> peers)
+    /// <summary>
+    /// Replaces the addresses after earlier saves have ended. It does so on another thread, because
+    /// it waits for the disk. Only one thread at a time may call this method.
+    /// </summary>
+    public Task SaveAsync(ImmutableArray<PeerRecord> peers) =>
+        _saved = _saved.ContinueWith(_ => Save(peers), TaskScheduler.Default);
+
+    private void Save(ImmutableArray<PeerRecord> peers)
     {
         try
         {

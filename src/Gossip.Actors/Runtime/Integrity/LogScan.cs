@@ -9,7 +9,7 @@ namespace Gossip.Actors.Runtime;
 /// Reads the entries of a log in the order of their slots, also past unreadable ones: the store
 /// refuses a whole page for one of them.
 /// </summary>
-internal sealed class LogScan(NodeCore node, TopicId topic, LogId log)
+internal sealed class LogScan(StoreAccess storage, TopicId topic, LogId log)
 {
     private const int EntriesMax = 1024;
     private const int BytesMax = 4 * 1024 * 1024;
@@ -54,7 +54,7 @@ internal sealed class LogScan(NodeCore node, TopicId topic, LogId log)
         try
         {
             return (
-                await node.AskAsync(store => store.ReadAsync(
+                await storage.AskAsync(store => store.ReadAsync(
                     topic, log, new(next, Dot.SeqMax), count, BytesMax, stop))
                     .ConfigureAwait(false),
                 null);
@@ -96,7 +96,7 @@ internal sealed class LogScan(NodeCore node, TopicId topic, LogId log)
         async Task<bool> HasEntryAsync(long slots)
         {
             var range = new SeqRange(next, Math.Min(next + slots - 1, Dot.SeqMax));
-            return await node.AskAsync(store => store.CountAsync(topic, log, range, stop))
+            return await storage.AskAsync(store => store.CountAsync(topic, log, range, stop))
                 .ConfigureAwait(false) > 0;
         }
     }

@@ -8,7 +8,8 @@ namespace Gossip.Actors.Runtime;
 /// Reads a topic back from the store and checks every entry as if a peer had sent it: its payloads,
 /// its signature, and that it follows the entry before.
 /// </summary>
-internal sealed class TopicVerifier(NodeCore node, TopicRef topic)
+internal sealed class TopicVerifier(
+    NodeContext node, StoreAccess storage, NodeFacts facts, ISigner signer, TopicRef topic)
 {
     /// <summary>
     /// Entries and bytes that are checked together. While one part is checked the next is read, so
@@ -19,7 +20,7 @@ internal sealed class TopicVerifier(NodeCore node, TopicRef topic)
 
     private const int DefectsMax = 100;
 
-    private readonly EntryValidator _validator = new(node.Options.Network, topic.Id, node.Signer);
+    private readonly EntryValidator _validator = new(node.Options.Network, topic.Id, signer);
 
     /// <summary>Entries found, by log and <see cref="Segment"/>, damaged ones too.</summary>
     private readonly Dictionary<(LogId Log, long Segment), long> _found = [];
@@ -50,7 +51,7 @@ internal sealed class TopicVerifier(NodeCore node, TopicRef topic)
     }
 
     private Task<ImmutableArray<Segment>> SurveyAsync(CancellationToken stop) =>
-        node.AskAsync(store => store.SurveyAsync(topic.Id, stop));
+        storage.AskAsync(store => store.SurveyAsync(topic.Id, stop));
 
     /// <summary>Reads the logs, and checks what needs the order of their entries.</summary>
     private async IAsyncEnumerable<Entry[]> PartsAsync(
@@ -60,7 +61,7 @@ internal sealed class TopicVerifier(NodeCore node, TopicRef topic)
         foreach (var log in logs)
         {
             SignedHeader? last = null;
-            await foreach (var (entries, defect) in new LogScan(node, topic.Id, log)
+            await foreach (var (entries, defect) in new LogScan(storage, topic.Id, log)
                 .ReadAsync(stop).ConfigureAwait(false))
             {
                 if (defect is not null)
@@ -112,7 +113,7 @@ internal sealed class TopicVerifier(NodeCore node, TopicRef topic)
     }
 
     /// <summary>Where the log is closed; entries from there on may be of two histories.</summary>
-    private long EndOf(LogId log) => node.Outputs.Closures.GetValueOrDefault(topic.Id, [])
+    private long EndOf(LogId log) => facts.ClosuresOf(topic.Id)
         .FirstOrDefault(closure => closure.Proof.First.Header.Log == log)?.Slot ?? long.MaxValue;
 
     private void Check(Entry[] part, CancellationToken stop) => Parallel.ForEach(

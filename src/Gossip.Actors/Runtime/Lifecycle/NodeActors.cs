@@ -1,57 +1,47 @@
-using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>Starts and stops a node's Akka actors, and reports those that do not run.</summary>
-internal sealed class NodeActors(
-    ActorSystem system, EffectRunner effectRunner, TimeSpan stopTimeout)
+/// <summary>Starts the supervisor, has it start its children in order, and stops it.</summary>
+internal sealed class NodeActors(ActorSystem system, ActorParts parts, SupervisedMachines machines)
 {
-    private readonly ConcurrentDictionary<MachineId, SupervisedMachine> _machines = new();
+    public IActorRef Supervisor { get; } =
+        system.ActorOf(ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
 
-    public IActorRef Supervisor { get; } = system.ActorOf(
-        Props.Create(() => new NodeSupervisor(effectRunner)), NodeSupervisor.Name);
-
-    /// <summary>Reasons, for people, why state machines do not run.</summary>
-    public IEnumerable<string> Faults =>
-        _machines.Values.Select(machine => machine.Fault).OfType<string>();
-
-    /// <summary>All actors, in the order of their paths.</summary>
-    public ImmutableArray<ActorStatus> All =>
-    [
-        .. effectRunner.Router.All
-            .Select(actor => new ActorStatus(
-                actor.Actor.Path.ToStringWithoutAddress(), actor.Queue.Count,
-                _machines.GetValueOrDefault(actor.Id)?.Fault))
-            .OrderBy(actor => actor.Path, StringComparer.Ordinal),
-    ];
-
-    /// <summary>
-    /// Starts an actor. Completes when its first generation runs, or fails with the reason.
-    /// </summary>
-    /// <param name="id">Id of the state machine; must be unique.</param>
-    /// <param name="name">Name of the actor, in its path.</param>
-    /// <param name="create">
-    /// Creates the state machine of a generation, given the error that ended the previous one.
-    /// </param>
-    public Task StartAsync(
-        MachineId id, string name, Func<long, Exception?, Task<IStateMachine>> create)
+    /// <summary>Starts all state machines; fails with the reason if one cannot start.</summary>
+    /// <param name="startTopics">Calls <see cref="StartTopicAsync"/> for each topic.</param>
+    public async Task StartAsync(Func<Task> startTopics)
     {
-        var machine = new SupervisedMachine(id, name, create);
-        if (!_machines.TryAdd(id, machine))
+        // First, so that the others know from their start which peers are barred.
+        await StartAsync(new MachineId.Reputation()).ConfigureAwait(false);
+        await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
+        await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
+        await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
+        if (parts.Node.Options.Discovery.Exchange)
         {
-            throw new InvariantException($"{id} was started twice");
+            await StartAsync(new MachineId.PeerExchange()).ConfigureAwait(false);
         }
 
+        await startTopics().ConfigureAwait(false);
+
+        // Last, because it dials: peers that answer find every topic here.
+        await StartAsync(new MachineId.PeerBook()).ConfigureAwait(false);
+    }
+
+    /// <summary>Starts the actor of a topic that is listed in <see cref="CarriedTopics"/>.
+    /// </summary>
+    public Task StartTopicAsync(TopicId topic) => StartAsync(new MachineId.Topic(topic));
+
+    /// <summary>Stops every actor immediately, and waits for it.</summary>
+    public Task StopAsync(TimeSpan timeout) => Supervisor.GracefulStop(timeout);
+
+    /// <summary>Completes when the first generation runs, or fails with the reason.</summary>
+    private Task StartAsync(MachineId id)
+    {
+        var machine = machines.Add(id);
         Supervisor.Tell(machine);
         return machine.Started.Task;
     }
-
-    public void Open(SessionSupervisor.Open session) => Supervisor.Tell(session);
-
-    /// <summary>Stops every actor immediately, and waits for it.</summary>
-    public async Task StopAsync() =>
-        await Supervisor.GracefulStop(stopTimeout).ConfigureAwait(false);
 }

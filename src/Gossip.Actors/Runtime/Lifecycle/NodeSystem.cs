@@ -59,12 +59,13 @@ internal sealed class NodeSystem : IAsyncDisposable
     }
 
     /// <summary>Joins the cluster when the node runs; members then become peers.</summary>
-    public void Begin(NodeCore node)
+    public void Begin(NodeContext node, PeerAdministration peers, NodeOutputs outputs)
     {
         if (_isOwn && node.Options.Cluster)
         {
             _membership = System.ActorOf(
-                ClusterMembership.Of(node, _connections), ClusterMembership.Name);
+                ActorProps.Of<ClusterMembership>(() => new(node, peers, outputs, _connections)),
+                ClusterMembership.Name);
         }
     }
 

@@ -22,7 +22,7 @@ internal static class EntityClasses
         var value = ValueOf(Payload.CheckpointPartHeader) is not null
             ? ValueOf(Payload.CheckpointHeader)
             : HasEvents(payload.Data.Span) ? ValueOf(Payload.EntityHeader) : null;
-        return value?.Split('/', 2) is [var name, [_, ..]] && TopicActors.IsName(name)
+        return value?.Split('/', 2) is [var name, [_, ..]] && TopicActorNames.IsValid(name)
             ? name
             : null;
 

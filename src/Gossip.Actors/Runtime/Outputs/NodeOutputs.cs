@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -15,6 +14,9 @@ internal sealed class NodeOutputs
         History = new(options.Sizes.TracesMax);
         Events = new(options.Sizes.EventsMax, () => Status.Exceed(LimitKind.Events, 1));
     }
+
+    /// <summary>What the node bases decisions on.</summary>
+    public NodeFacts Facts { get; } = new();
 
     /// <summary>What status commands show.</summary>
     public NodeReadModel Status { get; } = new();
@@ -53,43 +55,10 @@ internal sealed class NodeOutputs
     /// <summary>Watchers of events.</summary>
     public EventStreams Events { get; }
 
-    /// <summary>Where logs are closed, by topic: topic actors are told.</summary>
-    public ConcurrentDictionary<TopicId, ImmutableArray<LogClosure>> Closures { get; } = new();
-
-    /// <summary>The connected peers of each topic, and when each was found equal.</summary>
-    public ConcurrentDictionary<TopicId, ImmutableArray<LagView>> Comparisons { get; } = new();
-
-    /// <summary>Policies by which trust admits and removes members.</summary>
-    public TrustGatePolicies GatePolicies { get; } = new();
-
-    /// <summary>
-    /// Addresses at which peers are connected: the cluster's members there are not given up.
-    /// </summary>
-    public ImmutableHashSet<string> ConnectedAddresses { get; private set; } = [];
-
-    /// <summary>
-    /// Shows the state of a state machine. What the node itself decides by is taken out here, and
-    /// kept apart from what people see: that may change without changing any decision.
-    /// </summary>
+    /// <summary>Takes the report of a state machine, for decisions and for display.</summary>
     public void Show(StatusView view)
     {
-        switch (view)
-        {
-            case StatusView.Peers(var all):
-                ConnectedAddresses =
-                    [.. all.Where(p => p.State == "connected").Select(p => p.Address)];
-                break;
-            case StatusView.Delivery delivery:
-                Closures[delivery.Id] = delivery.Closures;
-                break;
-            case StatusView.Topic compared:
-                Comparisons[compared.Id] = compared.Lags;
-                break;
-            case StatusView.Policy(var topic, var policy):
-                GatePolicies.Set(topic, policy);
-                break;
-        }
-
+        Facts.Note(view);
         Status.Show(view);
     }
 

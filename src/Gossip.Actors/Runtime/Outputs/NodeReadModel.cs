@@ -9,7 +9,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// What status commands show: the latest state of each state machine, counters, recent refusals.
-/// The node decides nothing by it; see <see cref="NodeOutputs.Show"/>.
+/// The node decides nothing by it; see <see cref="NodeFacts"/>.
 /// </summary>
 internal sealed class NodeReadModel
 {

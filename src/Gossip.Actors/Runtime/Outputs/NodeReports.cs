@@ -1,8 +1,6 @@
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
-using Gossip.Actors.Threading;
-using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
@@ -10,8 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// Reports what happens in the node: counts and logs refusals and limits, publishes events, and
 /// answers questions about topics.
 /// </summary>
-internal sealed class NodeReports(
-    NodeOutputs outputs, CarriedTopics topics, NodeClock clock, ILogger logger)
+internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, CarriedTopics topics)
 {
     /// <summary>The second in which each limit was logged last, from 1; 0: never.</summary>
     private readonly long[] _loggedAt = new long[Enum.GetValues<LimitKind>().Length];
@@ -25,7 +22,7 @@ internal sealed class NodeReports(
                 Refuse(code, detail);
                 if (entry is { } refused)
                 {
-                    outputs.History.Note(refused, code, clock.Now.UnixMilliseconds);
+                    outputs.History.Note(refused, code, node.Now.UnixMilliseconds);
                 }
 
                 return true;
@@ -48,12 +45,12 @@ internal sealed class NodeReports(
                 outputs.Calls.Answer(call, trace);
                 return true;
             case Effect.ReportDelivered(var entries):
-                outputs.Delivered?.Invoke(entries, clock.Now.UnixMilliseconds);
+                outputs.Delivered?.Invoke(entries, node.Now.UnixMilliseconds);
                 return true;
             case Effect.ReportEntriesStored entered:
                 outputs.History.Note(entered.Arrived);
                 outputs.Events.Publish(entered);
-                outputs.Foreign.Note(entered.Received, clock.Now.UnixMilliseconds)
+                outputs.Foreign.Note(entered.Received, node.Now.UnixMilliseconds)
                     .ToList().ForEach(twin => Raise(new NodeEvent.TwinSeen(twin)));
                 return true;
             default:
@@ -63,11 +60,20 @@ internal sealed class NodeReports(
 
     public void Count(Counter counter, long amount) => outputs.Status.Count(counter, amount);
 
+    public void CountRestart() => outputs.Status.CountRestart();
+
+    /// <summary>Counts a received message that no mailbox took.</summary>
+    public void CountMailboxDrop(string detail)
+    {
+        Exceed(LimitKind.Mailbox, 1, detail);
+        outputs.Status.Refuse(RefusalCode.QueueFull, detail);
+    }
+
     /// <summary>Counts, keeps and logs a refusal.</summary>
     public void Refuse(RefusalCode code, string detail)
     {
         outputs.Status.Refuse(code, detail);
-        logger.Refused(NodeReadModel.Kebab(code), detail);
+        node.Logger.Refused(NodeReadModel.Kebab(code), detail);
     }
 
     /// <summary>Counts the refusal of a peer of the first release, and warns if asked to.</summary>
@@ -75,7 +81,7 @@ internal sealed class NodeReports(
     {
         if (warns)
         {
-            logger.FirstReleaseRefused(peer, address, FirstRelease.Advice);
+            node.Logger.FirstReleaseRefused(peer, address, FirstRelease.Advice);
         }
 
         Refuse(RefusalCode.VersionWrong, $"{peer.Tail} at {address} {FirstRelease.Advice}");
@@ -85,7 +91,7 @@ internal sealed class NodeReports(
     public void Exceed(LimitKind limit, long amount, string detail)
     {
         outputs.Status.Exceed(limit, amount);
-        var second = (long)clock.Now.Elapsed.TotalSeconds + 1;
+        var second = (long)node.Now.Elapsed.TotalSeconds + 1;
         if (Interlocked.Exchange(ref _loggedAt[(int)limit], second) != second)
         {
             Refuse(RefusalCode.LimitReached, $"{NodeReadModel.Kebab(limit)}: {detail}");
@@ -102,7 +108,7 @@ internal sealed class NodeReports(
     /// <summary>Logs and publishes an event; wakes readers if entries were removed.</summary>
     public void Raise(NodeEvent happened)
     {
-        logger.Happened(happened);
+        node.Logger.Happened(happened);
         if (happened is NodeEvent.Exchanged(var result))
         {
             outputs.Synchronized?.Invoke(result);

@@ -40,7 +40,9 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
 
     /// <summary>The last process that was removed at each address.</summary>
     private readonly Dictionary<AkkaAddress, int> _removed = [];
-    private readonly NodeCore _node;
+    private readonly NodeContext _node;
+    private readonly PeerAdministration _peers;
+    private readonly NodeOutputs _outputs;
     private readonly PeerConnections _connections;
     private readonly KnownMembers _known;
     private readonly string? _chosen;
@@ -48,9 +50,11 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     private bool _hasAsked;
     private bool _hasYielded;
 
-    public ClusterMembership(NodeCore node, PeerConnections connections)
+    public ClusterMembership(
+        NodeContext node, PeerAdministration peers, NodeOutputs outputs,
+        PeerConnections connections)
     {
-        (_node, _connections) = (node, connections);
+        (_node, _peers, _outputs, _connections) = (node, peers, outputs, connections);
         _known = new(node.Options.DataDirectory);
         _chosen = ChosenMember.Take(node.Options.DataDirectory);
         _awaitsChosen = _chosen is not null;
@@ -67,13 +71,10 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Of(NodeCore node, PeerConnections connections) =>
-        Props.Create(() => new ClusterMembership(node, connections));
-
     /// <summary>Subscribes to member events; the present members arrive as events, too.</summary>
     protected override void PreStart()
     {
-        _known.Addresses.ToList().ForEach(a => _node.PeerAdministration.Discover(a));
+        _known.Addresses.ToList().ForEach(a => _peers.Discover(a));
         _cluster.Subscribe(
             Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent),
             typeof(ClusterEvent.ReachabilityEvent));
@@ -157,7 +158,7 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
             && RemoteAddress.ListenAddressOf(member.Address) is { } address)
         {
             _known.Add(address);
-            _node.PeerAdministration.Discover(
+            _peers.Discover(
                 address, holder: _connections.MemberAt(member.Address));
         }
     }
@@ -173,7 +174,7 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
         {
             _removed[member.Address] = uid;
         }
-        else if (!_node.PeerAdministration.IsConnected(address))
+        else if (!_peers.IsConnected(address))
         {
             Context.System.EventStream.Publish(new QuarantinedEvent(member.Address, uid));
         }
@@ -187,10 +188,10 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     /// </summary>
     private void Forget(string address)
     {
-        if (!_node.PeerAdministration.IsConnected(address))
+        if (!_peers.IsConnected(address))
         {
             _known.Remove(address);
-            _node.PeerAdministration.Vanish(address);
+            _peers.Vanish(address);
         }
     }
 
@@ -286,7 +287,7 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     private void Show()
     {
         var own = _members.GetValueOrDefault(AddressOf(_cluster.SelfAddress));
-        _node.Outputs.Show(new StatusView.Cluster(
+        _outputs.Show(new StatusView.Cluster(
             [.. _members.Values.Where(member => member != own)], own?.Status));
     }
 

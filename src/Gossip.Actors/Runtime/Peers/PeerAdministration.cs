@@ -11,7 +11,9 @@ namespace Gossip.Actors.Runtime;
 /// before they take effect, so a confirmed one also holds after a crash. When the call completes,
 /// the reputation actor has applied them; a connection that they forbid ends shortly after.
 /// </summary>
-internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
+internal sealed class PeerAdministration(
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, SignalRouter router,
+    Action<string> removeMember)
 {
     private const int ReasonCharactersMax = 200;
 
@@ -27,7 +29,7 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
     {
         get
         {
-            var status = node.Outputs.Status;
+            var status = outputs.Status;
             return PeerList.Of(
                 status.Peers,
                 Known,
@@ -38,7 +40,7 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
     }
 
     private ImmutableArray<PeerRecord> Known =>
-        node.Outputs.Status.Latest<StatusView.KnownPeers>()?.All ?? [];
+        outputs.Status.Latest<StatusView.KnownPeers>()?.All ?? [];
 
     /// <summary>Adds a discovered address; also known to a restarted peer book.</summary>
     /// <exception cref="GossipException">address-unusable: it is no address.</exception>
@@ -66,12 +68,12 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
     {
         foreach (var source in sources.Concat(LanPeers.WantedBy(node.Options, node.Time)))
         {
-            _ = new PeerSourceRun(node, source).RunAsync(stop);
+            _ = new PeerSourceRun(node, this, source).RunAsync(stop);
         }
     }
 
     public bool IsConnected(string address) =>
-        node.Outputs.ConnectedAddresses.Contains(address);
+        outputs.Facts.ConnectedAddresses.Contains(address);
 
     /// <summary>Removes a dead member from the cluster's list and the peer book.</summary>
     /// <exception cref="GossipException">peer-self, peer-unknown, peer-alive.</exception>
@@ -100,7 +102,7 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
         router.Tell(new Signal.AddressExpired(address));
         Known.Where(known => known.Address == address).ToList()
             .ForEach(known => router.Tell(new Signal.PeerUnreachable(known)));
-        node.RemoveMember(address);
+        removeMember(address);
     }
 
     public Task<PeerReputation> PardonAsync(Did did, CancellationToken stop) => DoAsync(
@@ -149,14 +151,14 @@ internal sealed class PeerAdministration(NodeCore node, SignalRouter router)
     private async Task<PeerReputation> DoAsync(
         Did did, Signal signal, Func<Storage.IEntryStore, Task> write, CancellationToken stop)
     {
-        var before = node.Outputs.Status.Reputations.GetValueOrDefault(
+        var before = outputs.Status.Reputations.GetValueOrDefault(
             did, PeerReputation.Unknown);
-        await node.DoAsync(write).ConfigureAwait(false);
+        await storage.DoAsync(write).ConfigureAwait(false);
 
         // The caller may list the peers next, or rely on the block, so wait until it is applied.
         var reputation = new MachineId.Reputation();
         var actor = router.ActorOf(reputation);
-        var (call, applied) = node.Outputs.Calls.Begin<bool>(reputation);
+        var (call, applied) = outputs.Calls.Begin<bool>(reputation);
         actor.Tell(new MachineActor.Awaited(signal, call), Akka.Actor.ActorRefs.NoSender);
         await applied.WaitAsync(stop).ConfigureAwait(false);
         return Now(before);

@@ -4,13 +4,14 @@ using Gossip.Actors.Discovery;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Runs one source of peer addresses as long as the node runs.</summary>
-internal sealed class PeerSourceRun(NodeCore node, IPeerSource source) : IPeerAddresses
+internal sealed class PeerSourceRun(NodeContext node, PeerAdministration peers, IPeerSource source)
+    : IPeerAddresses
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(30);
 
-    public void Discover(string address) => node.PeerAdministration.Discover(address, source);
+    public void Discover(string address) => peers.Discover(address, source);
 
-    public void Vanish(string address) => node.PeerAdministration.Vanish(address, source);
+    public void Vanish(string address) => peers.Vanish(address, source);
 
     public async Task RunAsync(CancellationToken stop)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
 
@@ -8,7 +9,9 @@ namespace Gossip.Actors.Runtime;
 /// Replaces the node's key: stores the new key, ends the logs of every topic in its favour, then
 /// swaps the files. After a crash the next start continues; finished steps are not repeated.
 /// </summary>
-internal sealed class KeyRotationProcess(NodeCore node, PendingKeyFile? next)
+internal sealed class KeyRotationProcess(
+    NodeContext node, PendingKeyFile? next, FileWatch watched, CarriedTopics carried,
+    Publisher publisher, MachineCalls calls, NodeReports reports, NodeReadModel shown)
 {
     private readonly SemaphoreSlim _one = new(1, 1);
     private KeyRotation? _done;
@@ -45,21 +48,21 @@ internal sealed class KeyRotationProcess(NodeCore node, PendingKeyFile? next)
         using var successor = files.LoadOrCreate();
         var (old, follows) = (node.Self.Did, successor.Self);
         NotReady = "a rotation of this node's key is unfinished: run gossip key rotate";
-        node.Publisher.Close(CallErrors.KeyRotated(follows));
+        publisher.Close(CallErrors.KeyRotated(follows));
         var topics = ImmutableArray.CreateBuilder<TopicRotation>();
-        foreach (var (topic, name) in node.Topics.All.ToArray())
+        foreach (var (topic, name) in carried.All.ToArray())
         {
-            var ends = await node.CallAsync<ImmutableArray<Receipt>>(
+            var ends = await calls.CallAsync<ImmutableArray<Receipt>>(
                 new MachineId.Topic(topic), call => new Signal.Rotate(topic, call, successor))
                 .ConfigureAwait(false);
             topics.Add(new(name, [.. ends.Select(e => e.Dot)]));
         }
 
-        node.Files.Remove(files.KeyPath);
+        watched.Remove(files.KeyPath);
         files.TakeOver();
-        node.Files.Add(files.WatchKey(follows));
+        watched.Add(files.WatchKey(follows));
         NotReady = $"this node's key was rotated: restart it, and it is {follows}";
-        node.Reports.Raise(new NodeEvent.KeyReplaced(old, follows));
-        return new(old, follows, topics.DrainToImmutable(), node.Outputs.Status.PeersConnected);
+        reports.Raise(new NodeEvent.KeyReplaced(old, follows));
+        return new(old, follows, topics.DrainToImmutable(), shown.PeersConnected);
     }
 }

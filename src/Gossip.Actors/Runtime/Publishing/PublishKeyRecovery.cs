@@ -11,7 +11,9 @@ namespace Gossip.Actors.Runtime;
 /// identity that existed before. Each topic waits once. Where the store merely cannot rule out a
 /// restore, the wait ends shortly after the start.
 /// </summary>
-internal sealed class PublishKeyRecovery(NodeCore node)
+internal sealed class PublishKeyRecovery(
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, CarriedTopics topics,
+    MachineCalls calls)
 {
     /// <summary>
     /// Arriving entries extend the wait to at most this many timeouts (ten minutes by default), so
@@ -48,10 +50,10 @@ internal sealed class PublishKeyRecovery(NodeCore node)
             return;
         }
 
-        var isRestored = node.Store is SqlStore store
+        var isRestored = storage.Store is SqlStore store
             && await IsRestoredAsync(store, stopping).ConfigureAwait(false);
 
-        var isInDoubt = !isRestored && node.Store is SqlStore { MovedReason: not null };
+        var isInDoubt = !isRestored && storage.Store is SqlStore { MovedReason: not null };
 
         // A first start with a prepared identity looks like a replaced store, and must not be slow.
         var dials = node.Options.Bootstrap.Count > 0;
@@ -70,12 +72,13 @@ internal sealed class PublishKeyRecovery(NodeCore node)
 
     /// <summary>Completes when the key is known, or is not expected to come back.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task WaitAsync(TopicId topic, PublishKey key, CancellationToken stop)
+    public async Task WaitAsync(
+        TopicId topic, PublishKey key, Action throwIfClosed, CancellationToken stop)
     {
-        if (await node.AskAsync(store => store.FindKeyAsync(topic, key, stop))
+        if (await storage.AskAsync(store => store.FindKeyAsync(topic, key, stop))
             .ConfigureAwait(false) is null)
         {
-            await _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id))).Value
+            await _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id, throwIfClosed))).Value
                 .WaitAsync(stop).ConfigureAwait(false);
         }
     }
@@ -108,26 +111,26 @@ internal sealed class PublishKeyRecovery(NodeCore node)
         }
     }
 
-    private async Task CatchUpAsync(TopicId topic)
+    private async Task CatchUpAsync(TopicId topic, Action throwIfClosed)
     {
         var began = node.Now.Elapsed;
-        var (position, movedAt) = (node.Outputs.Watermarks.Of(topic), began);
+        var (position, movedAt) = (outputs.Watermarks.Of(topic), began);
         HashSet<string> asked = [];
         if (_peersExpectedUntil is null)
         {
             // A peer that has just connected may not be listed for the topic yet.
             var limit = _endsAt is { } end ? (end > began ? end - began : TimeSpan.Zero) : _timeout;
             using var deadline = new CancellationTokenSource(limit, node.Time);
-            Task round = node.SyncAsync(null, null, deadline.Token);
+            Task round = calls.SyncAsync(null, null, deadline.Token);
             await round.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         while (true)
         {
-            node.Publisher.ThrowIfClosed();
-            var peers = node.Outputs.Comparisons.GetValueOrDefault(topic, []);
+            throwIfClosed();
+            var peers = outputs.Facts.ComparisonsOf(topic);
             string[] open = [.. peers.Where(peer => peer.ComparedAt == 0).Select(peer => peer.Did)];
-            var (now, reached) = (node.Now.Elapsed, node.Outputs.Watermarks.Of(topic));
+            var (now, reached) = (node.Now.Elapsed, outputs.Watermarks.Of(topic));
             if (now >= _endsAt
                 || (open.Length == 0 && (!peers.IsEmpty || _peersExpectedUntil is null)))
             {
@@ -139,7 +142,7 @@ internal sealed class PublishKeyRecovery(NodeCore node)
                 ? now >= _peersExpectedUntil
                 : now - movedAt >= _timeout || now - began >= TimeoutsMax * _timeout)
             {
-                node.Logger.KeysNotRecovered(node.Topics.All.First(t => t.Id == topic).Name.Value);
+                node.Logger.KeysNotRecovered(topics.All.First(t => t.Id == topic).Name.Value);
                 return;
             }
 
@@ -147,7 +150,7 @@ internal sealed class PublishKeyRecovery(NodeCore node)
             {
                 // The regular rounds take one peer at a time. The result is seen above.
                 asked.UnionWith(open);
-                _ = node.SyncAsync(null, null, CancellationToken.None);
+                _ = calls.SyncAsync(null, null, CancellationToken.None);
             }
 
             await Task.Delay(CheckInterval, node.Time).ConfigureAwait(false);

@@ -93,7 +93,7 @@ internal sealed class Publisher
 
         async Task<ImmutableArray<Receipt>> SendAfterRecoveryAsync(PublishKey unknown)
         {
-            await _keys.WaitAsync(topic, unknown, stop).ConfigureAwait(false);
+            await _keys.WaitAsync(topic, unknown, ThrowIfClosed, stop).ConfigureAwait(false);
             return await SendAsync().ConfigureAwait(false);
         }
     }

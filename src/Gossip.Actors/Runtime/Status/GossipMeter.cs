@@ -36,10 +36,10 @@ internal sealed class GossipMeter : IDisposable
     private static readonly double[] LagSeconds =
         [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60, 600, 3600, 86_400];
 
-    public GossipMeter(GossipNode node, NodeCore core)
+    public GossipMeter(GossipNode node, NodeOutputs outputs, IEntryStore store, TimeProvider time)
     {
         _node = node;
-        _status = new(node.Status, core.Time);
+        _status = new(node.Status, time);
         _meter = new(new MeterOptions(GossipNode.MeterName)
         {
             Version = typeof(GossipMeter).Assembly.GetName().Version!.ToString(3),
@@ -60,9 +60,9 @@ internal sealed class GossipMeter : IDisposable
             "entries-received");
         var rounds = Histogram(
             "sync.duration", "How long comparisons took that this node began.", RoundSeconds);
-        core.Outputs.Synchronized = result => rounds.Record(result.Seconds);
-        Measure(core.Store, core.Time);
-        MeasureLag(core.Outputs);
+        outputs.Synchronized = result => rounds.Record(result.Seconds);
+        Measure(store, time);
+        MeasureLag(outputs);
 
         Gauge("ready", "Whether the node is ready: 1 or 0.",
             status => status.NotReady.IsEmpty ? 1 : 0);

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// Asks topics how their entries travel, each at most once a second whoever wants to know: a topic
 /// that counts its lanes replicates nothing meanwhile.
 /// </summary>
-internal sealed class LaneReports(NodeCore node)
+internal sealed class LaneReports(MachineCalls calls, TimeProvider time)
 {
     private static readonly TimeSpan AgeMax = TimeSpan.FromSeconds(1);
 
@@ -20,9 +20,9 @@ internal sealed class LaneReports(NodeCore node)
         lock (_reports)
         {
             if (!_reports.TryGetValue(topic, out var report) || report.Lanes.IsFaulted
-                || node.Time.GetElapsedTime(report.At) > AgeMax)
+                || time.GetElapsedTime(report.At) > AgeMax)
             {
-                report = (node.Time.GetTimestamp(), node.CallAsync<ImmutableArray<LaneView>>(
+                report = (time.GetTimestamp(), calls.CallAsync<ImmutableArray<LaneView>>(
                     new MachineId.Topic(topic), call => new Signal.ListLanes(topic, call)));
                 _reports[topic] = report;
             }

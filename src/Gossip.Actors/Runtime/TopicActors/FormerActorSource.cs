@@ -4,7 +4,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Gives a topic actor's feed what release 228347b stored for that actor.</summary>
-internal sealed class FormerActorSource(NodeCore node, TopicId topic, string name)
+internal sealed class FormerActorSource(StoreAccess storage, TopicId topic, string name)
 {
     /// <summary>
     /// A store of the application's own may wrap the SQLite store. It then reports the names of the
@@ -15,7 +15,7 @@ internal sealed class FormerActorSource(NodeCore node, TopicId topic, string nam
 
     /// <summary>Reads what is stored for the actor; null if there is nothing.</summary>
     public Task<FormerActor?> ReadAsync(DeliveryHistory history, bool withSnapshot) =>
-        node.AskAsync(store =>
+        storage.AskAsync(store =>
             !history.FormerActors.Split(',').Contains(name) ? Task.FromResult<FormerActor?>(null)
             : store is SqliteStore sqlite ? sqlite.FindFormerActorAsync(topic, name, withSnapshot)
             : Task.FromResult<FormerActor?>(new([], withSnapshot ? OutOfReach : null)));
@@ -24,6 +24,6 @@ internal sealed class FormerActorSource(NodeCore node, TopicId topic, string nam
     /// Deletes the snapshot. An actor without a state writes no snapshot that could replace it, and
     /// would be parked again at each start.
     /// </summary>
-    public Task DiscardSnapshotAsync() => node.DoAsync(store =>
+    public Task DiscardSnapshotAsync() => storage.DoAsync(store =>
         (store as SqliteStore)?.DiscardFormerSnapshotAsync(topic, name) ?? Task.CompletedTask);
 }

@@ -9,7 +9,7 @@ namespace Gossip.Actors.Runtime;
 /// those that are no longer attached. All of that is stored under the actor's name, so an actor
 /// that was renamed starts from the first entry and publishes its output again.
 /// </summary>
-internal sealed class StoredActorNames(NodeCore node)
+internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
 {
     /// <summary>The time that an application has to attach its actors after the start.</summary>
     private static readonly TimeSpan AttachTime = TimeSpan.FromMinutes(1);
@@ -19,7 +19,7 @@ internal sealed class StoredActorNames(NodeCore node)
     /// <summary>Stored actors that have not been attached since the start.</summary>
     private readonly ConcurrentDictionary<string, bool> _absent = new(StringComparer.Ordinal);
 
-    private SqlStore? Store => node.Store as SqlStore;
+    private SqlStore? Store => entries as SqlStore;
 
     /// <summary>Reads the names, and reports absent actors after a while.</summary>
     public async Task BeginAsync(CancellationToken stopping)

@@ -7,8 +7,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Creates one instance of a topic actor, and gives it access to its node.</summary>
 internal sealed class TopicActorContext(
-    TopicActorRegistration registration, NodeCore node, IActorRef supervisor, IActorRef feed,
-    CancellationToken stop)
+    TopicActorRegistration registration, TopicActorParts parts, IActorRef supervisor,
+    IActorRef feed, CancellationToken stop)
     : IIndirectActorProducer
 {
     [ThreadStatic]
@@ -19,7 +19,7 @@ internal sealed class TopicActorContext(
 
     public TopicName Topic => registration.Topic;
 
-    public MessageTypes Messages => node.Messages;
+    public MessageTypes Messages => parts.Messages;
 
     public IActorRef StableSelf => supervisor;
 
@@ -50,8 +50,8 @@ internal sealed class TopicActorContext(
     public void Check(TopicName to, ImmutableArray<Payload> payloads)
     {
         PublishValidator.Check(to);
-        node.Topics.IdOf(to);
-        PublishValidator.Check(payloads.AsSpan(), node.Options.Sizes);
+        parts.Topics.IdOf(to);
+        PublishValidator.Check(payloads.AsSpan(), parts.Node.Options.Sizes);
     }
 
     /// <summary>
@@ -60,7 +60,7 @@ internal sealed class TopicActorContext(
     /// <exception cref="GossipException">The publish is refused permanently.</exception>
     public async Task PublishAsync(TopicName to, ImmutableArray<Payload> payloads, EntryId cause)
     {
-        node.Actors.Stored.Record(registration);
+        parts.Stored.Record(registration);
         var options = new PublishOptions
         {
             Key = new($"actor/{registration.Name}/{cause}"),
@@ -70,15 +70,15 @@ internal sealed class TopicActorContext(
         {
             try
             {
-                await node.Publisher
-                    .PublishAsync(new TopicRef(node.Topics.IdOf(to), to), payloads, options, stop)
+                await parts.Publisher
+                    .PublishAsync(new TopicRef(parts.Topics.IdOf(to), to), payloads, options, stop)
                     .ConfigureAwait(false);
                 return;
             }
             catch (GossipException e) when (e.Code is "topic-busy" or "topic-failed"
                 || e.Code.StartsWith("store-", StringComparison.Ordinal))
             {
-                await Task.Delay(node.Options.Times.ActorRetry, node.Time, stop)
+                await Task.Delay(parts.Node.Options.Times.ActorRetry, parts.Node.Time, stop)
                     .ConfigureAwait(false);
             }
         }
@@ -86,7 +86,7 @@ internal sealed class TopicActorContext(
 
     public Task PersistAsync(long position, Payload payload)
     {
-        node.Actors.Stored.Record(registration);
+        parts.Stored.Record(registration);
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         feed.Tell(new TopicActorMessage.Persist(position, payload, done));
         return done.Task;
@@ -98,11 +98,11 @@ internal sealed class TopicActorContext(
     /// </summary>
     public void Save(TopicActorMessage.Save asked, ActorState state)
     {
-        node.Actors.Stored.Record(registration);
+        parts.Stored.Record(registration);
         try
         {
             var bytes = state.Save();
-            var most = node.Options.Sizes.ActorSnapshotBytesMax;
+            var most = parts.Node.Options.Sizes.ActorSnapshotBytesMax;
             feed.Tell(bytes.Length <= most
                 ? new TopicActorMessage.Saved(asked, bytes) { Shape = state.Shape.Parts }
                 : Refused($"{bytes.Length} bytes, at most {most} (actor-snapshot-bytes-max)"));
@@ -116,7 +116,7 @@ internal sealed class TopicActorContext(
 
         TopicActorMessage.Saved Refused(string reason)
         {
-            node.Logger.SnapshotFailed(registration.Name, reason);
+            parts.Node.Logger.SnapshotFailed(registration.Name, reason);
             return new(asked, null, reason);
         }
     }

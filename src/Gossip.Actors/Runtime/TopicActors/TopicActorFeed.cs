@@ -17,7 +17,8 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class TopicActorFeed : ReceivePersistentActor
 {
-    private readonly NodeCore _node;
+    private readonly NodeContext _node;
+    private readonly ActorPersistence _persistence;
     private readonly TopicActorProgress _progress;
     private readonly TopicActorBeginning _beginning;
     private readonly TopicActorSource _source;
@@ -42,10 +43,11 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private long _savedEvents;
 
     public TopicActorFeed(
-        NodeCore node, TopicActorProgress progress, TopicActorBeginning beginning)
+        NodeContext node, TopicActorSource source, ActorPersistence persistence,
+        TopicActorProgress progress, TopicActorBeginning beginning)
     {
         (_node, _progress, _beginning) = (node, progress, beginning);
-        _source = new(node, progress.Topic, progress.Registration.Name);
+        (_source, _persistence) = (source, persistence);
         JournalPluginId = ActorPersistence.Journal;
         SnapshotPluginId = ActorPersistence.Snapshots;
 
@@ -249,7 +251,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private void Run()
     {
         (_isRunning, _isBusy) = (true, false);
-        _goal = _node.Outputs.Watermarks.Of(_progress.Topic);
+        _goal = _source.Newest;
         _progress.Now = _progress.Now with { State = TopicActorState.Running };
         Read();
         Rest();
@@ -323,7 +325,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
     private void TellClosures()
     {
-        foreach (var closure in _node.Outputs.Closures.GetValueOrDefault(_progress.Topic, []))
+        foreach (var closure in _source.Closures)
         {
             var log = closure.Proof.First.Header.Log;
             if (!_closed.TryGetValue(log, out var slot) || slot != closure.Slot)
@@ -552,7 +554,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         Persist(kept.ToByteArray(), written =>
         {
             _ = AnswerAsync(
-                _node.Actors.ConfirmEventAsync(PersistenceId, LastSequenceNr), persist.Done, Self);
+                _persistence.ConfirmAsync(PersistenceId, LastSequenceNr), persist.Done, Self);
             SaveIfDue();
         });
     }

@@ -9,19 +9,25 @@ namespace Gossip.Actors.Runtime;
 /// Reads from the store for a topic actor's feed: entries, and whether those behind a snapshot are
 /// still valid.
 /// </summary>
-internal sealed class TopicActorSource(NodeCore node, TopicId topic, string name)
+internal sealed class TopicActorSource(
+    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic, string name)
 {
     private const int PageEntries = 256;
     private const int PageBytes = 256 * 1024;
 
-    private readonly FormerActorSource _former = new(node, topic, name);
+    private readonly FormerActorSource _former = new(storage, topic, name);
 
     /// <inheritdoc cref="TopicActor.NeedsWholePast"/>
     public bool NeedsWholePast { get; set; }
 
+    /// <summary>The last position that can be read.</summary>
+    public long Newest => watermarks.Of(topic);
+
+    public ImmutableArray<LogClosure> Closures => facts.ClosuresOf(topic);
+
     public async Task<Past> LookBackAsync(ActorSnapshot? snapshot, TopicActorBeginning beginning)
     {
-        var disturbances = node.Outputs.Watermarks.DisturbancesOf(topic);
+        var disturbances = watermarks.DisturbancesOf(topic);
         var history = await HistoryAsync().ConfigureAwait(false);
         var former = await _former
             .ReadAsync(history, withSnapshot: snapshot is null && !beginning.IsAnew)
@@ -44,7 +50,6 @@ internal sealed class TopicActorSource(NodeCore node, TopicId topic, string name
     /// <exception cref="PastLostException">Retention removed the next entries.</exception>
     public async Task<Page> ReadAsync(long position, Past past)
     {
-        var watermarks = node.Outputs.Watermarks;
         var (moved, disturbances) = (watermarks.NextMove(topic), watermarks.DisturbancesOf(topic));
         var takenBack = disturbances == past.Disturbances
             ? past.History.TakenBack
@@ -77,13 +82,13 @@ internal sealed class TopicActorSource(NodeCore node, TopicId topic, string name
     }
 
     private bool IsLost(long position) =>
-        node.Outputs.Watermarks.LastBeforeLoss(topic, position) is not null;
+        watermarks.LastBeforeLoss(topic, position) is not null;
 
     private Task<DeliveryHistory> HistoryAsync() =>
-        node.AskAsync(store => store.HistoryAsync(topic, default));
+        storage.AskAsync(store => store.HistoryAsync(topic, default));
 
     private Task<ImmutableArray<DeliveredEntry>> ReadAsync(
-        long after, int entriesMax, int bytesMax) => node.AskAsync(
+        long after, int entriesMax, int bytesMax) => storage.AskAsync(
         store => store.ReadDeliveredAsync(topic, after, entriesMax, bytesMax, default));
 
     /// <param name="History">The current history.</param>

@@ -14,7 +14,9 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     private const string Mailbox = "akka.actor.mailbox.unbounded-deque-based";
 
     private readonly TopicActorProgress _progress;
-    private readonly NodeCore _node;
+    private readonly TopicActorParts _parts;
+    private readonly NodeContext _node;
+    private readonly Action<TopicActorProgress> _detach;
     private readonly CancellationToken _stop;
     private readonly HashSet<IActorRef> _living = [];
     private readonly RestartBackoff _backoff = new();
@@ -28,9 +30,12 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     private bool _isStopping;
 
     public TopicActorSupervisor(
-        TopicActorProgress progress, NodeCore node, TopicActorBeginning beginning,
-        CancellationToken stop) =>
-        (_progress, _node, _beginning, _stop) = (progress, node, beginning, stop);
+        TopicActorProgress progress, TopicActorParts parts, TopicActorBeginning beginning,
+        Action<TopicActorProgress> detach, CancellationToken stop)
+    {
+        (_progress, _parts, _node) = (progress, parts, parts.Node);
+        (_beginning, _detach, _stop) = (beginning, detach, stop);
+    }
 
     public IStash Stash { get; set; } = null!;
 
@@ -60,7 +65,7 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         }
     }
 
-    protected override void PostStop() => _node.Actors.Detach(_progress);
+    protected override void PostStop() => _detach(_progress);
 
     protected override void OnReceive(object message)
     {
@@ -114,10 +119,15 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         (_fault, _isOutdated, _progress.Position) = (null, false, 0);
         _born = _node.Time.GetTimestamp();
         _progress.Now = _progress.Now with { State = TopicActorState.Restarting };
-        var (progress, node, beginning) = (_progress, _node, _beginning);
+        var beginning = _beginning;
+        var source = new TopicActorSource(
+            _parts.Storage, _parts.Outputs.Watermarks, _parts.Outputs.Facts, _progress.Topic,
+            Registration.Name);
         _feed = Context.Watch(Context.ActorOf(
-            Props.Create(() => new TopicActorFeed(node, progress, beginning)), "feed"));
-        var context = new TopicActorContext(Registration, _node, Self, _feed, _stop);
+            ActorProps.Of<TopicActorFeed>(
+                () => new(_node, source, _parts.Persistence, _progress, beginning)),
+            "feed"));
+        var context = new TopicActorContext(Registration, _parts, Self, _feed, _stop);
         _actor = Context.Watch(Context.ActorOf(
             Props.CreateBy(context).WithMailbox(Mailbox), "actor"));
         _living.UnionWith([_feed, _actor]);
@@ -204,7 +214,7 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     {
         var (topic, name) = (Registration.Topic, Registration.Name);
         _node.Logger.TopicActorParked(name, topic.Value, fault.Position, fault);
-        _node.Outputs.Events.Publish(
+        _parts.Outputs.Events.Publish(
             new NodeEvent.ActorParked(topic, name, fault.Position, fault.Message));
         Stash.UnstashAll();
     }

@@ -6,51 +6,32 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The topic actors that this node runs.</summary>
-internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposable
+internal sealed class TopicActors(TopicActorParts parts, SignalRouter router) : IDisposable
 {
-    /// <summary>Longest name, in characters; it is part of publish keys.</summary>
-    private const int NameLengthMax = 64;
-
     private readonly ConcurrentDictionary<(TopicName, string), TopicActorProgress> _attached =
         new();
 
-    private readonly ActorPersistence _persistence = new(node.Options, node.System, node.Files);
     private readonly CancellationTokenSource _stop = new();
 
-    public StoredActorNames Stored { get; } = new(node);
+    public StoredActorNames Stored => parts.Stored;
 
     public ImmutableArray<TopicActorStatus> All =>
     [
-        .. _attached.Values.Select(a => a.Status(node.Outputs.Watermarks))
+        .. _attached.Values.Select(a => a.Status(parts.Outputs.Watermarks))
             .OrderBy(s => s.Topic.Value, StringComparer.Ordinal)
             .ThenBy(s => s.Name, StringComparer.Ordinal),
     ];
-
-    public static bool IsName(string name) => name.Length is >= 1 and <= NameLengthMax
-        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
-
-    /// <exception cref="GossipException">actor-name.</exception>
-    public static void CheckName(string name)
-    {
-        if (!IsName(name))
-        {
-            throw new GossipException(
-                "actor-name",
-                $"A topic actor's name is 1 to {NameLengthMax} of a-z, A-Z, 0-9, '-', '_', '.', "
-                + $"not '{name}'.");
-        }
-    }
 
     /// <exception cref="GossipException">actor-name, actor-exists, store-…, stopped.</exception>
     public async Task<IActorRef> AttachAsync(
         TopicActorRegistration registration, CancellationToken stop)
     {
         var (topicName, name, _) = registration;
-        CheckName(name);
-        var topic = node.Topics.IdOf(topicName);
-        var history = await node.AskAsync(store => store.HistoryAsync(topic, stop))
+        TopicActorNames.Check(name);
+        var topic = parts.Topics.IdOf(topicName);
+        var history = await parts.Storage.AskAsync(store => store.HistoryAsync(topic, stop))
             .ConfigureAwait(false);
-        _persistence.Prepare();
+        parts.Persistence.Prepare();
         var beginning = new TopicActorBeginning();
         var progress = new TopicActorProgress(
             registration, topic, $"{topicName}/{name}/{history.Id}");
@@ -66,17 +47,13 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
         var stopping = _stop.Token;
         return progress.Actor = await router.ActorOf(new MachineId.Topic(topic))
             .Ask<IActorRef>(
-                new RestartingActor.Attachment(
-                    Props.Create(() => new TopicActorSupervisor(
-                        progress, node, beginning, stopping)),
+                new TopicReplicaActor.Attachment(
+                    ActorProps.Of<TopicActorSupervisor>(
+                        () => new(progress, parts, beginning, Detach, stopping)),
                     name),
                 stopping)
             .ConfigureAwait(false);
     }
-
-    /// <inheritdoc cref="ActorPersistence.ConfirmAsync"/>
-    public Task ConfirmEventAsync(string persistenceId, long sequenceNr) =>
-        _persistence.ConfirmAsync(persistenceId, sequenceNr);
 
     /// <summary>Removes a topic actor that has ended.</summary>
     public void Detach(TopicActorProgress progress) => _attached.TryRemove(
@@ -114,7 +91,7 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
                 a.Actor.Tell(new TopicActorMessage.SaveNow(done), ActorRefs.NoSender);
                 return done.Task;
             }));
-        await saved.WaitAsync(node.Options.Retention.SweepInterval, node.Time)
+        await saved.WaitAsync(parts.Node.Options.Retention.SweepInterval, parts.Node.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -127,7 +104,7 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
     {
         Task stopped = Task.WhenAll(_attached.Values.Select(a =>
             a.Actor.GracefulStop(timeout, new TopicActorMessage.Stop())));
-        await stopped.WaitAsync(timeout / 2, node.Time)
+        await stopped.WaitAsync(timeout / 2, parts.Node.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // An actor's own callbacks on the token may throw; that is ignored.
@@ -139,7 +116,7 @@ internal sealed class TopicActors(NodeCore node, SignalRouter router) : IDisposa
     /// <summary>Call after the actor system has ended.</summary>
     public void Dispose()
     {
-        _persistence.Dispose();
+        parts.Persistence.Dispose();
         _stop.Dispose();
     }
 }

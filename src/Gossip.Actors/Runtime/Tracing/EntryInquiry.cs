@@ -4,18 +4,18 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Collects what became of an entry at all nodes that can be asked.</summary>
-internal sealed class EntryInquiry(NodeCore node)
+internal sealed class EntryInquiry(
+    NodeContext node, EntrySearch search, EntryTracer tracer, CarriedTopics carriedTopics,
+    NodeReadModel status, MachineCalls calls, PeerAdministration administration, TopicActors actors)
 {
     /// <summary>Peers that are asked, one after the other, to ask a node of theirs.</summary>
     private const int RelaysMax = 8;
-
-    private readonly EntrySearch _search = new(node);
 
     /// <summary>The entry here, and at each connected peer that shares its topic.</summary>
     public async Task<EntryRoute> TraceAsync(
         string entry, TopicRef? topic, CancellationToken stop)
     {
-        var (topics, id, dot) = await _search.FindAsync(entry, topic, stop).ConfigureAwait(false);
+        var (topics, id, dot) = await search.FindAsync(entry, topic, stop).ConfigureAwait(false);
         EntryRoute? route = null;
         foreach (var one in topics)
         {
@@ -46,23 +46,23 @@ internal sealed class EntryInquiry(NodeCore node)
         var peer = PeerOf(to);
         if (peer is { State: "known" or "away", Address.Length: > 0 })
         {
-            node.PeerAdministration.Discover(peer.Address);
+            administration.Discover(peer.Address);
         }
 
-        await node.SyncAsync(to.Equals(node.Self.Did) ? null : to, null, stop)
+        await calls.SyncAsync(to.Equals(node.Self.Did) ? null : to, null, stop)
             .ConfigureAwait(false);
     }
 
     private async Task<EntryRoute> TraceAsync(
         TopicRef topic, EntryId? id, Dot? dot, CancellationToken stop)
     {
-        var here = await node.Tracer.TraceHereAsync(topic.Id, id, dot, stop).ConfigureAwait(false);
+        var here = await tracer.TraceHereAsync(topic.Id, id, dot, stop).ConfigureAwait(false);
         var peers = await AskAllAsync(topic.Id, id, here.Dot, stop).ConfigureAwait(false);
         var found = peers.Select(p => p.Trace).Prepend(here).FirstOrDefault(t => t.Dot is not null);
         if (here.Dot is null && found is not null)
         {
             // Who did not know the id can now say what it knows of the slot.
-            here = await node.Tracer.TraceHereAsync(topic.Id, id, found.Dot, stop)
+            here = await tracer.TraceHereAsync(topic.Id, id, found.Dot, stop)
                 .ConfigureAwait(false);
             peers = await AskAllAsync(topic.Id, id, found.Dot, stop).ConfigureAwait(false);
         }
@@ -74,10 +74,10 @@ internal sealed class EntryInquiry(NodeCore node)
     private async Task<NodeTrace[]> AskAllAsync(
         TopicId topic, EntryId? id, Dot? dot, CancellationToken stop)
     {
-        var traces = await Task.WhenAll(node.Tracer.Peers
+        var traces = await Task.WhenAll(tracer.Peers
             .Select(async peer => new NodeTrace(
                 peer,
-                await node.Tracer.AskAsync(peer, topic, id, dot, null, stop)
+                await tracer.AskAsync(peer, topic, id, dot, null, stop)
                     .ConfigureAwait(false))))
             .ConfigureAwait(false);
         return
@@ -92,10 +92,10 @@ internal sealed class EntryInquiry(NodeCore node)
     private async Task<DiagnosisFacts> FactsAsync(
         EntryRoute route, Did to, TopicRef? asked, CancellationToken stop)
     {
-        var topic = node.Topics.Find(route.Topic)!.Value.Id;
+        var topic = carriedTopics.Find(route.Topic)!.Value.Id;
         var theirs = route.Nodes.FirstOrDefault(n => n.Node.Equals(to))?.Trace
             ?? await AskAsync(topic, route.Id, route.Dot, to, stop).ConfigureAwait(false);
-        var carried = node.Topics.Carried.First(t => t.Topic == topic);
+        var carried = carriedTopics.Carried.First(t => t.Topic == topic);
         return new(node.Self.Did, to, route, theirs)
         {
             WrongTopic = asked is { } wrong && wrong.Id != topic ? wrong.Name : null,
@@ -104,9 +104,9 @@ internal sealed class EntryInquiry(NodeCore node)
             MayRead = carried.Readers.Allow(to),
             Policy = route.Topic.IsPublic
                 ? null
-                : node.Outputs.Status.Latest<StatusView.Policy>(topic)?.Said,
+                : status.Latest<StatusView.Policy>(topic)?.Said,
             LogEnd = route.Dot is { } dot ? EndOf(topic, dot) : null,
-            ParkedActor = !to.Equals(node.Self.Did) ? null : node.Actors.All.FirstOrDefault(
+            ParkedActor = !to.Equals(node.Self.Did) ? null : actors.All.FirstOrDefault(
                 a => a.Topic == route.Topic && a.State == TopicActorState.Parked)?.Name,
         };
     }
@@ -117,19 +117,19 @@ internal sealed class EntryInquiry(NodeCore node)
     {
         if (to.Equals(node.Self.Did))
         {
-            return await node.Tracer.TraceHereAsync(topic, id, dot, stop).ConfigureAwait(false);
+            return await tracer.TraceHereAsync(topic, id, dot, stop).ConfigureAwait(false);
         }
 
-        var direct = await node.Tracer.AskAsync(to, topic, id, dot, null, stop)
+        var direct = await tracer.AskAsync(to, topic, id, dot, null, stop)
             .ConfigureAwait(false);
         if (direct.State != EntryState.NotConnected)
         {
             return direct;
         }
 
-        foreach (var relay in node.Tracer.Peers.Take(RelaysMax))
+        foreach (var relay in tracer.Peers.Take(RelaysMax))
         {
-            var trace = await node.Tracer.AskAsync(to, topic, id, dot, relay, stop)
+            var trace = await tracer.AskAsync(to, topic, id, dot, relay, stop)
                 .ConfigureAwait(false);
             if (trace.IsReport || trace.State == EntryState.Failed)
             {
@@ -143,13 +143,13 @@ internal sealed class EntryInquiry(NodeCore node)
     private PeerView? PeerOf(Did did)
     {
         var name = did.ToString();
-        return node.PeerAdministration.Peers.FirstOrDefault(p => p.Did == name);
+        return administration.Peers.FirstOrDefault(p => p.Did == name);
     }
 
     /// <summary>Why the log of this slot ended at it or before; null if it did not.</summary>
     private string? EndOf(TopicId topic, Dot dot)
     {
-        var shown = node.Outputs.Status.Latest<StatusView.Delivery>(topic);
+        var shown = status.Latest<StatusView.Delivery>(topic);
         var closure = shown?.Closures.FirstOrDefault(c => c.Log == dot.Log && c.Slot <= dot.Seq);
         return closure is not null
             ? closure.Proof switch

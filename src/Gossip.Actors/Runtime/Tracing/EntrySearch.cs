@@ -6,7 +6,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Finds the entry that a text names: by its id, a beginning of it, or its slot.
 /// </summary>
-internal sealed class EntrySearch(NodeCore node)
+internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, NodeReadModel shown)
 {
     /// <summary>Entries that are named when a text fits several.</summary>
     private const int ShownMax = 5;
@@ -33,7 +33,7 @@ internal sealed class EntrySearch(NodeCore node)
     {
         if (SlotName.TryParse(text, out var dot))
         {
-            var known = node.Topics.All.Where(carried => Knows(carried.Id, dot.Log)).Take(1);
+            var known = topics.All.Where(carried => Knows(carried.Id, dot.Log)).Take(1);
             return (Where(topic, [.. known]), null, dot);
         }
 
@@ -48,7 +48,7 @@ internal sealed class EntrySearch(NodeCore node)
                 + "hexadecimal digits; or its slot, LOG#SEQ.");
         }
 
-        var found = await node
+        var found = await storage
             .AskAsync(store => store.LocateAsync(first, last, ShownMax + 1, stop))
             .ConfigureAwait(false);
         return found switch
@@ -58,7 +58,7 @@ internal sealed class EntrySearch(NodeCore node)
                 "entry-unknown",
                 $"This node holds no entry whose id begins with '{digits}'. Peers are asked for a "
                 + "whole id only."),
-            [var one] => (Where(null, [.. node.Topics.All.Where(t => t.Id == one.Topic)]), one.Id,
+            [var one] => (Where(null, [.. topics.All.Where(t => t.Id == one.Topic)]), one.Id,
                 one.Dot),
             _ => throw Ambiguous(digits, found),
         };
@@ -67,14 +67,14 @@ internal sealed class EntrySearch(NodeCore node)
     private ImmutableArray<TopicRef> Where(TopicRef? given, ImmutableArray<TopicRef> known) =>
         known.Length > 0 ? known
         : given is { } topic ? [topic]
-        : node.Topics.Count <= TopicsMax ? [.. node.Topics.All]
+        : topics.Count <= TopicsMax ? [.. topics.All]
         : throw new GossipException(
             "topic-missing",
-            $"This node does not hold the entry, and carries {node.Topics.Count} topics: name "
+            $"This node does not hold the entry, and carries {topics.Count} topics: name "
             + "the one in which to ask for it.");
 
     private bool Knows(TopicId topic, LogId log) =>
-        node.Outputs.Status.Latest<StatusView.Topic>(topic)?.Rows.ContainsKey(log) == true;
+        shown.Latest<StatusView.Topic>(topic)?.Rows.ContainsKey(log) == true;
 
     private static GossipException Ambiguous(string digits, ImmutableArray<StoredEntry> found) =>
         new(

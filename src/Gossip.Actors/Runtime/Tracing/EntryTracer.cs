@@ -9,7 +9,9 @@ namespace Gossip.Actors.Runtime;
 /// only in topics that both share.
 /// </summary>
 internal sealed class EntryTracer(
-    NodeCore node, EffectRunner effectRunner, ConnectionTable connections)
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, MachineCalls calls,
+    SignalRouter router, NodeReports reports, ConnectionTable connections)
+    : IEntryQueries
 {
     /// <summary>Questions of peers that are answered at the same time; others get no answer.
     /// </summary>
@@ -37,16 +39,16 @@ internal sealed class EntryTracer(
         try
         {
             var stored = await FindAsync(topic, id, dot, stop).ConfigureAwait(false);
-            var refusal = node.Outputs.History.RefusalOf(topic, id ?? stored?.Id, dot);
+            var refusal = outputs.History.RefusalOf(topic, id ?? stored?.Id, dot);
             var trace = (dot ?? stored?.Dot ?? refusal?.Entry.Dot) is { } slot
-                ? await node.CallAsync<EntryTrace>(
+                ? await calls.CallAsync<EntryTrace>(
                     new MachineId.Topic(topic), call => new Signal.Trace(topic, call, slot))
                     .WaitAsync(node.Options.Times.PullTimeout, node.Time, stop)
                     .ConfigureAwait(false)
                 : new(EntryState.Unknown);
             return Complete(trace, stored, id) with
             {
-                Fault = trace.IsHeld ? null : node.Outputs.Faults.Of(topic),
+                Fault = trace.IsHeld ? null : outputs.Faults.Of(topic),
                 Refusal = refusal is var (entry, code, at)
                     ? new(NodeReadModel.Kebab(code), connections.Find(entry.Link)?.Peer, at)
                     : null,
@@ -58,7 +60,7 @@ internal sealed class EntryTracer(
             {
                 Id = id,
                 Dot = dot,
-                Fault = node.Outputs.Faults.Of(topic) ?? e.Code,
+                Fault = outputs.Faults.Of(topic) ?? e.Code,
             };
         }
         catch (TimeoutException)
@@ -92,7 +94,6 @@ internal sealed class EntryTracer(
         return best;
     }
 
-    /// <summary>Answers a peer that shares the topic.</summary>
     public async Task AnswerAsync(Link link, GossipMessage.EntryQuery query)
     {
         try
@@ -102,15 +103,15 @@ internal sealed class EntryTracer(
             if (Interlocked.Increment(ref _answering) > AnswersMax
                 || (other is not null && !MayPassOn()))
             {
-                effectRunner.Reports.Refuse(RefusalCode.QueueFull, $"{link}: too many questions");
+                reports.Refuse(RefusalCode.QueueFull, $"{link}: too many questions");
                 return;
             }
 
-            var stop = effectRunner.Stopping;
+            var stop = node.Stopping;
             var trace = other is null
                 ? await TraceHereAsync(topic, id, dot, stop).ConfigureAwait(false)
                 : await PassOnAsync(other, topic, id, dot, stop).ConfigureAwait(false);
-            effectRunner.Router.Tell(
+            router.Tell(
                 new Signal.Send(link, new GossipMessage.EntryReport(topic, request, trace)));
         }
         finally
@@ -140,7 +141,6 @@ internal sealed class EntryTracer(
         }
     }
 
-    /// <summary>Takes an answer; one that nobody waits for is dropped.</summary>
     public void Take(Link link, long request, EntryTrace trace)
     {
         if (_asked.TryRemove((link, request), out var question))
@@ -155,7 +155,7 @@ internal sealed class EntryTracer(
         var question = _asked[(link, query.Request)] = new();
         try
         {
-            effectRunner.Router.Tell(new Signal.Send(link, query));
+            router.Tell(new Signal.Send(link, query));
             return await question.Task.WaitAsync(node.Options.Times.PullTimeout, node.Time, stop)
                 .ConfigureAwait(false);
         }
@@ -174,7 +174,7 @@ internal sealed class EntryTracer(
     {
         if (id is null && dot is var (log, seq))
         {
-            var headers = await node.AskAsync(store => store.ReadHeadersAsync(
+            var headers = await storage.AskAsync(store => store.ReadHeadersAsync(
                 topic, log, new(seq, seq), 1, stop)).ConfigureAwait(false);
             id = headers.IsEmpty ? null : headers[0].Id;
         }
@@ -184,7 +184,7 @@ internal sealed class EntryTracer(
             return null;
         }
 
-        var found = await node.AskAsync(store => store.LocateAsync(known, known, 1, stop))
+        var found = await storage.AskAsync(store => store.LocateAsync(known, known, 1, stop))
             .ConfigureAwait(false);
         return found.FirstOrDefault(entry => entry.Topic == topic);
     }
@@ -201,7 +201,7 @@ internal sealed class EntryTracer(
             };
         }
 
-        var arrival = node.Outputs.History.ArrivalOf(stored.Dot);
+        var arrival = outputs.History.ArrivalOf(stored.Dot);
         var isOwn = arrival is null && stored.Dot.Log.Author.Equals(node.Self.Did);
         return trace with
         {

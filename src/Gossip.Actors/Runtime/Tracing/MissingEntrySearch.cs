@@ -6,7 +6,8 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Finds the entries that this node holds and another lacks.</summary>
-internal sealed class MissingEntrySearch(NodeCore node)
+internal sealed class MissingEntrySearch(
+    EntryInquiry inquiry, CarriedTopics topics, NodeReadModel status)
 {
     /// <summary>Logs that the other node is asked about.</summary>
     private const int LogsMax = 1000;
@@ -22,9 +23,9 @@ internal sealed class MissingEntrySearch(NodeCore node)
     {
         var missing = new List<MissingEntries>();
         var left = LogsMax;
-        foreach (var carried in topic is { } one ? [one] : node.Topics.All)
+        foreach (var carried in topic is { } one ? [one] : topics.All)
         {
-            var shown = node.Outputs.Status.Latest<StatusView.Topic>(carried.Id);
+            var shown = status.Latest<StatusView.Topic>(carried.Id);
             LogDigest[] held =
                 [.. (shown?.Rows.Values ?? []).Where(r => !r.Holdings.Held.IsEmpty).Take(left)];
             left -= held.Length;
@@ -81,14 +82,14 @@ internal sealed class MissingEntrySearch(NodeCore node)
 
     private Task<EntryDiagnosis> DiagnoseAsync(
         Did to, TopicRef topic, LogId log, long seq, CancellationToken stop) =>
-        node.Inquiry.DiagnoseAsync(new Dot(log, seq).Name, to, topic, stop);
+        inquiry.DiagnoseAsync(new Dot(log, seq).Name, to, topic, stop);
 
     /// <summary>Slots that the other node does not hold; null if it does not tell.</summary>
     private async Task<IntervalSet?> LackingAsync(
         Did to, TopicRef topic, LogDigest row, CancellationToken stop)
     {
         var last = new Dot(row.Log, row.Holdings.Last);
-        var trace = await node.Inquiry.AskAsync(topic.Id, null, last, to, stop)
+        var trace = await inquiry.AskAsync(topic.Id, null, last, to, stop)
             .ConfigureAwait(false);
         return !trace.IsReport ? null
             : row.Holdings.Held.Except(trace.Log?.Holdings.Covered ?? IntervalSet.Empty);

@@ -5,14 +5,16 @@ using Gossip.Actors.Trust;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The trust-gated topics whose policy this node may change.</summary>
-internal sealed class TrustGatedTopics(NodeCore node) : IGatedTopics
+internal sealed class TrustGatedTopics(
+    CarriedTopics topics, TrustGatePolicies policies, TopicAdministration administration)
+    : IGatedTopics
 {
-    public Task NextChange => node.Outputs.GatePolicies.NextChange;
+    public Task NextChange => policies.NextChange;
 
     public ImmutableArray<GatedTopic> Topics =>
     [
-        .. from topic in node.Topics.All
-           let policy = node.Outputs.GatePolicies.Of(topic.Id)
+        .. from topic in topics.All
+           let policy = policies.Of(topic.Id)
            where policy is { MayGovern: true, Owner: not null, Terms.Kind: TopicKind.TrustGated }
            select new GatedTopic(
                topic.Name, policy.Owner!, new(Score.Of(policy.Terms!.MinTrust))),
@@ -22,14 +24,14 @@ internal sealed class TrustGatedTopics(NodeCore node) : IGatedTopics
     public Task<ImmutableArray<GateMember>> MembersAsync(TopicName topic, CancellationToken stop) =>
         Task.FromResult<ImmutableArray<GateMember>>(
         [
-            .. (node.Outputs.GatePolicies.Of(node.Topics.IdOf(topic))?.Members ?? [])
+            .. (policies.Of(topics.IdOf(topic))?.Members ?? [])
                 .Select(m => new GateMember(m.Did, m.IsByTrust && m.MayRevoke)),
         ]);
 
     public Task InviteAsync(TopicName topic, Did who, CancellationToken stop) =>
-        node.GovernAsync(
+        administration.GovernAsync(
             topic, new PolicyCommand.Invite(who, true, 0, "") { IsByTrust = true }, stop);
 
     public Task RevokeAsync(TopicName topic, Did who, CancellationToken stop) =>
-        node.GovernAsync(topic, new PolicyCommand.Revoke(who), stop);
+        administration.GovernAsync(topic, new PolicyCommand.Revoke(who), stop);
 }

@@ -11,7 +11,9 @@ namespace Gossip.Actors.Runtime;
 /// it has read everything. When entries are removed, the old graph answers until a new one has
 /// caught up, so that no score drops meanwhile.
 /// </summary>
-internal sealed class TrustGraphReader(NodeCore node, TopicId topic) : ITrustSource
+internal sealed class TrustGraphReader(
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, TopicId topic)
+    : ITrustSource
 {
     private const int PageEntries = 256;
     private const int PageBytes = 1024 * 1024;
@@ -103,15 +105,15 @@ internal sealed class TrustGraphReader(NodeCore node, TopicId topic) : ITrustSou
         var takenBack = await TakenBackAsync(stop).ConfigureAwait(false);
         for (var position = 0L; ;)
         {
-            var (moved, asked) = (node.Outputs.Watermarks.NextMove(topic), _asked.Next);
-            var newest = node.Outputs.Watermarks.Of(topic);
+            var (moved, asked) = (outputs.Watermarks.NextMove(topic), _asked.Next);
+            var newest = outputs.Watermarks.Of(topic);
             if (await TakenBackAsync(stop).ConfigureAwait(false) != takenBack)
             {
                 return;
             }
 
             var after = position;
-            var page = await node
+            var page = await storage
                 .AskAsync(store => store.ReadDeliveredAsync(
                     topic, after, PageEntries, PageBytes, stop))
                 .ConfigureAwait(false);
@@ -150,7 +152,7 @@ internal sealed class TrustGraphReader(NodeCore node, TopicId topic) : ITrustSou
                 _heard = position;
                 if (refusal is not null)
                 {
-                    node.Outputs.Status.Refuse(RefusalCode.AttestationInvalid, refusal);
+                    outputs.Status.Refuse(RefusalCode.AttestationInvalid, refusal);
                 }
 
                 if (entry.Header.Log.Author.Equals(node.Self.Did))
@@ -191,7 +193,7 @@ internal sealed class TrustGraphReader(NodeCore node, TopicId topic) : ITrustSou
     {
         foreach (var edge in changed)
         {
-            node.Outputs.Events.Publish(
+            outputs.Events.Publish(
                 new NodeEvent.Attested(edge.From, edge.To, edge.Weight));
         }
 
@@ -237,7 +239,7 @@ internal sealed class TrustGraphReader(NodeCore node, TopicId topic) : ITrustSou
 
     private async Task<long> TakenBackAsync(CancellationToken stop)
     {
-        var history = await node.AskAsync(store => store.HistoryAsync(topic, stop))
+        var history = await storage.AskAsync(store => store.HistoryAsync(topic, stop))
             .ConfigureAwait(false);
         return history.TakenBack;
     }

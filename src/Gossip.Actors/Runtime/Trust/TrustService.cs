@@ -6,22 +6,27 @@ using Gossip.Actors.Trust;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Publishes this node's attestations, and answers trust questions. Starts the trust graph when its
-/// topic is carried.
+/// Publishes this node's attestations, and answers trust questions. Its background work runs in
+/// <see cref="TrustGraphActor"/> and <see cref="TrustGateActor"/>.
 /// </summary>
-internal sealed class TrustService(NodeCore node, ITrustSource? own)
+internal sealed class TrustService(
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, CarriedTopics carried,
+    Publisher publisher, TopicAdministration administration, ITrustSource? own)
 {
     private static readonly TopicId Id = TopicId.OfPublic(SystemTopic.Trust);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _attesting = new(1);
+    private readonly TaskCompletionSource<TrustGraphReader> _joined =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     private TrustGraphReader? _feed;
 
     /// <summary>Slot of the last attestation since the start; 0 before it.</summary>
     private long _last;
 
-    private Task _life = Task.CompletedTask;
-    private Task _gates = Task.CompletedTask;
+    private volatile Task _life = Task.CompletedTask;
+    private volatile Task _gates = Task.CompletedTask;
 
     /// <summary>Topics to carry from the start.</summary>
     public IEnumerable<TopicRef> Topics => Mode == TrustMode.On ? [SystemTopic.Trust] : [];
@@ -55,10 +60,10 @@ internal sealed class TrustService(NodeCore node, ITrustSource? own)
             return;
         }
 
-        var feed = new TrustGraphReader(node, Id);
+        var feed = new TrustGraphReader(node, storage, outputs, Id);
         if (Interlocked.CompareExchange(ref _feed, feed, null) is null)
         {
-            _life = Task.Run(() => feed.RunAsync(_stop.Token));
+            _joined.SetResult(feed);
         }
     }
 
@@ -77,7 +82,7 @@ internal sealed class TrustService(NodeCore node, ITrustSource? own)
         await _attesting.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            await node.JoinAsync(SystemTopic.Trust, null, stop).ConfigureAwait(false);
+            await administration.JoinAsync(SystemTopic.Trust, null, stop).ConfigureAwait(false);
             var feed = Feed;
             var before = await feed.OwnAsync(subject, stop).ConfigureAwait(false);
             if (before is null && weight.IsWithdrawn)
@@ -98,16 +103,43 @@ internal sealed class TrustService(NodeCore node, ITrustSource? own)
         }
     }
 
+    /// <summary>Reads attestations into the graph, once their topic is joined.</summary>
+    public Task ReadGraphAsync(CancellationToken stop) => _life = UntilStopAsync(
+        async ended =>
+        {
+            var feed = await _joined.Task.WaitAsync(ended).ConfigureAwait(false);
+            await feed.RunAsync(ended).ConfigureAwait(false);
+        },
+        stop);
+
     /// <summary>
-    /// Starts to manage the members of trust-gated topics, once there are any and a source of trust
-    /// scores is available.
+    /// Manages the members of trust-gated topics, once there are any and a source of trust scores
+    /// is available.
     /// </summary>
-    public void KeepGates() => _gates = Task.Run(async () =>
+    public Task KeepGatesAsync(CancellationToken stop) =>
+        _gates = UntilStopAsync(RunGatesAsync, stop);
+
+    /// <summary>Ends the background work, which must not publish while the node stops.</summary>
+    public async Task StopAsync()
     {
-        var topics = new TrustGatedTopics(node);
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _gates.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _life.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _feed?.Stop();
+    }
+
+    private async Task UntilStopAsync(Func<CancellationToken, Task> work, CancellationToken stop)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, _stop.Token);
+        await work(ended.Token).ConfigureAwait(false);
+    }
+
+    private async Task RunGatesAsync(CancellationToken stop)
+    {
+        var topics = new TrustGatedTopics(carried, outputs.Facts.Policies, administration);
         for (var changes = topics.NextChange; topics.Topics.IsEmpty; changes = topics.NextChange)
         {
-            await changes.WaitAsync(_stop.Token).ConfigureAwait(false);
+            await changes.WaitAsync(stop).ConfigureAwait(false);
         }
 
         if (own is null && Mode == TrustMode.Off)
@@ -118,19 +150,11 @@ internal sealed class TrustService(NodeCore node, ITrustSource? own)
 
         if (own is null)
         {
-            await node.JoinAsync(SystemTopic.Trust, null, _stop.Token).ConfigureAwait(false);
+            await administration.JoinAsync(SystemTopic.Trust, null, stop).ConfigureAwait(false);
         }
 
         await new TrustGateWorker(Source, topics, node.Options.Times, node.Time, node.Logger)
-            .RunAsync(_stop.Token).ConfigureAwait(false);
-    });
-
-    public async Task StopAsync()
-    {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _gates.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _life.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _feed?.Stop();
+            .RunAsync(stop).ConfigureAwait(false);
     }
 
     private async Task<TrustEdge> PublishAsync(
@@ -140,11 +164,11 @@ internal sealed class TrustService(NodeCore node, ITrustSource? own)
         if ((_last > 0 ? _last : feed.OwnSeq) >= SystemTopic.TrustSeqMax - 1)
         {
             // The last slot ends this log; the next attestation begins a new one.
-            await node.Publisher.PublishAsync(Id, [], new(), stop).ConfigureAwait(false);
+            await publisher.PublishAsync(Id, [], new(), stop).ConfigureAwait(false);
         }
 
         // One payload per entry: of several in one entry only the first counts.
-        var receipts = await node.Publisher
+        var receipts = await publisher
             .PublishAsync(Id, [new Payload(said.Encode())], new(), stop)
             .ConfigureAwait(false);
         _last = receipts[0].Dot.Seq;

@@ -1,0 +1,42 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The constructor arguments of the node's actors. Only <see cref="NodeSupervisor"/> receives all
+/// of them; it passes each child those that the child uses.
+/// </summary>
+internal sealed record ActorParts
+{
+    public required NodeContext Node { get; init; }
+
+    public required EffectRunner Effects { get; init; }
+
+    public required NodeOutputs Outputs { get; init; }
+
+    public required CarriedTopics Topics { get; init; }
+
+    public required IEntryStore Store { get; init; }
+
+    public required ISigner Signer { get; init; }
+
+    public required ConnectionTable Connections { get; init; }
+
+    public required PeerConnections Dialer { get; init; }
+
+    public required KnownPeersFile KnownPeers { get; init; }
+
+    public required IEntryQueries Queries { get; init; }
+
+    public required TrustService Trust { get; init; }
+
+    public required DamagedEntries Damaged { get; init; }
+
+    /// <summary>Returns the addresses that were found by other means than the options.</summary>
+    public required Func<IEnumerable<string>> Discovered { get; init; }
+
+    /// <summary>Is awaited before retention deletes entries of a topic.</summary>
+    public required Func<TopicId, Task> BeforeTrim { get; init; }
+}

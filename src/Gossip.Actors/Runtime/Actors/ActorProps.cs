@@ -1,0 +1,29 @@
+using Akka.Actor;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Creates <see cref="Props"/> from a delegate. Unlike the expression of <c>Props.Create</c>, a
+/// delegate is not interpreted at run time, which matters to a node with thousands of topics.
+/// </summary>
+internal static class ActorProps
+{
+    public static Props Of<T>(Func<T> create)
+        where T : ActorBase => Props.CreateBy(new Producer<T>(create));
+
+    /// <summary>Props of an actor that runs a state machine, with its bounded mailbox.</summary>
+    public static Props OfMachine<T>(Func<T> create)
+        where T : MachineActor => Of(create).WithMailbox(SignalMailbox.Path);
+
+    private sealed class Producer<T>(Func<T> create) : IIndirectActorProducer
+        where T : ActorBase
+    {
+        public Type ActorType => typeof(T);
+
+        public ActorBase Produce() => create();
+
+        public void Release(ActorBase actor)
+        {
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using Akka.Actor;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Transport;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Keeps the node connected, <c>/user/gossip/peers</c>. It runs a <see cref="PeerBook"/>, which
+/// chooses the addresses to dial. It dials them, and asks its parent to start a session for each
+/// new connection.
+/// </summary>
+internal sealed class PeerBookActor(
+    SupervisedMachine machine, NodeContext node, EffectRunner effects, NodeFacts facts,
+    PeerConnections dialer, ConnectionTable connections, Func<IEnumerable<string>> discovered)
+    : RestartingActor(machine, node, effects)
+{
+    private readonly ActorSystem _system = Context.System;
+    private readonly IActorRef _supervisor = Context.Parent;
+
+    protected override IEnumerable<Signal> InitialSignals =>
+        facts.Restrictions is { } restrictions ? [restrictions] : [];
+
+    protected override Task<IStateMachine> CreateAsync() => Task.FromResult<IStateMachine>(
+        new PeerBook(Node.Self, Node.Options, RandomSource.NewGenerator(), [.. discovered()]));
+
+    protected override void Perform(Effect effect)
+    {
+        if (effect is Effect.Dial(var address))
+        {
+            _ = DialAsync(address);
+        }
+        else
+        {
+            base.Perform(effect);
+        }
+    }
+
+    private async Task DialAsync(string address)
+    {
+        try
+        {
+            var dialed = await dialer.DialAsync(address, Node.Stopping).ConfigureAwait(false);
+            var remote = dialed.RemoteAddress;
+            var acceptor = ActorPaths.AcceptorAt(
+                _system, remote.WithProtocol($"akka.{remote.Protocol}"));
+            _supervisor.Tell(connections.AddDialed(dialed, address, acceptor), ActorRefs.NoSender);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            // Whatever it was: who waits for the result would else wait for ever.
+            var isSelf = e is TransportException { IsSelf: true };
+            if (isSelf)
+            {
+                Effects.Reports.Refuse(RefusalCode.SelfDialed, e.Message);
+            }
+
+            Effects.Router.Tell(new Signal.DialFailed(
+                address, isSelf ? GoodbyeCode.SelfDial : GoodbyeCode.None, e.Message));
+        }
+        catch (OperationCanceledException)
+        {
+            // The node stops.
+        }
+    }
+}

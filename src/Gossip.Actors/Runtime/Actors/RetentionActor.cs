@@ -1,0 +1,50 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Limits what is stored, <c>/user/gossip/retention</c>. It runs <see cref="Retention"/>, which
+/// decides which entries can be deleted. It measures the topics for it, and waits for
+/// <c>beforeTrim</c>, in which topic actors save their state, before it tells a topic to delete.
+/// </summary>
+internal sealed class RetentionActor(
+    SupervisedMachine machine, NodeContext node, EffectRunner effects, CarriedTopics topics,
+    IEntryStore store, RetentionHolds holds, Func<TopicId, Task> beforeTrim)
+    : RestartingActor(machine, node, effects)
+{
+    protected override IEnumerable<Signal> InitialSignals => topics.Carried;
+
+    protected override Task<IStateMachine> CreateAsync() =>
+        Task.FromResult<IStateMachine>(new Retention(Node.Options));
+
+    protected override void Perform(Effect effect)
+    {
+        switch (effect)
+        {
+            case Effect.MeasureStorage:
+                Run(MeasureAsync(effect));
+                break;
+            case Effect.Tell(Signal.Trim trim):
+                Run(TrimAsync(trim));
+                break;
+            default:
+                base.Perform(effect);
+                break;
+        }
+    }
+
+    private async Task MeasureAsync(Effect measure)
+    {
+        if (await AskStoreAsync(measure).ConfigureAwait(false) is Signal.StorageMeasured measured)
+        {
+            Answer(await holds.ApplyAsync(measured, store, Node.Stopping).ConfigureAwait(false));
+        }
+    }
+
+    private async Task TrimAsync(Signal.Trim trim)
+    {
+        await beforeTrim(trim.Topic).ConfigureAwait(false);
+        Effects.Router.Tell(trim);
+    }
+}

@@ -1,0 +1,142 @@
+using Akka.Actor;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The node's subscription to one topic, <c>/user/gossip/topics/NAME</c>. It runs a
+/// <see cref="TopicReplica"/>, which verifies and orders the topic's entries, and it stores them,
+/// wakes the topic's readers and serves the entries that peers request. The application's topic
+/// actors are its children.
+/// </summary>
+internal sealed class TopicReplicaActor(
+    SupervisedMachine machine, NodeContext node, EffectRunner effects, TopicRef topic,
+    IEntryStore store, ISigner signer, NodeOutputs outputs, ConnectionTable connections)
+    : RestartingActor(machine, node, effects)
+{
+    protected override IEnumerable<Signal> InitialSignals =>
+        outputs.Facts.Restrictions is { } restrictions ? [restrictions] : [];
+
+    /// <summary>
+    /// Creates the state machine from the store alone; with a new incarnation if a commit may or
+    /// may not have been written.
+    /// </summary>
+    protected override async Task<IStateMachine> CreateAsync()
+    {
+        // Before the load, which may fail with another fault.
+        Supervised.HasUncertainCommit |=
+            Supervised.LastFault is StoreException { OutcomeUnknown: true };
+
+        var record = await store.LoadAsync(topic, Generation, Node.Stopping).ConfigureAwait(false);
+        outputs.Watermarks.SetGaps(topic.Id, record.PositionGaps);
+
+        // Once a commit may or may not have happened, no number after it is safe.
+        if (Supervised.HasUncertainCommit)
+        {
+            record = record with { OwnIncarnation = null };
+        }
+
+        return new TopicReplica(record, Node.Self, signer, Node.Options, RandomSource.NextNumber);
+    }
+
+    /// <summary>
+    /// Announces the topic before any signal about it, and shares it with nobody until its replica
+    /// tells who may read it: peers then forget the mesh links and lanes that they agreed on with
+    /// the replica before.
+    /// </summary>
+    protected override void OnStarting() => Effects.Router.Tell(
+        new Signal.TopicCarried(topic.Id, topic.Name) { Readers = ReadAccess.Nobody });
+
+    protected override Stage StageOf(Signal signal) => Stage.Topic;
+
+    protected override void OnReceive(object message)
+    {
+        if (message is Attachment(var props, var name))
+        {
+            // A child that is just ending still has its name.
+            Sender.Tell(Context.ActorOf(props, Context.Child(name).IsNobody() ? name : null));
+        }
+        else
+        {
+            base.OnReceive(message);
+        }
+    }
+
+    protected override void Perform(Effect effect)
+    {
+        switch (effect)
+        {
+            case Effect.Persist(var commit):
+                Run(PersistAsync(commit));
+                break;
+            case Effect.Delivered(_, var position):
+                // Wakes the topic's readers: see DeliveryWatermarks.
+                outputs.Watermarks.Advance(topic.Id, position);
+                break;
+            case Effect.ServePull serve:
+                Run(ServeAsync(serve));
+                break;
+            case Effect.ReportRestored(_, var name, var entries):
+                foreach (var entry in entries)
+                {
+                    Node.Logger.PayloadsRestored(entry, name);
+                }
+
+                outputs.Watermarks.Disturb(topic.Id);
+                break;
+            default:
+                base.Perform(effect);
+                break;
+        }
+    }
+
+    private async Task PersistAsync(TopicCommit commit)
+    {
+        await outputs.Faults.NoteAsync(commit.Topic, CommitAsync()).ConfigureAwait(false);
+        Answer(new Signal.Stored(commit.Topic, commit.Number));
+
+        async Task CommitAsync()
+        {
+            await outputs.Holds.NoteAsync(commit, store, default).ConfigureAwait(false);
+            await store.CommitAsync(commit, Generation, default).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads the page that a peer asked for, and sends it.</summary>
+    private async Task ServeAsync(Effect.ServePull serve)
+    {
+        if (connections.Find(serve.Link) is not { } link)
+        {
+            return;
+        }
+
+        if (!await link.Pages.BeginAsync(Node.Stopping).ConfigureAwait(false))
+        {
+            Effects.Reports.Refuse(RefusalCode.QueueFull, $"{serve.Link}: too many pulls at once");
+            return;
+        }
+
+        try
+        {
+            var page = await PullPageReader
+                .ReadAsync(store, serve, Node.Options.Sizes, Node.Stopping)
+                .ConfigureAwait(false);
+            Effects.Reports.Count(Counter.EntriesServed, page.Entries.Length);
+
+            // The session ends the turn when it has sent the page, so only a few pages wait there.
+            Effects.Router.Tell(new Signal.Send(serve.Link, page));
+        }
+        catch
+        {
+            link.Pages.End();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Request for a child, which restarts with its parent; the answer is its reference.
+    /// </summary>
+    public sealed record Attachment(Props Props, string Name);
+}

@@ -1,0 +1,31 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The vector-clock bookkeeping, <c>/user/gossip/vector-clocks</c>. It runs
+/// <see cref="VersionVectors"/>, which tracks how far this node and each peer have come in every
+/// log, and it tells publishes that wait for peers when a peer has their entry.
+/// </summary>
+internal sealed class VectorClockActor(
+    SupervisedMachine machine, NodeContext node, EffectRunner effects, CarriedTopics topics,
+    ReplicationAcks acks)
+    : RestartingActor(machine, node, effects)
+{
+    protected override IEnumerable<Signal> InitialSignals => topics.Carried;
+
+    protected override Task<IStateMachine> CreateAsync() =>
+        Task.FromResult<IStateMachine>(new VersionVectors(Node.Self, Node.Options));
+
+    protected override void Perform(Effect effect)
+    {
+        if (effect is Effect.ReportPeerHolds(var topic, var log, var link, var holder, var head))
+        {
+            acks.Claim(topic, log, link, holder, head);
+        }
+        else
+        {
+            base.Perform(effect);
+        }
+    }
+}

@@ -1,0 +1,13 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Handles the questions and answers about single entries that sessions receive.</summary>
+internal interface IEntryQueries
+{
+    /// <summary>Answers a peer that shares the topic.</summary>
+    Task AnswerAsync(Link link, GossipMessage.EntryQuery query);
+
+    /// <summary>Takes an answer; one that nobody waits for is dropped.</summary>
+    void Take(Link link, long request, EntryTrace trace);
+}

@@ -1,0 +1,27 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The values that most parts of a node need. Do not add a service here: a class receives the
+/// services that it uses through its constructor.
+/// </summary>
+internal sealed class NodeContext(
+    LocalNode self, GossipOptions options, NodeClock clock, ILogger logger,
+    CancellationToken stopping)
+{
+    public LocalNode Self => self;
+
+    public GossipOptions Options => options;
+
+    public TimeProvider Time => clock.Time;
+
+    public ClockReading Now => clock.Now;
+
+    public ILogger Logger => logger;
+
+    /// <summary>Is cancelled when the node stops, after its sessions have ended.</summary>
+    public CancellationToken Stopping => stopping;
+}

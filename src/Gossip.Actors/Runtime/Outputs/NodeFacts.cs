@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// What the state machines have reported and the rest of the node bases decisions on. It is
+/// separate from <see cref="NodeReadModel"/>, so that what operators see can change without
+/// changing what the node does.
+/// </summary>
+internal sealed class NodeFacts
+{
+    private readonly ConcurrentDictionary<TopicId, StatusView.Delivery> _deliveries = new();
+    private readonly ConcurrentDictionary<TopicId, StatusView.Topic> _holdings = new();
+    private volatile Signal.PeerRestrictions? _restrictions;
+
+    /// <summary>The policy of each topic that has an owner.</summary>
+    public TrustGatePolicies Policies { get; } = new();
+
+    /// <summary>
+    /// Addresses at which peers are connected: the cluster's members there are not given up.
+    /// </summary>
+    public ImmutableHashSet<string> ConnectedAddresses { get; private set; } = [];
+
+    /// <summary>Peers that get no session or are asked last; null until reported.</summary>
+    public Signal.PeerRestrictions? Restrictions
+    {
+        get => _restrictions;
+        set => _restrictions = value;
+    }
+
+    /// <summary>How far a topic has delivered each log.</summary>
+    public StatusView.Delivery? DeliveryOf(TopicId topic) => _deliveries.GetValueOrDefault(topic);
+
+    /// <summary>The digests of a topic's logs, and how they compare with those of peers.</summary>
+    public StatusView.Topic? HoldingsOf(TopicId topic) => _holdings.GetValueOrDefault(topic);
+
+    /// <summary>Where the logs of a topic are closed.</summary>
+    public ImmutableArray<LogClosure> ClosuresOf(TopicId topic) =>
+        DeliveryOf(topic)?.Closures ?? [];
+
+    /// <summary>The connected peers of a topic, and when each was found equal.</summary>
+    public ImmutableArray<LagView> ComparisonsOf(TopicId topic) => HoldingsOf(topic)?.Lags ?? [];
+
+    /// <summary>Keeps the facts that a state machine's report contains.</summary>
+    public void Note(StatusView view)
+    {
+        switch (view)
+        {
+            case StatusView.Peers(var all):
+                ConnectedAddresses =
+                    [.. all.Where(p => p.State == "connected").Select(p => p.Address)];
+                break;
+            case StatusView.Delivery delivery:
+                _deliveries[delivery.Id] = delivery;
+                break;
+            case StatusView.Topic holdings:
+                _holdings[holdings.Id] = holdings;
+                break;
+            case StatusView.Policy(var topic, var policy):
+                Policies.Set(topic, policy);
+                break;
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Uses the store on behalf of a caller: turns its errors into a <see cref="GossipException"/> with
+/// a code and advice, and refuses calls once the node has begun to stop.
+/// </summary>
+internal sealed class StoreAccess(IEntryStore store)
+{
+    private readonly Lock _gate = new();
+    private Task? _testWrite;
+    private int _isStopping;
+
+    /// <summary>The store itself, for code that handles a <see cref="StoreException"/>.</summary>
+    public IEntryStore Store => store;
+
+    public bool IsStopping => Volatile.Read(ref _isStopping) != 0;
+
+    /// <summary>Refuses all later calls. Returns false if it refuses them already.</summary>
+    public bool BeginStop() => Interlocked.Exchange(ref _isStopping, 1) == 0;
+
+    /// <exception cref="GossipException">stopped.</exception>
+    public void ThrowIfStopping()
+    {
+        if (IsStopping)
+        {
+            throw CallErrors.Stopped;
+        }
+    }
+
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<T> AskAsync<T>(Func<IEntryStore, Task<T>> ask)
+    {
+        ThrowIfStopping();
+        try
+        {
+            return await ask(store).ConfigureAwait(false);
+        }
+        catch (StoreException e)
+        {
+            ThrowIfStopping();
+            throw CallErrors.Of(e);
+        }
+    }
+
+    /// <summary>As <see cref="AskAsync{T}"/>, without a result.</summary>
+    public async Task DoAsync(Func<IEntryStore, Task> work) => await AskAsync(async s =>
+    {
+        await work(s).ConfigureAwait(false);
+        return true;
+    }).ConfigureAwait(false);
+
+    /// <summary>Tests the store. Concurrent callers share a test, as each flushes.</summary>
+    /// <exception cref="StoreException">The store cannot write.</exception>
+    public Task TryWriteAsync()
+    {
+        lock (_gate)
+        {
+            return _testWrite is { IsCompleted: false }
+                ? _testWrite
+                : _testWrite = store.TryWriteAsync(CancellationToken.None);
+        }
+    }
+}

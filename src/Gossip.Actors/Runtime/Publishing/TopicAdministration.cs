@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Joins and creates topics, and changes their policies.</summary>
+internal sealed class TopicAdministration(
+    NodeContext node, StoreAccess storage, CarriedTopics topics, Publisher publisher,
+    ISigner signer, Func<TopicRef, Task> startTopic, bool hasOwnSystem)
+{
+    private const int TopicsAtOnce = 256;
+
+    /// <summary>Time between two log lines about the progress of a start.</summary>
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
+
+    private readonly TopicLabelSettings _labels = new(node.Options, topics, node.Logger);
+
+    /// <summary>Joins a topic; true when it is new here.</summary>
+    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
+    public async Task<bool> JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
+    {
+        var isNew = await StoreAndCarryAsync(topic, first, stop).ConfigureAwait(false);
+        if (isNew)
+        {
+            _labels.Warn([topic]);
+        }
+
+        return isNew;
+    }
+
+    /// <summary>Creates a topic that this node owns; its first entry names it.</summary>
+    public async Task<TopicRef> CreateAsync(
+        string label, PolicyTerms terms, long entriesMax, CancellationToken stop)
+    {
+        storage.ThrowIfStopping();
+        publisher.ThrowIfClosed();
+        var name = TopicName.Of(label, node.Self.Did);
+        if (topics.Find(name) is not null)
+        {
+            throw new GossipException(
+                "topic-exists", $"This node already owns a topic '{label}': take another label.");
+        }
+
+        var (topic, first) = TopicCreation.Of(
+            node.Self, signer, RandomSource.NextNumber(), new(label, terms, entriesMax),
+            node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        await JoinAsync(topic, first, stop).ConfigureAwait(false);
+        return topic;
+    }
+
+    /// <summary>Changes a topic's policy; durable here when the task completes.</summary>
+    public Task GovernAsync(TopicName topic, PolicyCommand wish, CancellationToken stop)
+    {
+        var id = topics.IdOf(topic);
+        return publisher.AskAsync(id, call => new Signal.Govern(id, call, wish), stop);
+    }
+
+    /// <summary>Why topics of a scope would be shared with nobody; null when they are.</summary>
+    public string? RefusalOf(TopicScope scope) => node.Options.RefusalOf(scope, hasOwnSystem);
+
+    /// <summary>
+    /// Carries all topics at the start, many at a time, so that they share commits of the store.
+    /// </summary>
+    /// <param name="remembered">The topics in the store.</param>
+    /// <param name="builtIn">Topics that the node needs, in addition to configured ones.</param>
+    /// <param name="stop">Cancels the start.</param>
+    public async Task CarryAllAsync(
+        ImmutableArray<TopicRef> remembered, IEnumerable<TopicRef> builtIn, CancellationToken stop)
+    {
+        var known = remembered.ToHashSet();
+        var configured = _labels.ToJoin(remembered);
+        TopicRef[] all = [.. remembered.Concat(configured).Concat(builtIn).Distinct()];
+        var (carried, toldAt) = (0, node.Now.Elapsed);
+        foreach (var some in all.Chunk(TopicsAtOnce))
+        {
+            await Task.WhenAll(some.Select(topic => known.Contains(topic)
+                ? CarryAsync(topic)
+                : StoreAndCarryAsync(topic, null, stop))).WaitAsync(stop).ConfigureAwait(false);
+            carried += some.Length;
+            if (node.Now.Elapsed - toldAt >= ProgressInterval)
+            {
+                toldAt = node.Now.Elapsed;
+                node.Logger.Starting(carried, all.Length);
+            }
+        }
+
+        _labels.Warn(all);
+    }
+
+    private async Task<bool> StoreAndCarryAsync(
+        TopicRef topic, TopicCommit? first, CancellationToken stop)
+    {
+        if (topics.Count >= WireLimits.TopicsMax && !topics.Has(topic.Id))
+        {
+            throw new GossipException(
+                "topics-too-many",
+                $"This node carries {WireLimits.TopicsMax} topics, which is the most that two "
+                + $"nodes can compare: '{topic.Name}' is not joined. Run a second node for more.");
+        }
+
+        await storage.DoAsync(store => store.JoinAsync(topic, first, stop)).ConfigureAwait(false);
+        return await CarryAsync(topic).ConfigureAwait(false);
+    }
+
+    private Task<bool> CarryAsync(TopicRef topic) =>
+        topics.AddAsync(topic, () => startTopic(topic));
+}

@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Lists why a publish would fail now; the list is empty when the node is ready.</summary>
+internal sealed class NodeReadiness(
+    StoreAccess storage, SupervisedMachines machines, FileWatch files, DamagedEntries damaged,
+    KeyRotationProcess rotation, Publisher publisher)
+{
+    /// <summary>The reasons that are known without testing the store.</summary>
+    public ImmutableArray<string> Known => ReasonsWith(storage.Store.Fault);
+
+    /// <summary>Tests the store with a write, and returns all reasons.</summary>
+    public async Task<ImmutableArray<string>> CheckAsync(CancellationToken stop)
+    {
+        string? fault = null;
+        try
+        {
+            await storage.TryWriteAsync().WaitAsync(stop).ConfigureAwait(false);
+        }
+        catch (StoreException e)
+        {
+            fault = e.Message;
+        }
+
+        return ReasonsWith(fault);
+    }
+
+    private ImmutableArray<string> ReasonsWith(string? storeFault) =>
+    [
+        .. machines.Faults
+            .Concat(new[]
+            {
+                storeFault,
+                files.Fault,
+                damaged.Fault,
+                rotation.NotReady,
+                storage.IsStopping || publisher.IsStopping ? "the node is stopping" : null,
+            }.OfType<string>())
+            .Distinct(),
+    ];
+}

@@ -1,0 +1,37 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Composes the status of the node from the latest reports of its parts.</summary>
+internal sealed class NodeStatusReader(
+    NodeContext node, IEntryStore store, NodeOutputs outputs, CarriedTopics topics,
+    NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
+    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters)
+{
+    public NodeStatus Read()
+    {
+        var shown = outputs.Status;
+        return new(
+            node.Self.Did,
+            node.Options.Network,
+            node.Self.ListenAddress.Length > 0 ? node.Self.ListenAddress : null,
+            store.Description,
+            (long)node.Now.Elapsed.TotalMilliseconds,
+            shown.PeersConnected,
+            readiness.Known,
+            shown.Latest<StatusView.Partitions>()?.All ?? [],
+            [.. shown.Latest<StatusView.Twins>()?.All ?? [], .. outputs.Foreign.Seen],
+            shown.Counters.AddRange(otherCounters()),
+            shown.Refusals)
+        {
+            ForgettingSuspended = shown.Latest<StatusView.Stored>()?.Suspended,
+            Cluster = isClusterMember() ? shown.Latest<StatusView.Cluster>()?.Own ?? "none" : "off",
+            Region = node.Options.Region,
+            AccessWarnings =
+                [.. AccessWarnings.Of(topics, shown).Distinct().Order(StringComparer.Ordinal)],
+            NotListening = (listener as LateListener)?.Fault,
+        };
+    }
+}

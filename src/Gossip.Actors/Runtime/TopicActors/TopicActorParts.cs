@@ -1,0 +1,12 @@
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The parts of the node that its topic actors use.</summary>
+internal sealed record TopicActorParts(
+    NodeContext Node,
+    StoreAccess Storage,
+    NodeOutputs Outputs,
+    CarriedTopics Topics,
+    Publisher Publisher,
+    MessageTypes Messages,
+    StoredActorNames Stored,
+    ActorPersistence Persistence);
