@@ -1,12 +1,47 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
 
 /// <summary>Operations that publish to a topic.</summary>
-public sealed partial class GossipNode
+public sealed partial class GossipNode : IGossipPublisher
 {
+    /// <inheritdoc/>
+    [OverloadResolutionPriority(-2)] // In older calls, new("name") means a TopicName.
+    public async Task<PublishReceipt> PublishAsync<T>(
+        string topic,
+        T message,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull =>
+        (await PublishManyAsync(topic, [message], options, cancellationToken)
+            .ConfigureAwait(false))[0];
+
+    /// <inheritdoc/>
+    public async Task<IReadOnlyList<PublishReceipt>> PublishManyAsync<T>(
+        string topic,
+        IEnumerable<T> messages,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(messages);
+        cancellationToken.ThrowIfCancellationRequested();
+        options ??= new();
+        var named = TopicText.Parse(topic);
+        PublishValidator.Check(named.Name);
+        PublishValidator.Check(options);
+        var batch = MessageBatch.Of(messages, options, _node.Messages, _node.Options.Sizes);
+        await UseAsync(named, cancellationToken).ConfigureAwait(false);
+        return await batch
+            .PublishAsync(
+                GetTopic(named.Name), _node.Publisher, _node.Outputs.ReplicationAcks,
+                cancellationToken)
+            .ConfigureAwait(false);
+    }
+
     /// <summary>Publishes one payload; durable here when the task completes.</summary>
     /// <exception cref="GossipException">
     /// topic-unknown, topic-reserved, payload-too-large, store-…, stopped.
@@ -47,12 +82,33 @@ public sealed partial class GossipNode
         PublishOptions options,
         CancellationToken stop)
     {
+        if (options.Headers is { } headers)
+        {
+            payloads = [.. payloads.Select(payload => MessageBatch.AddHeaders(payload, headers))];
+        }
+
         PublishValidator.Check(topic);
         PublishValidator.Check(payloads.AsSpan(), _node.Options.Sizes);
         PublishValidator.Check(options);
         return _node.Publisher.PublishAsync(
             new TopicRef(IdOf(topic), topic), payloads, options, stop);
     }
+
+    /// <summary>Returns the name of a topic that an application uses, and joins it once.</summary>
+    /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    /// <exception cref="GossipException">topic-ambiguous, topic-unknown, store-….</exception>
+    internal async ValueTask<TopicName> UseAsync(string topic, CancellationToken stop)
+    {
+        var named = TopicText.Parse(topic);
+        await UseAsync(named, stop).ConfigureAwait(false);
+        return named.Name;
+    }
+
+    internal Task UseAsync(TopicText topic, CancellationToken stop) =>
+        _node.Topics.IsReady(topic.Name) && (topic.Id is not { } id || id == IdOf(topic.Name))
+            ? Task.CompletedTask
+            : topic.Id is { } given ? JoinAsync(new(given, topic.Name), stop)
+            : JoinByNameAsync(topic.Name, stop);
 
     /// <summary>Fails as an async method does, without the memory of one for each call.</summary>
     private Task<Receipt> PublishOneAsync(TopicName topic, Payload payload, CancellationToken stop)

@@ -2,14 +2,30 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors;
 
 /// <summary>Operations that read a topic.</summary>
-public sealed partial class GossipNode
+public sealed partial class GossipNode : IGossipSubscriber
 {
     /// <summary>Most bytes of one page read for a user; its first entry may be larger.</summary>
     private const int PageBytes = 1024 * 1024;
+
+    internal MessageTypes Messages => _node.Messages;
+
+    internal ILogger Logger => _node.Context.Logger;
+
+    /// <summary>Is cancelled when the node shuts down.</summary>
+    internal CancellationToken Stopping => _node.Context.Stopping;
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
+        string topic,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull => MessageSubscription<T>.ReadAsync(
+        this, TopicText.Parse(topic), options ?? new(), cancellationToken);
 
     /// <summary>
     /// Reads a page of a topic after a position, in this node's order of delivery. If retention
@@ -61,6 +77,54 @@ public sealed partial class GossipNode
                     .ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>
+    /// Joins a topic and returns its present end, for a reader that must not miss what is published
+    /// between this call and its first read.
+    /// </summary>
+    internal async Task<StartAt> CurrentEndAsync(string topic, CancellationToken stop) =>
+        new StartAt.AtOffset(new(NewestOf(await UseAsync(topic, stop).ConfigureAwait(false)), 0));
+
+    /// <summary>The last position of a topic that can be read.</summary>
+    internal long NewestOf(TopicName topic) => _node.Outputs.Watermarks.Of(IdOf(topic));
+
+    /// <exception cref="GossipException">position-ahead, store-…, stopped.</exception>
+    internal async Task<MessageOffset> OffsetOfAsync(
+        TopicName topic, StartAt start, CancellationToken stop)
+    {
+        switch (start)
+        {
+            case StartAt.Next:
+                return new(NewestOf(topic), 0);
+            case StartAt.AtOffset(var offset):
+                return offset;
+            case StartAt.AfterPosition({ Position: not 0 } last):
+                await CheckAsync(topic, last.Position, stop).ConfigureAwait(false);
+                return MessageOffset.After(
+                    last, await CountMessagesAsync(topic, last, stop).ConfigureAwait(false));
+            default:
+                return default;
+        }
+    }
+
+    /// <summary>
+    /// Counts the messages in the entry of a message. One that was erased, withdrawn or deleted has
+    /// none left to deliver.
+    /// </summary>
+    /// <exception cref="GossipException">position-ahead, store-…, stopped.</exception>
+    internal async Task<int> CountMessagesAsync(
+        TopicName topic, MessagePosition message, CancellationToken stop)
+    {
+        var (position, index) = message;
+        ArgumentOutOfRangeException.ThrowIfNegative(index);
+        var count = await ReadAsync(topic, position - 1, 1, stop).ConfigureAwait(false)
+            is [var next] && next.Position == position
+            ? next.Entry.PayloadCount
+            : 0;
+        return count == 0 || index < count ? count : throw new GossipException(
+            "position-ahead",
+            $"The entry at position {position} has the payloads 0 to {count - 1}, not {index}.");
     }
 
     /// <summary>

@@ -35,6 +35,7 @@ public sealed partial class Subscription
     private readonly SemaphoreSlim _writing = new(1);
     private long _position;
     private volatile int _payloads;
+    private SubscriptionReaders.Lease? _lease;
 
     private Subscription(
         GossipNode node, StoreAccess storage, NodeOutputs outputs, TopicId id,
@@ -58,6 +59,11 @@ public sealed partial class Subscription
     /// </summary>
     public int AcknowledgedPayloads => _payloads;
 
+    /// <summary>Where <see cref="ReadAsync"/> began, once it has returned an entry.</summary>
+    internal MessageOffset Start { get; private set; }
+
+    private MessageOffset Offset => new(Position, _payloads);
+
     /// <summary>How many entries after the acknowledged position can be read.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public Task<long> LagAsync(CancellationToken stop) =>
@@ -80,8 +86,9 @@ public sealed partial class Subscription
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop, lease.Lost);
 
         // Another reader may have acknowledged entries since this was opened.
-        await LoadAsync(stop).ConfigureAwait(false);
-        var entries = _node.SubscribeAsync(Topic, Position, ended.Token)
+        await ReloadAsync(stop).ConfigureAwait(false);
+        (_lease, Start) = (lease, Offset);
+        var entries = _node.SubscribeAsync(Topic, Start.Position, ended.Token)
             .GetAsyncEnumerator(ended.Token);
         await using var _ = entries.ConfigureAwait(false);
         while (await lease.GuardAsync(entries.MoveNextAsync()).ConfigureAwait(false))
@@ -131,23 +138,37 @@ public sealed partial class Subscription
     /// </exception>
     public async Task ResetAsync(long position, int index, CancellationToken stop)
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(index);
-
-        // An entry that was erased, withdrawn or deleted has no payloads left to deliver.
-        var count = await _node.ReadAsync(Topic, position - 1, 1, stop).ConfigureAwait(false)
-            is [var next] && next.Position == position
-            ? next.Entry.Payloads.Length
-            : 0;
-        if (count > 0 && index >= count)
-        {
-            throw new GossipException(
-                "position-ahead",
-                $"The entry at position {position} has the payloads 0 to {count - 1}, "
-                + $"not {index}.");
-        }
-
-        var (whole, payloads) = index < count - 1 ? (position - 1, index + 1) : (position, 0);
+        var count = await _node.CountMessagesAsync(Topic, new(position, index), stop)
+            .ConfigureAwait(false);
+        var (whole, payloads) = MessageOffset.After(new(position, index), count);
         await MoveAsync(whole, payloads, mayGoBack: true, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Acknowledges all messages before an offset. It never moves back.</summary>
+    internal Task AcknowledgeAsync(MessageOffset offset, CancellationToken stop) =>
+        MoveAsync(offset.Position, offset.Messages, mayGoBack: false, stop);
+
+    /// <exception cref="GossipException">subscription-taken.</exception>
+    internal void ThrowIfTakenOver() => _lease?.ThrowIfLost();
+
+    /// <inheritdoc cref="SubscriptionReader.BlockedAt"/>
+    internal void SetBlocked(MessagePosition? position) =>
+        _lease!.Reader = _lease.Reader with { BlockedAt = position };
+
+    /// <summary>Reads the stored position; returns whether someone else has moved it.</summary>
+    internal async Task<bool> ReloadAsync(CancellationToken stop)
+    {
+        await _writing.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            var before = Offset;
+            await LoadAsync(stop).ConfigureAwait(false);
+            return Offset != before;
+        }
+        finally
+        {
+            _writing.Release();
+        }
     }
 
     private async Task MoveAsync(
@@ -159,12 +180,13 @@ public sealed partial class Subscription
         {
             if (_reader is not null
                 && _leases.Of((_id, Name)) is { } other
-                && other.Name != _reader)
+                && other.Name != _reader
+                && !(mayGoBack && other.BlockedAt is not null))
             {
                 throw SubscriptionReaders.Taken(Name, other);
             }
 
-            if (position > Position || mayGoBack)
+            if (mayGoBack || Offset.IsBefore(new(position, payloads)))
             {
                 await WriteAsync(position, payloads, stop).ConfigureAwait(false);
             }
@@ -181,7 +203,8 @@ public sealed partial class Subscription
 
     internal static async Task<Subscription> OpenAsync(
         GossipNode node, StoreAccess storage, NodeOutputs outputs, TopicId id,
-        TopicName topic, string name, string? reader, CancellationToken stop)
+        TopicName topic, string name, string? reader, Func<Task<MessageOffset>>? start,
+        CancellationToken stop)
     {
         if (!IsName(name) || (reader is not null && !IsName(reader)))
         {
@@ -194,7 +217,8 @@ public sealed partial class Subscription
         var opened = new Subscription(node, storage, outputs, id, topic, name, reader);
         if (!await opened.LoadAsync(stop).ConfigureAwait(false))
         {
-            await opened.WriteAsync(0, 0, stop).ConfigureAwait(false);
+            var first = start is null ? default : await start().ConfigureAwait(false);
+            await opened.WriteAsync(first.Position, first.Messages, stop).ConfigureAwait(false);
         }
 
         return opened;

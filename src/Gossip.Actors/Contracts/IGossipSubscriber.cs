@@ -12,12 +12,18 @@ public interface IGossipSubscriber
     /// </summary>
     /// <typeparam name="T">
     /// A registered type or a base type of several, which selects the messages of those types; or
-    /// <see cref="string"/> or bytes, which select every message.
+    /// <see cref="string"/> or bytes (<c>byte[]</c>, <c>ReadOnlyMemory&lt;byte&gt;</c>), which
+    /// select every message. With <see cref="object"/>, a message that names no type is a string
+    /// if its content type is text, and a byte array otherwise.
     /// </typeparam>
     /// <param name="topic">Name of the topic. A public topic is joined on first use.</param>
     /// <param name="options">Where to start, and the name of a durable subscription.</param>
     /// <param name="cancellationToken">Ends the subscription.</param>
-    /// <exception cref="GossipException">The topic or the start is not valid here.</exception>
+    /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    /// <exception cref="GossipException">
+    /// The topic or the start is not valid here, the subscription has another reader, or the store
+    /// failed.
+    /// </exception>
     IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
         string topic,
         SubscribeOptions? options = null,

@@ -1,41 +1,110 @@
-using System.Collections.ObjectModel;
+using System.Collections.Immutable;
 
 namespace Gossip.Actors;
 
 /// <summary>A message of a topic, as a reader receives it.</summary>
-/// <param name="value">The content of the message.</param>
-public sealed class Message<T>(T value)
+public sealed class Message<T>
     where T : notnull
 {
+    private readonly ImmutableArray<KeyValuePair<string, string>> _headers;
+    private readonly MessageOrigin _origin;
+    private readonly int _index;
+
+    /// <summary>Creates a message for a test. All other properties are optional.</summary>
+    /// <param name="value">The content of the message.</param>
+    public Message(T value)
+        : this(value, MessageOrigin.None, 0, [])
+    {
+    }
+
+    internal Message(
+        T value, MessageOrigin origin, int index,
+        ImmutableArray<KeyValuePair<string, string>> headers) =>
+        (Value, _origin, _index, _headers) = (value, origin, index, headers);
+
     /// <summary>The content of the message.</summary>
-    public T Value => value;
+    public T Value { get; }
 
     /// <summary>Name of the topic.</summary>
-    public string Topic { get; init; } = "";
+    public string Topic
+    {
+        get => _origin.Topic;
+        init => _origin = _origin with { Topic = value };
+    }
 
     /// <summary>Identifies the message on every node.</summary>
-    public string Id { get; init; } = "";
+    public string Id
+    {
+        get => field ??= _origin.Entry is { } entry ? MessageOrigin.IdOf(entry, _index) : "";
+        init;
+    }
 
     /// <summary>The DID of the node that published the message.</summary>
-    public string Author { get; init; } = "";
+    public string Author
+    {
+        get => _origin.Author.ToString()!;
+        init => _origin = _origin with { Author = value };
+    }
 
     /// <summary>When the message was published, by its author's clock.</summary>
-    public DateTimeOffset Time { get; init; }
+    public DateTimeOffset Time
+    {
+        get => _origin.Time;
+        init => _origin = _origin with { Time = value };
+    }
 
     /// <summary>Where the message is in this node's order of delivery.</summary>
-    public MessagePosition Position { get; init; }
+    public MessagePosition Position
+    {
+        get => new(_origin.Position, _index);
+        init => (_origin, _index) = (_origin with { Position = value.Position }, value.Index);
+    }
 
-    /// <summary>The headers of the message, by name.</summary>
-    public IReadOnlyDictionary<string, string> Headers { get; init; } =
-        ReadOnlyDictionary<string, string>.Empty;
+    /// <summary>
+    /// The headers of the message. Names are case-sensitive. If a name occurs several times, this
+    /// has its first value.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Headers
+    {
+        get => field ??= _headers.DistinctBy(header => header.Key).ToDictionary();
+        init;
+    }
+
+    /// <summary>
+    /// Whether the message is out of order: later messages of its author were delivered first
+    /// because no peer had it, or it is delivered again because its revocation became void.
+    /// </summary>
+    public bool IsLate
+    {
+        get => _origin.IsLate;
+        init => _origin = _origin with { IsLate = value };
+    }
+
+    /// <summary>
+    /// The number of entries that retention deleted before this reader reached them, since the
+    /// previous message. An entry holds one or more messages. It is normally 0.
+    /// </summary>
+    public long MissedEntries
+    {
+        get => _origin.MissedEntries;
+        init => _origin = _origin with { MissedEntries = value };
+    }
 
     /// <summary>Called by <see cref="AcknowledgeAsync"/>. A test can set it.</summary>
-    public Func<MessagePosition, CancellationToken, Task>? OnAcknowledge { private get; init; }
+    public Func<MessagePosition, CancellationToken, Task>? OnAcknowledge
+    {
+        private get => _origin.Acknowledge;
+        init => _origin = _origin with { Acknowledge = value };
+    }
 
     /// <summary>
     /// Acknowledges this message and all earlier ones of a durable subscription, so that they are
     /// not delivered again. It does nothing for a reader without a name.
     /// </summary>
+    /// <exception cref="OperationCanceledException">
+    /// The call was cancelled, or the node has shut down. The message may be delivered again.
+    /// </exception>
+    /// <exception cref="GossipException">Another reader took over, or the store failed.</exception>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>
         OnAcknowledge?.Invoke(Position, cancellationToken) ?? Task.CompletedTask;
 }

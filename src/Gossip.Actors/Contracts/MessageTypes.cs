@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Net.Mime;
-using System.Text.Json;
+using System.Text;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
@@ -15,25 +16,42 @@ public sealed class MessageTypes
     /// <summary>Name of the payload header that holds the content type.</summary>
     public const string ContentType = "content-type";
 
+    private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
+
+    private static readonly ImmutableArray<KeyValuePair<string, string>> TextHeaders =
+        [new(ContentType, ContentTypes.Text)];
+
     private readonly ConcurrentDictionary<Type, MessageType> _byType = new();
     private readonly ConcurrentDictionary<string, MessageType> _byName =
         new(StringComparer.Ordinal);
 
+    /// <summary>By the spelling that this library writes, which then needs no parsing.</summary>
+    private readonly ConcurrentDictionary<string, MessageType> _byContentType =
+        new(StringComparer.Ordinal);
+
     internal JsonMessages Json { get; } = new();
+
+    internal IEnumerable<(string Name, Type Type)> Registered =>
+        _byName.Select(pair => (pair.Key, pair.Value.Type));
 
     /// <summary>
     /// Adds a type whose messages are sent as JSON. Adding it again under the same name changes
-    /// nothing.
+    /// nothing. A constructor parameter is required in the JSON unless it is nullable or has a
+    /// default value.
     /// </summary>
     /// <exception cref="ArgumentException">The name, or the type, is taken.</exception>
     public MessageTypes Add<T>(string name)
-        where T : notnull => Register<T>(
-        name,
-        MediaTypeNames.Application.Json,
-        message => Json.Write(typeof(T), message),
-        data => JsonSerializer.Deserialize<T>(data.Span)
-            ?? throw new JsonException("null is no message"),
-        isJson: true);
+        where T : notnull
+    {
+        var reader = new JsonMessageReader<T>();
+        return Register(new(
+            typeof(T), name, MediaTypeNames.Application.Json,
+            message => Json.Write(typeof(T), message), data => reader.Read(data))
+        {
+            ReadLeniently = data => JsonMessageReader<T>.ReadLeniently(data),
+            ReadIncomplete = JsonMessageReader<T>.ReadIncomplete,
+        });
+    }
 
     /// <summary>As above, with a serializer of your own.</summary>
     /// <param name="name">Letters, digits, '-', '_' and '.'; it is kept with every payload.</param>
@@ -44,76 +62,118 @@ public sealed class MessageTypes
     public MessageTypes Add<T>(
         string name, string mediaType, Func<T, ReadOnlyMemory<byte>> write,
         Func<ReadOnlyMemory<byte>, T> read)
-        where T : notnull => Register(name, mediaType, write, read, isJson: false);
+        where T : notnull =>
+        Register(new(typeof(T), name, mediaType, m => write((T)m), data => read(data)));
 
-    private MessageTypes Register<T>(
-        string name, string mediaType, Func<T, ReadOnlyMemory<byte>> write,
-        Func<ReadOnlyMemory<byte>, T> read, bool isJson)
-        where T : notnull
-    {
-        if (name.Length == 0
-            || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
-        {
-            throw new ArgumentException($"'{name}' is no name of a message type.", nameof(name));
-        }
+    /// <summary>The type name in a payload's content type, registered or not; or null.</summary>
+    internal static string? NameOf(Payload payload) =>
+        ContentTypes.TypeNameIn(ContentTypes.Of(payload));
 
-        var type = new MessageType(
-            typeof(T), $"{mediaType}; type={name}", m => write((T)m), data => read(data), isJson);
-        if (_byName.GetOrAdd(name, type).Type != typeof(T)
-            || _byType.GetOrAdd(typeof(T), type).Header != type.Header)
-        {
-            throw new ArgumentException(
-                $"'{name}' names another type already, or {typeof(T)} has another name.",
-                nameof(name));
-        }
+    /// <summary>The registered type with this name, or null.</summary>
+    internal MessageType? Find(string? name) =>
+        name is null ? null : _byName.GetValueOrDefault(name);
 
-        return this;
-    }
+    /// <summary>The registered type that a content type names, or null.</summary>
+    internal MessageType? FindFor(string? contentType) => contentType is null
+        ? null
+        : _byContentType.GetValueOrDefault(contentType)
+            ?? Find(ContentTypes.TypeNameIn(contentType));
 
+    internal bool Contains(Type type) => _byType.ContainsKey(type);
+
+    /// <summary>
+    /// Serializes a message by its runtime type. Strings, bytes and payloads need no registration.
+    /// </summary>
     /// <exception cref="GossipException">message-type-unknown.</exception>
     internal Payload Write<T>(T message)
         where T : notnull
     {
-        // The declared type is used if it can write the whole message: readers know its name.
-        var actual = message.GetType();
-        var type = _byType.GetValueOrDefault(typeof(T));
-        if (type is null || (type.IsJson && Json.Ignores(type.Type, actual)))
+        if (TypeFor(typeof(T), message.GetType()) is { } type)
         {
-            type = _byType.GetValueOrDefault(actual) ?? type ?? throw new GossipException(
-                "message-type-unknown",
-                $"The message type {actual} is not registered. Add it to "
-                + $"GossipDependencies.Messages with Add<{actual.Name}>(name).");
+            return new(type.Write(message), type.Headers);
         }
 
-        return new(type.Write(message), [KeyValuePair.Create(ContentType, type.Header)]);
+        return message switch
+        {
+            string text => new(StrictUtf8.GetBytes(text), TextHeaders),
+            byte[] bytes => new(bytes),
+            ReadOnlyMemory<byte> bytes => new(bytes),
+            Memory<byte> bytes => new(bytes),
+            ArraySegment<byte> bytes => new(bytes),
+            Payload payload => payload,
+            _ => throw new GossipException(
+                "message-type-unknown",
+                $"The message type {message.GetType()} is not registered. Register it with "
+                + $"AddMessage<{message.GetType().Name}>(name), or add it to "
+                + "GossipDependencies.Messages."),
+        };
     }
 
+    /// <summary>
+    /// Reads an event that a topic actor persisted. Members that it lacks were added by a later
+    /// version of the actor, and get their default values.
+    /// </summary>
     /// <exception cref="GossipException">message-type-unknown, message-unreadable.</exception>
     internal object Read(Payload payload)
     {
-        var header = payload.Headers.FirstOrDefault(h => h.Key == ContentType).Value;
-        var name = header?.Split("; type=") is [_, var last] ? last : null;
-        if (name is null || !_byName.TryGetValue(name, out var type))
-        {
-            throw new GossipException(
-                "message-type-unknown",
-                $"A payload's content type is '{header}', which names no message type here.");
-        }
-
-        try
-        {
-            return type.Read(payload.Data);
-        }
-#pragma warning disable CA1031 // Not swallowed: whoever reads decides what becomes of it.
-        catch (Exception e)
-#pragma warning restore CA1031
-        {
-            throw new GossipException(
-                "message-unreadable", $"A payload is no {type.Type.Name}: {e.Message}", e);
-        }
+        var contentType = ContentTypes.Of(payload);
+        var type = FindFor(contentType) ?? throw Unknown(contentType);
+        return type.TryRead(type.ReadLeniently ?? type.Read, payload.Data, out var error)
+            ?? throw error!;
     }
 
-    private sealed record MessageType(
-        Type Type, string Header, Func<object, ReadOnlyMemory<byte>> Write,
-        Func<ReadOnlyMemory<byte>, object> Read, bool IsJson);
+    internal static GossipException Unknown(string? contentType) => new(
+        "message-type-unknown",
+        contentType is null
+            ? "The message has no content type."
+            : $"The content type '{contentType}' does not name a registered message type.");
+
+    private MessageTypes Register(MessageType type)
+    {
+        var name = type.Name;
+        if (name.Length == 0
+            || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
+        {
+            throw Invalid(
+                name, "is not a valid name. Use ASCII letters, digits, '-', '_' and '.'.");
+        }
+
+        if (_byName.GetOrAdd(name, type).Type != type.Type
+            || _byType.GetOrAdd(type.Type, type).Headers[0].Value != type.Headers[0].Value)
+        {
+            throw Invalid(name, $"names another type already, or {type.Type} has another name.");
+        }
+
+        _byContentType.TryAdd(type.Headers[0].Value, _byName[name]);
+        return this;
+
+        static ArgumentException Invalid(string name, string problem) =>
+            new($"The message type name '{name}' {problem}", nameof(name));
+    }
+
+    private MessageType? TypeFor(Type declared, Type actual)
+    {
+        // The declared type is used if it can write the whole message: readers know its name.
+        var type = _byType.GetValueOrDefault(declared);
+        return type is not null && WritesWhole(type, actual)
+            ? type
+            : _byType.GetValueOrDefault(actual) ?? type ?? BaseTypeFor(actual);
+    }
+
+    /// <summary>The nearest registered base class that can write the whole message.</summary>
+    private MessageType? BaseTypeFor(Type actual)
+    {
+        for (var next = actual.BaseType; next?.BaseType is not null; next = next.BaseType)
+        {
+            if (_byType.TryGetValue(next, out var type) && WritesWhole(type, actual))
+            {
+                return type;
+            }
+        }
+
+        return null;
+    }
+
+    private bool WritesWhole(MessageType type, Type actual) =>
+        !type.IsJson || !Json.Ignores(type.Type, actual);
 }

@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
 
-/// <summary>Options of a publish: acknowledgements, and a key that identifies a retry.</summary>
+/// <summary>Options of a publish: acknowledgements, an idempotency key and headers.</summary>
 public sealed record PublishOptions
 {
     /// <summary>Nodes that must hold the entry durably before the call completes.</summary>
@@ -21,6 +21,12 @@ public sealed record PublishOptions
     /// same, apart from the trace context, and fails with key-conflict otherwise.
     /// </summary>
     public PublishKey? Key { get; init; }
+
+    /// <summary>
+    /// Headers for every message of the call. A <c>content-type</c> applies only to strings and
+    /// bytes, because a registered type sets its own.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
     /// <summary>
     /// Whether the key may be repeated with other content. A topic actor that is replayed may
@@ -58,13 +64,23 @@ public readonly record struct Acks
 /// published, durable here, and still being sent to peers; do not publish it again without a key.
 /// </summary>
 public sealed class AcknowledgementException(ImmutableArray<Receipt> receipts, int asked)
-    : GossipException(
-        "acks-missing",
-        $"Published and durable here, but {receipts[0].Holders.Length} of {asked} peers are known "
-        + $"to hold it{(receipts[0].Holders.IsEmpty ? "" : ": ")}"
-        + $"{string.Join(", ", receipts[0].Holders.Select(h => h.Tail))}. Nodes that join the "
-        + "topic later get it, too. When you retry, publish with a key.")
+    : GossipException("acks-missing", Describe(receipts, asked))
 {
     /// <summary>Receipts of the published payloads, with the peers that hold them.</summary>
-    public ImmutableArray<Receipt> Receipts => receipts;
+    public ImmutableArray<Receipt> Receipts { get; } = receipts;
+
+    /// <summary>
+    /// The receipts of a call of <see cref="IGossipPublisher"/>, in the order of its messages. It
+    /// is empty for the calls that return a <see cref="Receipt"/>.
+    /// </summary>
+    public IReadOnlyList<PublishReceipt> Published { get; init; } = [];
+
+    private static string Describe(ImmutableArray<Receipt> receipts, int asked)
+    {
+        var holders = receipts.MinBy(receipt => receipt.Holders.Length)!.Holders;
+        return $"Published and durable here, but {holders.Length} of {asked} peers are known "
+            + $"to hold it{(holders.IsEmpty ? "" : ": ")}"
+            + $"{string.Join(", ", holders.Select(h => h.Tail))}. Nodes that join the "
+            + "topic later get it, too. When you retry, publish with a key.";
+    }
 }

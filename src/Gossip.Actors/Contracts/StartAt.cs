@@ -10,7 +10,7 @@ public abstract record StartAt
     /// <summary>Starts with the oldest message that the node holds.</summary>
     public static StartAt Beginning { get; } = new Oldest();
 
-    /// <summary>Starts with the next message that arrives.</summary>
+    /// <summary>Starts with the next message that arrives after the first read begins.</summary>
     public static StartAt Now { get; } = new Next();
 
     /// <summary>Starts after a message. A position is valid on one node only.</summary>
@@ -21,4 +21,6 @@ public abstract record StartAt
     internal sealed record Next : StartAt;
 
     internal sealed record AfterPosition(MessagePosition Position) : StartAt;
+
+    internal sealed record AtOffset(MessageOffset Offset) : StartAt;
 }

@@ -13,4 +13,17 @@ public sealed record SubscribeOptions
     /// Where reading starts. A durable subscription uses it only when it is created.
     /// </summary>
     public StartAt Start { get; init; } = StartAt.Beginning;
+
+    /// <summary>
+    /// What the reader does at a message that it cannot read. If null, a durable subscription
+    /// waits, so that it never passes a type that only the next version knows, and a reader without
+    /// a name skips. Choose <see cref="UnreadableAction.Wait"/> if you store positions yourself.
+    /// </summary>
+    public UnreadableAction? OnUnreadable { get; init; }
+
+    /// <summary>
+    /// Called before an unreadable message is skipped, for example to publish it to a dead-letter
+    /// topic. If it throws, the sequence ends with that exception and the message is not skipped.
+    /// </summary>
+    public Func<UnreadableMessageException, CancellationToken, Task>? OnSkipped { get; init; }
 }

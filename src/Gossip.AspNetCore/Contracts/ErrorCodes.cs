@@ -17,7 +17,7 @@ internal static class ErrorCodes
                 "acks-timeout-invalid actor-name attestation-note attestation-of-self "
                 + "attestation-weight block-reason command-type entity-class entity-id "
                 + "entry-ambiguous entry-invalid "
-                + "message-type-unknown message-unreadable "
+                + "message-invalid message-type-unknown message-unreadable "
                 + "method-unknown options-invalid payload-header-invalid payloads-none "
                 + "policy-terms subscription-name topic-label topic-missing topic-reserved"),
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),

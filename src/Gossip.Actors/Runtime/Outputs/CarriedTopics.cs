@@ -46,6 +46,11 @@ internal sealed class CarriedTopics
 
     public bool Has(TopicId id) => _topics.ContainsKey(id);
 
+    /// <summary>Whether a topic is joined and its actor has started.</summary>
+    public bool IsReady(TopicName name) => _ids.TryGetValue(name, out var id)
+        && _carried.TryGetValue(id, out var start)
+        && start is { IsValueCreated: true, Value.IsCompletedSuccessfully: true };
+
     public TopicRef? Find(TopicName name) =>
         _ids.TryGetValue(name, out var id) ? new(id, name) : null;
 

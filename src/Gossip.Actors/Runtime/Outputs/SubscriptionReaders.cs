@@ -79,7 +79,7 @@ internal sealed class SubscriptionReaders(TimeProvider time)
         private readonly CancellationTokenSource _lost = new();
         private GossipException? _reason;
 
-        public SubscriptionReader Reader => reader;
+        public SubscriptionReader Reader { get; set; } = reader;
 
         public Task Ended => _ended.Task;
 
@@ -93,13 +93,23 @@ internal sealed class SubscriptionReaders(TimeProvider time)
             _lost.Cancel();
         }
 
+        /// <exception cref="GossipException">subscription-taken.</exception>
+        public void ThrowIfLost()
+        {
+            if (Volatile.Read(ref _reason) is { } reason)
+            {
+                throw reason;
+            }
+        }
+
         /// <summary>Returns the result; throws if another reader took over.</summary>
         public async ValueTask<bool> GuardAsync(ValueTask<bool> next)
         {
             try
             {
                 var hasNext = await next.ConfigureAwait(false);
-                return Volatile.Read(ref _reason) is { } reason ? throw reason : hasNext;
+                ThrowIfLost();
+                return hasNext;
             }
             catch (OperationCanceledException) when (Volatile.Read(ref _reason) is not null)
             {

@@ -15,6 +15,13 @@ internal static class PublishValidator
             throw new GossipException("payloads-none", "Publish at least one payload.");
         }
 
+        CheckEach(payloads, sizes);
+        CheckFit(payloads);
+    }
+
+    /// <exception cref="GossipException">payload-header-invalid, payload-too-large.</exception>
+    public static void CheckEach(ReadOnlySpan<Payload> payloads, GossipLimitOptions sizes)
+    {
         for (var i = 0; i < payloads.Length; i++)
         {
             var headers = payloads[i].Headers;
@@ -34,7 +41,11 @@ internal static class PublishValidator
                     + $"{sizes.PayloadBytesMax} (payload-bytes-max). Publish a reference instead.");
             }
         }
+    }
 
+    /// <exception cref="GossipException">payloads-too-many.</exception>
+    public static void CheckFit(ReadOnlySpan<Payload> payloads)
+    {
         if (!default(PayloadListSize).With(payloads).FitsEntry)
         {
             throw new GossipException(

@@ -1,0 +1,105 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// Reads JSON as one message type. It accepts names in any letter case and ignores unknown members,
+/// but it refuses JSON that lacks a required member or has only unknown ones. Thread-safe.
+/// </summary>
+internal sealed class JsonMessageReader<T>
+    where T : notnull
+{
+    private readonly Lazy<JsonTypeInfo<T>> _info = new(JsonMessageOptions.InfoOf<T>);
+
+    /// <summary>
+    /// By runtime type, the names of its members if all are optional. Only such a type can be read
+    /// from JSON that is meant for another.
+    /// </summary>
+    private readonly ConcurrentDictionary<Type, HashSet<string>?> _optional = new();
+
+    /// <summary>Saves the lookup for the type itself, if that needs no check.</summary>
+    private bool _needsNoCheck;
+
+    /// <exception cref="JsonException">The JSON is no such message.</exception>
+    public T Read(ReadOnlyMemory<byte> data)
+    {
+        var json = data.Span.StartsWith("\uFEFF"u8) ? data.Span[3..] : data.Span;
+        var message = NotNull(JsonSerializer.Deserialize(json, _info.Value));
+        var type = message.GetType();
+        if ((_needsNoCheck && type == typeof(T)) || OptionalMembersOf(type) is not { } members)
+        {
+            return message;
+        }
+
+        var discriminator = _info.Value.PolymorphismOptions?.TypeDiscriminatorPropertyName;
+        return HasMember(json, members, discriminator) is not false
+            ? message
+            : throw new JsonException(
+                $"The JSON has none of the members {string.Join(", ", members)}.");
+    }
+
+    /// <summary>Reads as release 50a6274 did: missing members get their default values.</summary>
+    public static T ReadLeniently(ReadOnlyMemory<byte> data) =>
+        NotNull(JsonSerializer.Deserialize<T>(data.Span));
+
+    /// <summary>As <see cref="ReadLeniently"/>; null if that fails or sets no member.</summary>
+    public static object? ReadIncomplete(ReadOnlyMemory<byte> data)
+    {
+        try
+        {
+            var message = ReadLeniently(data);
+            var members = JsonSerializerOptions.Default.GetTypeInfo(message.GetType()).Properties;
+            var names = members.Select(member => member.Name).ToHashSet();
+            return HasMember(data.Span, names) is true ? (object)message : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    private static T NotNull(T? message) =>
+        message ?? throw new JsonException("The JSON value null is not a message.");
+
+    /// <summary>Whether an object has one of these members; null if it has none at all.</summary>
+    private static bool? HasMember(
+        ReadOnlySpan<byte> json, HashSet<string> members, string? discriminator = null)
+    {
+        var reader = new Utf8JsonReader(json);
+        bool? found = null;
+        reader.Read();
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            var name = reader.GetString()!;
+            if (members.Contains(name))
+            {
+                return true;
+            }
+
+            found = name == discriminator ? found : false;
+            reader.Skip();
+        }
+
+        return found;
+    }
+
+    private HashSet<string>? OptionalMembersOf(Type type)
+    {
+        if (_optional.TryGetValue(type, out var known))
+        {
+            return known;
+        }
+
+        var root = _info.Value;
+        var members = root.Kind == JsonTypeInfoKind.Object
+            ? root.Options.GetTypeInfo(type).Properties
+            : [];
+        var needsNoCheck = members.Any(m => m.IsRequired || m.IsExtensionData)
+            || !members.Any(m => m.Set is not null || m.AssociatedParameter is not null);
+        _needsNoCheck |= needsNoCheck && type == typeof(T);
+        return _optional[type] = needsNoCheck ? null : new(
+            members.Select(member => member.Name), StringComparer.OrdinalIgnoreCase);
+    }
+}

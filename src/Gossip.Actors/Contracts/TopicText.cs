@@ -1,0 +1,31 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// A topic as an application names it: a public topic's name, <c>label@owner</c> for a joined topic
+/// with an owner, or <c>label@owner/id</c> for one that may not be joined yet.
+/// </summary>
+internal readonly record struct TopicText(TopicName Name, TopicId? Id)
+{
+    /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    public static TopicText Parse(string topic)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        try
+        {
+            var owner = topic.IndexOf('@', StringComparison.Ordinal);
+            if (owner < 0 || topic.IndexOf('/', owner) < 0)
+            {
+                return new(new(topic), null);
+            }
+
+            var (id, name) = TopicRef.Parse(topic);
+            return new(name, id);
+        }
+        catch (FormatException e)
+        {
+            throw new ArgumentException(e.Message, nameof(topic), e);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors;
+
+/// <summary>One enumeration of <see cref="IGossipSubscriber.SubscribeAsync{T}"/>.</summary>
+internal sealed class MessageSubscription<T> : IAsyncDisposable
+    where T : notnull
+{
+    private readonly GossipNode _node;
+    private readonly TopicText _topic;
+    private readonly SubscribeOptions _options;
+    private readonly MessageReader<T> _reader;
+    private readonly UnreadableMessages _unreadable;
+    private readonly CancellationToken _stop;
+    private Subscription? _durable;
+    private MessageAcknowledgements? _acknowledgements;
+    private IAsyncEnumerator<DeliveredEntry>? _entries;
+    private MessageOffset _start;
+    private DeliveredEntry? _entry;
+    private int _index;
+    private int _count;
+    private MessagePosition _lastDelivered;
+    private UnreadableMessageException? _error;
+
+    private MessageSubscription(
+        GossipNode node, TopicText topic, SubscribeOptions options, CancellationToken stop)
+    {
+        (_node, _topic, _options, _stop) = (node, topic, options, stop);
+        _unreadable = new(options, node.Messages, node.Time, node.Logger, node.Stopping);
+        _reader = new(node.Messages)
+        {
+            Acknowledger = options.Name is null ? null : entry => _acknowledgements!.For(entry),
+        };
+    }
+
+    public static async IAsyncEnumerable<Message<T>> ReadAsync(
+        GossipNode node, TopicText topic, SubscribeOptions options,
+        [EnumeratorCancellation] CancellationToken stop)
+    {
+        var subscription = new MessageSubscription<T>(node, topic, options, stop);
+        await using var _ = subscription.ConfigureAwait(false);
+        while ((subscription.ReadFromEntry()
+            ?? await subscription.ReadMoreAsync().ConfigureAwait(false)) is { } message)
+        {
+            yield return message;
+        }
+    }
+
+    public ValueTask DisposeAsync() => _entries?.DisposeAsync() ?? default;
+
+    private TopicName Topic => _topic.Name;
+
+    /// <summary>Returns null at the end of the entry, and at an unreadable message.</summary>
+    private Message<T>? ReadFromEntry()
+    {
+        while (_index < _count && _error is null)
+        {
+            _stop.ThrowIfCancellationRequested();
+            _durable?.ThrowIfTakenOver();
+            if (_reader.Read(Topic, _entry!, _index++, out _error) is { } message)
+            {
+                _lastDelivered = message.Position;
+                return message;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Waits for the next message; returns null when the node shuts down.</summary>
+    private async ValueTask<Message<T>?> ReadMoreAsync()
+    {
+        try
+        {
+            while (true)
+            {
+                await (_error is null ? NextEntryAsync() : ResolveAsync(_error))
+                    .ConfigureAwait(false);
+                if (ReadFromEntry() is { } message)
+                {
+                    return message;
+                }
+            }
+        }
+        catch (GossipException e) when (e.Code == "stopped")
+        {
+            return null;
+        }
+    }
+
+    private async ValueTask NextEntryAsync()
+    {
+        _entries ??= await OpenAsync().ConfigureAwait(false);
+        if (_acknowledgements is not null && _entry?.Position >= _node.NewestOf(Topic))
+        {
+            await _acknowledgements.PassAsync(_lastDelivered, _entry.Position, _stop)
+                .ConfigureAwait(false);
+        }
+
+        // The entries never end; they throw when the node shuts down.
+        await _entries.MoveNextAsync().ConfigureAwait(false);
+        var start = _durable?.Start ?? _start;
+        var isResumed = _entry is not null || start != default;
+        _entry = _entries.Current;
+        _index = start.FirstIndexAt(_entry.Position);
+        _count = _reader.PayloadsOf(Topic, _entry).Length;
+        if (_entry.Missed is { } missed && isResumed)
+        {
+            _node.Logger.EntriesMissed(
+                MessageLog.NameOf(_options.Name), Topic.Value, missed.Count, missed.Oldest);
+        }
+    }
+
+    private async Task<IAsyncEnumerator<DeliveredEntry>> OpenAsync()
+    {
+        await _node.UseAsync(_topic, _stop).ConfigureAwait(false);
+        if (_options.Name is not { } name)
+        {
+            _start = await _node.OffsetOfAsync(Topic, _options.Start, _stop).ConfigureAwait(false);
+            return _node.SubscribeAsync(Topic, _start.Position, _stop).GetAsyncEnumerator(_stop);
+        }
+
+        _durable ??= await _node.OpenSubscriptionAsync(Topic, name, _options.Start, _stop)
+            .ConfigureAwait(false);
+        _acknowledgements = new(_durable);
+        return _durable.ReadAsync(_stop).GetAsyncEnumerator(_stop);
+    }
+
+    private async ValueTask ResolveAsync(UnreadableMessageException error)
+    {
+        var outcome = await _unreadable.HandleAsync(error, _durable, _stop).ConfigureAwait(false);
+        _error = null;
+        if (outcome == UnreadableMessages.Outcome.Registered)
+        {
+            _index--;
+        }
+        else if (outcome == UnreadableMessages.Outcome.Moved)
+        {
+            await DisposeAsync().ConfigureAwait(false);
+            (_entries, _entry, _count, _lastDelivered) = (null, null, 0, default);
+        }
+    }
+}

@@ -1,0 +1,161 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Unicode;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Makes messages from delivered entries, for one consumer. It decodes each entry once and
+/// remembers the last content type, so it is not thread-safe.
+/// </summary>
+internal sealed class MessageReader<T>(MessageTypes types)
+    where T : notnull
+{
+    private readonly bool _isRaw = !types.Contains(typeof(T)) && (typeof(T) == typeof(string)
+        || typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>));
+
+    private DeliveredEntry? _entry;
+    private ImmutableArray<Payload> _payloads;
+    private MessageOrigin _origin = MessageOrigin.None;
+    private long _missed;
+    private string? _contentType;
+    private MessageType? _type;
+    private bool _mayMatch;
+
+    /// <summary>Returns the function that acknowledges the messages of an entry.</summary>
+    public Func<DeliveredEntry, Func<MessagePosition, CancellationToken, Task>>? Acknowledger
+    {
+        get;
+        init;
+    }
+
+    /// <summary>
+    /// Set for <c>TopicActor&lt;T&gt;</c>, which must still get the messages that release 50a6274
+    /// gave it. JSON that lacks a required member, but has another in its exact letter case, is
+    /// then read with default values, and this is called with the reason why it is incomplete.
+    /// A reader of <see cref="object"/> then gets only registered types.
+    /// </summary>
+    public Action<GossipException>? OnIncomplete { get; init; }
+
+    /// <summary>Makes the message with an index below <c>entry.Entry.PayloadCount</c>.</summary>
+    /// <returns>
+    /// The message, or null. If <paramref name="error"/> is null too, the message has a registered
+    /// type that this reader does not select.
+    /// </returns>
+    public Message<T>? Read(
+        TopicName topic, DeliveredEntry entry, int index, out UnreadableMessageException? error)
+    {
+        var payload = PayloadsOf(topic, entry)[index];
+        GossipException? reason;
+        var value = _isRaw
+            ? ReadRaw(payload, typeof(T), out reason)
+            : ReadTyped(payload, out reason);
+        error = reason is null ? null : new(
+            reason,
+            MessageTypes.NameOf(payload),
+            new(payload.Data, _origin, index, payload.Headers));
+        if (value is not T selected)
+        {
+            return null;
+        }
+
+        var origin = _missed == 0 ? _origin : _origin with { MissedEntries = _missed };
+        _missed = 0;
+        return new(selected, origin, index, payload.Headers);
+    }
+
+    /// <summary>
+    /// Returns the payloads of an entry. Call it also for an entry without messages, so that the
+    /// next message reports the entries that were missed before it.
+    /// </summary>
+    public ImmutableArray<Payload> PayloadsOf(TopicName topic, DeliveredEntry entry)
+    {
+        if (!ReferenceEquals(entry, _entry))
+        {
+            Open(topic, entry);
+        }
+
+        return _payloads;
+    }
+
+    private static object? ReadRaw(Payload payload, Type type, out GossipException? reason)
+    {
+        var data = payload.Data;
+        reason = type == typeof(string) && !Utf8.IsValid(data.Span)
+            ? new("message-unreadable", "The message is not UTF-8 text. Read it as bytes.")
+            : null;
+        return reason is not null ? null
+            : type == typeof(string) ? Encoding.UTF8.GetString(data.Span)
+            : type == typeof(byte[]) ? data.ToArray()
+            : (object)data;
+    }
+
+    /// <summary>Whether a value of a registered type can be a <typeparamref name="T"/>.</summary>
+    private static bool MayMatch(Type registered) => typeof(T).IsAssignableFrom(registered)
+        || registered.IsAssignableFrom(typeof(T))
+        || (typeof(T).IsInterface && !registered.IsSealed)
+        || (registered.IsInterface && !typeof(T).IsSealed);
+
+    /// <summary>An author can sign any time, also one that .NET cannot represent.</summary>
+    private static DateTimeOffset TimeOf(long milliseconds) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(
+            Math.Clamp(milliseconds, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
+
+    private void Open(TopicName topic, DeliveredEntry entry)
+    {
+        (_entry, _payloads) = (entry, entry.Payloads);
+        _missed += entry.Missed?.Count ?? 0;
+        _origin = new()
+        {
+            Topic = topic.Value,
+            Entry = entry.Entry.Id,
+            Author = entry.Entry.Header.Log.Author,
+            Time = TimeOf(entry.Entry.Header.Time),
+            Position = entry.Position,
+            IsLate = entry.IsLate,
+            Acknowledge = Acknowledger?.Invoke(entry),
+        };
+    }
+
+    private object? ReadTyped(Payload payload, out GossipException? reason)
+    {
+        var contentType = ContentTypes.Of(payload);
+        if (_type is null || contentType != _contentType)
+        {
+            (_contentType, _type) = (contentType, types.FindFor(contentType));
+            _mayMatch = _type is not null && MayMatch(_type.Type);
+        }
+
+        if (_type is not { } type)
+        {
+            return ReadUnregistered(payload, contentType, out reason);
+        }
+
+        reason = null;
+        var value = _mayMatch ? type.TryRead(type.Read, payload.Data, out reason) : null;
+        if (reason is not null && OnIncomplete is not null && type.ReadIncomplete is { } read
+            && type.TryRead(read, payload.Data, out _) is { } incomplete)
+        {
+            OnIncomplete(reason);
+            (value, reason) = (incomplete, null);
+        }
+
+        return value;
+    }
+
+    private object? ReadUnregistered(
+        Payload payload, string? contentType, out GossipException? reason)
+    {
+        if (typeof(T) == typeof(object) && OnIncomplete is null
+            && ContentTypes.TypeNameIn(contentType) is null)
+        {
+            var isText = ContentTypes.IsText(contentType) && Utf8.IsValid(payload.Data.Span);
+            return ReadRaw(payload, isText ? typeof(string) : typeof(byte[]), out reason);
+        }
+
+        reason = MessageTypes.Unknown(contentType);
+        return null;
+    }
+}

@@ -1,0 +1,151 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The messages of one publish call: serialized, checked and split into entries.</summary>
+internal sealed class MessageBatch(List<ImmutableArray<Payload>> entries, PublishOptions options)
+{
+    /// <exception cref="GossipException">message-…, payload-…, payloads-too-many.</exception>
+    public static MessageBatch Of<T>(
+        IEnumerable<T> messages, PublishOptions options, MessageTypes types,
+        GossipLimitOptions sizes)
+        where T : notnull
+    {
+        ImmutableArray<Payload> payloads =
+            [.. messages.Select(message => Serialize(message, options.Headers, types))];
+
+        // The node stores a key with one entry, so the messages of a keyed call must share it.
+        var entries = options.Key is null || payloads.IsEmpty ? Split(payloads) : [payloads];
+        PublishValidator.CheckEach(payloads.AsSpan(), sizes);
+        foreach (var entry in entries)
+        {
+            PublishValidator.CheckFit(entry.AsSpan());
+        }
+
+        return new(entries, options);
+    }
+
+    /// <summary>Serializes one message, with the headers of its call.</summary>
+    /// <exception cref="GossipException">
+    /// message-type-unknown, message-invalid, payload-header-invalid.
+    /// </exception>
+    public static Payload Serialize<T>(
+        T message, IReadOnlyDictionary<string, string>? headers, MessageTypes types)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        Payload payload;
+        try
+        {
+            payload = types.Write(message);
+        }
+        catch (Exception e) when (e is not GossipException)
+        {
+            throw new GossipException(
+                "message-invalid",
+                $"The message of type {message.GetType().Name} cannot be serialized: {e.Message}",
+                e);
+        }
+
+        // The content type of a string is only a default.
+        return headers is null ? payload
+            : message is string && payload.Headers[0].Value == ContentTypes.Text
+                && headers.Keys.Any(ContentTypes.IsHeader) ? AddHeaders(new(payload.Data), headers)
+            : AddHeaders(payload, headers);
+    }
+
+    /// <summary>Adds the headers that a payload does not have yet.</summary>
+    /// <exception cref="GossipException">payload-header-invalid.</exception>
+    public static Payload AddHeaders(Payload payload, IReadOnlyDictionary<string, string> headers)
+    {
+        var all = payload.Headers.ToBuilder();
+        foreach (var (name, value) in headers)
+        {
+            if (value is null)
+            {
+                throw new GossipException(
+                    "payload-header-invalid", $"The value of the header '{name}' is null.");
+            }
+
+            if (ContentTypes.IsHeader(name)
+                ? ContentTypes.Of(payload) is null
+                : !payload.Headers.Any(own => own.Key == name))
+            {
+                all.Add(new(name, value));
+            }
+        }
+
+        return payload with { Headers = all.DrainToImmutable() };
+    }
+
+    /// <summary>Commits the entries in order, and then waits for the peers of all.</summary>
+    public async Task<IReadOnlyList<PublishReceipt>> PublishAsync(
+        TopicRef topic, Publisher publisher, ReplicationAcks acks, CancellationToken stop)
+    {
+        var local = options.Acks == Acks.Local ? options : options with { Acks = Acks.Local };
+        var stored = new ImmutableArray<Receipt>[entries.Count];
+        for (var i = 0; i < stored.Length; i++)
+        {
+            stored[i] = await publisher.PublishAsync(topic, entries[i], local, stop)
+                .ConfigureAwait(false);
+        }
+
+        var peers = options.Acks.PeerCount;
+        if (peers > 0)
+        {
+            stored = await Task.WhenAll(stored.Select(HoldAsync)).ConfigureAwait(false);
+        }
+
+        PublishReceipt[] receipts =
+            [.. stored.SelectMany(entry => entry).Select(receipt => ReceiptOf(topic, receipt))];
+        return peers == 0 || receipts.All(receipt => receipt.Holders.Count >= peers)
+            ? receipts
+            : throw new AcknowledgementException([.. stored.SelectMany(entry => entry)], peers)
+            {
+                Published = receipts,
+            };
+
+        async Task<ImmutableArray<Receipt>> HoldAsync(ImmutableArray<Receipt> entry)
+        {
+            try
+            {
+                return await acks.HoldAsync(topic.Id, Task.FromResult(entry), options, stop)
+                    .ConfigureAwait(false);
+            }
+            catch (AcknowledgementException e)
+            {
+                return e.Receipts;
+            }
+        }
+    }
+
+    private static PublishReceipt ReceiptOf(TopicRef topic, Receipt receipt) => new(
+        topic.Name.Value,
+        MessageOrigin.IdOf(receipt.Entry, receipt.Index),
+        new(receipt.Position, receipt.Index))
+    {
+        Holders = receipt.Holders.IsEmpty ? [] : [.. receipt.Holders.Select(h => h.ToString())],
+    };
+
+    private static List<ImmutableArray<Payload>> Split(ImmutableArray<Payload> payloads)
+    {
+        List<ImmutableArray<Payload>> entries = [];
+        for (int first = 0, end; first < payloads.Length; first = end)
+        {
+            var size = default(PayloadListSize).With([payloads[first]]);
+            for (end = first + 1; end < payloads.Length; end++)
+            {
+                size = size.With([payloads[end]]);
+                if (!size.FitsEntry)
+                {
+                    break;
+                }
+            }
+
+            entries.Add(payloads[first..end]);
+        }
+
+        return entries;
+    }
+}
