@@ -56,7 +56,8 @@ public sealed class SqliteFaultTests : SqliteTestBase
         await using var store = await OpenAsync();
         await store.CommitAsync(Log.Append(1, 2), 1, Go);
         store.Writer.Committing = _ => throw new SqliteException("disk I/O error", 10, 1034);
-        var failure = await FailsAsync(store, Log.Append(3, 3), StoreFault.Io, "unknown");
+        var failure = await FailsAsync(
+            store, Log.Append(3, 3), StoreFault.Io, "may not be durable");
         Assert.True(failure.OutcomeUnknown);
         store.Writer.Committing = commit => commit();
 
@@ -64,7 +65,8 @@ public sealed class SqliteFaultTests : SqliteTestBase
         using (var reader = SqliteSession.OpenReader(DbFile))
         {
             reader.Execute("BEGIN; SELECT count(*) FROM entries");
-            failure = await FailsAsync(store, Log.Append(3, 3), StoreFault.Io, "unknown");
+            failure = await FailsAsync(
+                store, Log.Append(3, 3), StoreFault.Io, "may not be durable");
             Assert.False(failure.OutcomeUnknown);
             Assert.Equal(2, Assert.Single((await store.LoadAsync(Topic, 1, Go)).Logs).Head);
         }
