@@ -6,7 +6,7 @@ namespace Gossip.Tests;
 /// <summary>
 /// Names the rows of tests/features.md that a test shows: <c>dotnet test --filter Row=A8</c>.
 /// </summary>
-[TraitDiscoverer("Gossip.Tests.RowDiscoverer", RowDiscoverer.Assembly)]
+[TraitDiscoverer("Gossip.Tests.RowDiscoverer", "Gossip.Testing")]
 [AttributeUsage(AttributeTargets.Method | AttributeTargets.Class, AllowMultiple = true)]
 public sealed class RowAttribute(string row) : Attribute, ITraitAttribute
 {
@@ -15,15 +15,6 @@ public sealed class RowAttribute(string row) : Attribute, ITraitAttribute
 
 public sealed class RowDiscoverer : ITraitDiscoverer
 {
-    /// <summary>
-    /// xunit looks a discoverer up by name, and this file is part of two assemblies.
-    /// </summary>
-#if HOST_TESTS
-    internal const string Assembly = "Gossip.Host.Tests";
-#else
-    internal const string Assembly = "Gossip.Tests";
-#endif
-
     public IEnumerable<KeyValuePair<string, string>> GetTraits(IAttributeInfo traitAttribute) =>
         [KeyValuePair.Create("Row", (string)traitAttribute.GetConstructorArguments().Single())];
 }

@@ -23,7 +23,11 @@ internal static class Say
         int author, int subject, double weight, long seq, ulong incarnation = 1, long time = 1,
         params (ulong Incarnation, long Seq)[] seen)
     {
-        Assert.True(TrustWeight.TryOf(weight, out var exact));
+        if (!TrustWeight.TryOf(weight, out var exact))
+        {
+            throw new ArgumentOutOfRangeException(nameof(weight), weight, "Not a trust weight.");
+        }
+
         return Raw(
             Log(author, incarnation), seq, new Attestation(Who(subject), exact, "").Encode(), time,
             seen);
