@@ -29,6 +29,7 @@ public sealed partial class DomainTagTests
         ["SetReconciliation/Merkle/MerkleTree.cs"] = (1, "a byte tells leaves from inner nodes; "
             + "compared in one exchange with one peer, never signed, never stored"),
         ["Storage/Sql/SqlRowMapper.cs"] = (1, "as in LogWriter.cs"),
+        ["src/Gossip.TestKit/Contracts/TestLog.cs"] = (1, "as in LogWriter.cs"),
         ["Wire/HashMask.cs"] = (1, "as in LogWriter.cs"),
         ["Transport/WebSocketUpgrade.cs"] = (1, "the answer that RFC 6455 asks for, never signed"),
         ["GossipBackup.cs"] = (

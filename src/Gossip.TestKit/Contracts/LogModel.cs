@@ -1,6 +1,6 @@
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Tests.Storage;
+namespace Gossip.TestKit.Contracts;
 
 /// <summary>
 /// What a store should hold of one log after random changes: recounted, never kept.

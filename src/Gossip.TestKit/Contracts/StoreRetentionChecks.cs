@@ -2,172 +2,162 @@ using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
-namespace Gossip.Tests.Storage;
+namespace Gossip.TestKit.Contracts;
 
-/// <summary>This part: what is forgotten, what is lost, and what turns up late.</summary>
-public abstract partial class StoreContract
+/// <summary>Checks retention, lost entries and late entries.</summary>
+internal sealed class StoreRetentionChecks : StoreChecks
 {
     private const int AnyBytes = int.MaxValue;
 
-    [StoreFact]
-    [Row("D12")]
     public async Task Below_a_floor_nothing_is_left()
     {
-        _log.PayloadBytes = 10;
-        await CommitAsync(_log.Append(1, 2100, position: 1));
+        Log.PayloadBytes = 10;
+        await CommitAsync(Log.Append(1, 2100, position: 1));
         var before = await Store.StatisticsAsync(Id, Go);
-        await CommitAsync(_log.Batch() with
+        await CommitAsync(Log.Batch() with
         {
-            Logs = [_log.Record(2100, 2100) with { Floor = 2048, FloorMax = 2048 }],
+            Logs = [Log.Record(2100, 2100) with { Floor = 2048, FloorMax = 2048 }],
         });
 
-        await Check();
-        Store = await ReopenAsync(Store);
-        var record = Assert.Single((await LoadAsync()).Logs);
-        Assert.Equal((2048, 2048), (record.Floor, record.FloorMax));
-        await Check();
+        await VerifyAsync();
+        await ReopenAsync();
+        var record = Check.Single((await LoadAsync()).Logs);
+        Check.Equal((2048, 2048), (record.Floor, record.FloorMax));
+        await VerifyAsync();
 
         // A closure lowers the floor, and brings nothing back by itself.
-        await CommitAsync(_log.Batch() with
+        await CommitAsync(Log.Batch() with
         {
             Logs =
             [
                 new()
                 {
-                    Log = _log.Id,
+                    Log = Log.Id,
                     Floor = 1024,
                     FloorMax = 2048,
                     Head = 1023,
                     Delivered = 1499,
-                    Closure = _log.ClosedAt(1500),
+                    Closure = Log.ClosedAt(1500),
                 },
             ],
         });
-        record = Assert.Single((await LoadAsync()).Logs);
-        Assert.Equal(
+        record = Check.Single((await LoadAsync()).Logs);
+        Check.Equal(
             (1024, 2048, 1023, 1499),
             (record.Floor, record.FloorMax, record.Head, record.Delivered));
-        Assert.Empty(await Store.ReadDeliveredAsync(Id, 0, 1, AnyBytes, Go));
+        Check.Empty(await Store.ReadDeliveredAsync(Id, 0, 1, AnyBytes, Go));
 
-        async Task Check()
+        async Task VerifyAsync()
         {
-            Assert.Equal(
+            Check.Equal(
                 Enumerable.Range(2048, 53).Select(seq => (long)seq),
-                (await Store.ReadAsync(Id, _log.Id, new(1, 9999), 9999, AnyBytes, Go))
+                (await Store.ReadAsync(Id, Log.Id, new(1, 9999), 9999, AnyBytes, Go))
                     .Select(e => e.Header.Seq));
             var first = await Store.ReadDeliveredAsync(Id, 0, 1, AnyBytes, Go);
-            Assert.Equal(2048, first[0].Position);
-            Assert.Equal(new(2047, 2048), first[0].Missed);
-            Assert.Equal(53, await Store.CountAfterAsync(Id, 0, Go));
+            Check.Equal(2048, first[0].Position);
+            Check.Equal(new(2047, 2048), first[0].Missed);
+            Check.Equal(53, await Store.CountAfterAsync(Id, 0, Go));
             var history = await Store.HistoryAsync(Id, Go);
-            Assert.Equal((2047, 2047), (history.Forgotten, history.ForgottenTo));
-            Assert.Empty(await Store.ReadHeadersAsync(Id, _log.Id, new(1, 2047), 9999, Go));
-            Assert.Null(await Store.FindAsync(_log[2047].Id, Go));
-            Assert.NotNull(await Store.FindAsync(_log[2048].Id, Go));
+            Check.Equal((2047, 2047), (history.Forgotten, history.ForgottenTo));
+            Check.Empty(await Store.ReadHeadersAsync(Id, Log.Id, new(1, 2047), 9999, Go));
+            Check.Null(await Store.FindAsync(Log[2047].Id, Go));
+            Check.NotNull(await Store.FindAsync(Log[2048].Id, Go));
             var after = await Store.StatisticsAsync(Id, Go);
-            Assert.Equal(
-                (53, 53, _log.Range(2048, 2100).Sum(e => e.Size), _log[2048].Header.Time),
+            Check.Equal(
+                (53, 53, Log.Range(2048, 2100).Sum(e => e.Size), Log[2048].Header.Time),
                 (after.Entries, after.Payloads, after.Bytes, after.Oldest));
-            Assert.Equal(before.Newest, after.Newest);
-            var left = Assert.Single(await Store.SurveyAsync(Id, Go));
-            Assert.Equal((2L, 53L, after.Bytes), (left.Number, left.Entries, left.Bytes));
+            Check.Equal(before.Newest, after.Newest);
+            var left = Check.Single(await Store.SurveyAsync(Id, Go));
+            Check.Equal((2L, 53L, after.Bytes), (left.Number, left.Entries, left.Bytes));
         }
     }
 
-    [StoreFact]
-    [Row("D12")]
     public async Task A_reader_is_told_what_retention_took_and_nothing_else()
     {
         // At 1 to 3 another log, of which a closure takes 2 and 3 back; 4 to 1026 are forgotten.
         var other = new TestLog(Topic, 2);
         await CommitAsync(other.Append(1, 3, position: 1));
-        await CommitAsync(_log.Append(1, 1100, position: 4));
+        await CommitAsync(Log.Append(1, 1100, position: 4));
         await CommitAsync(other.Batch() with { Logs = [other.Record(1, 1, other.ClosedAt(2))] });
-        await CommitAsync(_log.Batch() with
+        await CommitAsync(Log.Batch() with
         {
-            Logs = [_log.Record(1100, 1100) with { Floor = 1024, FloorMax = 1024 }],
+            Logs = [Log.Record(1100, 1100) with { Floor = 1024, FloorMax = 1024 }],
         });
-        Store = await ReopenAsync(Store);
+        await ReopenAsync();
 
-        Assert.Equal(
+        Check.Equal(
             [(1, null), (1027, new(1023, 1027)), (1028, null)],
             (await ReadAsync(after: 0)).Select(d => (d.Position, d.Missed)));
-        Assert.Equal(
+        Check.Equal(
             [(1027, new(1, 1027)), (1028, null), (1029, null)],
             (await ReadAsync(after: 1025)).Select(d => (d.Position, d.Missed)));
-        Assert.All(await ReadAsync(after: 1026), d => Assert.Null(d.Missed));
-        Assert.Equal(78, await Store.CountAfterAsync(Id, 0, Go));
-        Assert.Equal(77, await Store.CountAfterAsync(Id, 1, Go));
-        Assert.Equal(76, await Store.CountAfterAsync(Id, 1027, Go));
-        Assert.Equal(0, await Store.CountAfterAsync(Id, 1103, Go));
-        Assert.Equal(-2, await Store.CountAfterAsync(Id, 1105, Go));
+        Check.True((await ReadAsync(after: 1026)).All(d => d.Missed is null));
+        Check.Equal(78, await Store.CountAfterAsync(Id, 0, Go));
+        Check.Equal(77, await Store.CountAfterAsync(Id, 1, Go));
+        Check.Equal(76, await Store.CountAfterAsync(Id, 1027, Go));
+        Check.Equal(0, await Store.CountAfterAsync(Id, 1103, Go));
+        Check.Equal(-2, await Store.CountAfterAsync(Id, 1105, Go));
 
         Task<ImmutableArray<DeliveredEntry>> ReadAsync(long after) =>
             Store.ReadDeliveredAsync(Id, after, 3, AnyBytes, Go);
     }
 
-    [StoreFact]
-    [Row("D12")]
     public async Task A_survey_says_when_the_newest_arrived()
     {
-        _log.PayloadBytes = 10;
-        var (early, late) = (_log[1023].Header.Time - 5, _log[1030].Header.Time + 5);
-        await CommitAsync(_log.Append(1, 1023, position: 1) with { Arrived = early });
-        await CommitAsync(_log.Append(1024, 1030, position: 1024) with { Arrived = late });
-        Assert.Equal(
+        Log.PayloadBytes = 10;
+        var (early, late) = (Log[1023].Header.Time - 5, Log[1030].Header.Time + 5);
+        await CommitAsync(Log.Append(1, 1023, position: 1) with { Arrived = early });
+        await CommitAsync(Log.Append(1024, 1030, position: 1024) with { Arrived = late });
+        Check.Equal(
             [
-                new(_log.Id, 0, 1023, _log.Range(1, 1023).Sum(e => e.Size), early)
+                new(Log.Id, 0, 1023, Log.Range(1, 1023).Sum(e => e.Size), early)
                 {
                     CanGo = true,
                 },
-                new(_log.Id, 1, 7, _log.Range(1024, 1030).Sum(e => e.Size), late)
+                new(Log.Id, 1, 7, Log.Range(1024, 1030).Sum(e => e.Size), late)
                 {
                     IdleFloor = 1031,
                 },
             ],
             (await Store.SurveyAsync(Id, Go)).OrderBy(s => s.Number));
-        Assert.Empty(await Store.SurveyAsync(TopicId.OfPublic(new("other")), Go));
+        Check.Empty(await Store.SurveyAsync(TopicId.OfPublic(new("other")), Go));
     }
 
-    [StoreFact]
-    [Row("D12")]
     public async Task A_floor_above_the_head_deletes_the_last_segment_and_keeps_its_last_header()
     {
-        await CommitAsync(_log.Append(1, 3, position: 1));
+        await CommitAsync(Log.Append(1, 3, position: 1));
         var skipped = IntervalSet.Of(new SeqRange(4, 6));
-        var deleted = _log.Record(3, 3) with { Floor = 4, FloorMax = 4, Skipped = skipped };
-        await CommitAsync(_log.Batch() with { Logs = [deleted] });
-        Store = await ReopenAsync(Store);
+        var deleted = Log.Record(3, 3) with { Floor = 4, FloorMax = 4, Skipped = skipped };
+        await CommitAsync(Log.Batch() with { Logs = [deleted] });
+        await ReopenAsync();
 
-        Assert.Equal(deleted, Assert.Single((await LoadAsync()).Logs));
-        Assert.Empty(await Store.SurveyAsync(Id, Go));
-        Assert.Equal(0, (await Store.StatisticsAsync(Id, Go)).Bytes);
-        Assert.Equal(_log[3].SignedHeader, await Store.FindDeletedHeadAsync(Id, _log[3].Dot, Go));
+        Check.Equal(deleted, Check.Single((await LoadAsync()).Logs));
+        Check.Empty(await Store.SurveyAsync(Id, Go));
+        Check.Equal(0, (await Store.StatisticsAsync(Id, Go)).Bytes);
+        Check.Equal(Log[3].SignedHeader, await Store.FindDeletedHeadAsync(Id, Log[3].Dot, Go));
 
-        await CommitAsync(_log.Batch() with { DeletedHeads = [_log[5].SignedHeader] });
-        Assert.Null(await Store.FindDeletedHeadAsync(Id, _log[3].Dot, Go));
-        Assert.Equal(_log[5].SignedHeader, await Store.FindDeletedHeadAsync(Id, _log[5].Dot, Go));
+        await CommitAsync(Log.Batch() with { DeletedHeads = [Log[5].SignedHeader] });
+        Check.Null(await Store.FindDeletedHeadAsync(Id, Log[3].Dot, Go));
+        Check.Equal(Log[5].SignedHeader, await Store.FindDeletedHeadAsync(Id, Log[5].Dot, Go));
     }
 
     /// <summary>A day may have passed since the clock was last followed, and no more.</summary>
-    [StoreFact]
-    [Row("E3")]
     public async Task Arrivals_move_with_a_clock_that_was_set()
     {
         const long hour = 3_600_000, day = 24 * hour, now = 1000 * day;
-        Assert.Equal(TimeSpan.Zero, await FollowAsync(now));
-        await CommitAsync(_log.Append(1, 1023, position: 1) with { Arrived = now - (40 * day) });
-        await CommitAsync(_log.Append(1024, 1030, position: 1024) with { Arrived = now + hour });
+        Check.Equal(TimeSpan.Zero, await FollowAsync(now));
+        await CommitAsync(Log.Append(1, 1023, position: 1) with { Arrived = now - (40 * day) });
+        await CommitAsync(Log.Append(1024, 1030, position: 1024) with { Arrived = now + hour });
 
-        Assert.Equal(TimeSpan.Zero, await FollowAsync(now + day));
-        Assert.Equal([now - (40 * day), now + hour], await ArrivalsAsync());
-        Store = await ReopenAsync(Store);
-        Assert.Equal(TimeSpan.FromDays(400), await FollowAsync(now + (401 * day)));
-        Assert.Equal([now + (360 * day), now + (400 * day) + hour], await ArrivalsAsync());
+        Check.Equal(TimeSpan.Zero, await FollowAsync(now + day));
+        Check.Equal([now - (40 * day), now + hour], await ArrivalsAsync());
+        await ReopenAsync();
+        Check.Equal(TimeSpan.FromDays(400), await FollowAsync(now + (401 * day)));
+        Check.Equal([now + (360 * day), now + (400 * day) + hour], await ArrivalsAsync());
 
         // The clock goes back: what it had stamped with a time to come follows.
-        Assert.Equal(TimeSpan.FromDays(-400), await FollowAsync(now + day));
-        Assert.Equal([now - (40 * day), now + hour], await ArrivalsAsync());
+        Check.Equal(TimeSpan.FromDays(-400), await FollowAsync(now + day));
+        Check.Equal([now - (40 * day), now + hour], await ArrivalsAsync());
 
         Task<TimeSpan> FollowAsync(long clock) =>
             Store.FollowClockAsync(clock, TimeSpan.FromDays(1), Go);
@@ -176,60 +166,54 @@ public abstract partial class StoreContract
             (await Store.SurveyAsync(Id, Go)).OrderBy(s => s.Number).Select(s => s.Newest);
     }
 
-    [StoreFact]
-    [Row("E3")]
     public async Task What_is_lost_is_remembered_with_the_entries_beside_it()
     {
         var lost = IntervalSet.Of(new(3, 4), new(7, 7));
-        await CommitAsync(_log.Append(1, 2, position: 1));
-        await CommitAsync(_log.Batch(_log[5], _log[6], _log[8], _log[9]) with
+        await CommitAsync(Log.Append(1, 2, position: 1));
+        await CommitAsync(Log.Batch(Log[5], Log[6], Log[8], Log[9]) with
         {
-            Logs = [_log.Record(9, 9) with { Lost = lost }],
+            Logs = [Log.Record(9, 9) with { Lost = lost }],
             Placements =
             [
-                new(_log[5].Dot, 3), new(_log[6].Dot, 4), new(_log[8].Dot, 5), new(_log[9].Dot, 6),
+                new(Log[5].Dot, 3), new(Log[6].Dot, 4), new(Log[8].Dot, 5), new(Log[9].Dot, 6),
             ],
         });
-        Store = await ReopenAsync(Store);
+        await ReopenAsync();
         var record = await LoadAsync();
-        Assert.Equal(lost, Assert.Single(record.Logs).Lost);
-        Assert.Equal(
+        Check.Equal(lost, Check.Single(record.Logs).Lost);
+        Check.Equal(
             new long[] { 2, 5, 6, 8 }.Select(
-                seq => new OutOfOrderEntry(_log[seq].Dot, _log[seq].Id, _log[seq].Header.Prev)),
+                seq => new OutOfOrderEntry(Log[seq].Dot, Log[seq].Id, Log[seq].Header.Prev)),
             record.Islands.OrderBy(i => i.Dot.Seq));
     }
 
-    [StoreFact]
-    [Row("E3")]
     public async Task What_turns_up_late_is_read_as_late()
     {
-        await CommitAsync(_log.Batch(_log[2]) with
+        await CommitAsync(Log.Batch(Log[2]) with
         {
-            Logs = [_log.Record(2, 2) with { Lost = IntervalSet.UpTo(1) }],
-            Placements = [new(_log[2].Dot, 1)],
+            Logs = [Log.Record(2, 2) with { Lost = IntervalSet.UpTo(1) }],
+            Placements = [new(Log[2].Dot, 1)],
         });
-        await CommitAsync(_log.Batch(_log[1]) with
+        await CommitAsync(Log.Batch(Log[1]) with
         {
-            Logs = [_log.Record(2, 2)],
-            Placements = [new(_log[1].Dot, 2) { IsLate = true }],
+            Logs = [Log.Record(2, 2)],
+            Placements = [new(Log[1].Dot, 2) { IsLate = true }],
         });
-        await Check();
-        Store = await ReopenAsync(Store);
+        await VerifyAsync();
+        await ReopenAsync();
         await LoadAsync();
-        await Check();
+        await VerifyAsync();
 
-        async Task Check() => Assert.Equal(
+        async Task VerifyAsync() => Check.Equal(
             [(2, false), (1, true)],
             (await Store.ReadDeliveredAsync(Id, 0, 9, AnyBytes, Go))
                 .Select(d => (d.Entry.Header.Seq, d.IsLate)));
     }
 
-    [StoreFact]
-    [Row("D12")]
     public async Task What_is_accounted_for_is_what_is_stored_after_10_000_changes()
     {
         var random = new Random(12);
-        TestLog[] logs = [_log, new(Topic, 2), new(Topic, 3)];
+        TestLog[] logs = [Log, new(Topic, 2), new(Topic, 3)];
         var (heads, floors) = (new long[3], new long[] { 1, 1, 1 });
         for (var i = 0; i < 10_000;)
         {
@@ -263,13 +247,13 @@ public abstract partial class StoreContract
             });
         }
 
-        Assert.All(floors, floor => Assert.True(floor > 1, "no floor was raised"));
-        await Check();
-        Store = await ReopenAsync(Store);
+        Check.True(floors.All(floor => floor > 1));
+        await VerifyAsync();
+        await ReopenAsync();
         await LoadAsync();
-        await Check();
+        await VerifyAsync();
 
-        async Task Check()
+        async Task VerifyAsync()
         {
             var survey = await Store.SurveyAsync(Id, Go);
             var (entries, bytes) = (0L, 0L);
@@ -278,13 +262,13 @@ public abstract partial class StoreContract
                 var stored = await Store.ReadAsync(
                     Id, log.Id, new(1, Dot.SeqMax), int.MaxValue, AnyBytes, Go);
                 (entries, bytes) = (entries + stored.Length, bytes + stored.Sum(e => e.Size));
-                Assert.Equal(stored.Sum(e => (long)e.Size),
+                Check.Equal(stored.Sum(e => (long)e.Size),
                     survey.Where(s => s.Log == log.Id).Sum(s => s.Bytes));
             }
 
             var statistics = await Store.StatisticsAsync(Id, Go);
-            Assert.Equal((entries, bytes), (statistics.Entries, statistics.Bytes));
-            Assert.Equal((entries, bytes), (survey.Sum(s => s.Entries), survey.Sum(s => s.Bytes)));
+            Check.Equal((entries, bytes), (statistics.Entries, statistics.Bytes));
+            Check.Equal((entries, bytes), (survey.Sum(s => s.Entries), survey.Sum(s => s.Bytes)));
         }
     }
 }

@@ -1,6 +1,6 @@
 using Gossip.Actors.Protocol;
 
-namespace Gossip.Tests.Storage;
+namespace Gossip.TestKit.Contracts;
 
 /// <summary>A log whose entries chain but whose signatures are fake: stores never verify.</summary>
 internal sealed class TestLog
@@ -93,7 +93,7 @@ internal sealed class TestLog
             PayloadBytes = payloads.Length,
             PayloadHash = Hash.OfBytes(payloads),
         });
-        Assert.True(EntryFormat.TryDecodeHeader(header, out var decoded));
+        Check.True(EntryFormat.TryDecodeHeader(header, out var decoded));
         var signature = new byte[SignedHeader.SignatureBytes];
         Array.Fill(signature, fill);
         return new(new(decoded, EntryId.Of(header), header, signature), payloads);

@@ -1,59 +1,25 @@
-using System.Diagnostics;
-using Gossip.Actors;
-using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 
-namespace Gossip.Tests.Transport;
+namespace Gossip.TestKit.Contracts;
 
-/// <summary>
-/// What every transport does. A new one passes this suite, and nothing else changes.
-/// </summary>
-[Row("C1")]
-public abstract class TransportContract : IDisposable
+/// <summary>Checks connections, frames, deadlines and errors.</summary>
+internal sealed class TransportChecks(string address, TransportFactory create)
+    : TransportRig(address, create)
 {
-    protected static readonly GossipTimeoutOptions Times = new()
-    {
-        // For who does not test it: the machine may have much else to do.
-        HandshakeTimeout = TimeSpan.FromMinutes(1),
-    };
-    protected static readonly GossipLimitOptions Sizes = new();
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    /// <summary>The last expected error. The contract does not prescribe its wording.</summary>
+    public TransportException? Error { get; private set; }
 
-    private readonly CancellationTokenSource _late = new(Patience);
-
-    protected P256Signer One { get; } = P256Signer.Generate();
-
-    protected P256Signer Other { get; } = P256Signer.Generate();
-
-    /// <summary>Everything in a test ends by then, or the test fails.</summary>
-    protected CancellationToken Stop => _late.Token;
-
-    public void Dispose()
-    {
-        _late.Dispose();
-        One.Dispose();
-        Other.Dispose();
-        GC.SuppressFinalize(this);
-    }
-
-    protected abstract string Free { get; }
-
-    protected abstract ITransport Transport(P256Signer keys, GossipTimeoutOptions? times = null);
-
-    [Fact]
-    [Row("D9")]
     public async Task Both_ends_know_who_the_other_is()
     {
         await using var link = await LinkAsync();
 
-        Assert.Equal(Other.Self, link.Dialer.Peer);
-        Assert.Equal(One.Self, link.Accepted.Peer);
-        Assert.NotEmpty(link.Accepted.RemoteAddress);
-        Assert.Equal(link.Listener.Address, link.Dialer.RemoteAddress);
+        Check.Equal(Other.Self, link.Dialer.Peer);
+        Check.Equal(One.Self, link.Accepted.Peer);
+        Check.True(link.Accepted.RemoteAddress.Length > 0);
+        Check.Equal(link.Listener.Address, link.Dialer.RemoteAddress);
     }
 
-    [Fact]
     public async Task Frames_arrive_whole_and_in_order_both_ways()
     {
         await using var link = await LinkAsync();
@@ -66,7 +32,6 @@ public abstract class TransportContract : IDisposable
             ExpectAsync(link.Accepted, frames));
     }
 
-    [Fact]
     public async Task Many_small_frames_arrive_in_order()
     {
         await using var link = await LinkAsync();
@@ -78,7 +43,6 @@ public abstract class TransportContract : IDisposable
         await sending;
     }
 
-    [Fact]
     public async Task What_is_sent_is_a_copy()
     {
         await using var link = await LinkAsync();
@@ -88,26 +52,23 @@ public abstract class TransportContract : IDisposable
 
         var frame = await link.Accepted.ReceiveAsync(Stop);
 
-        Assert.Equal([1, 2, 3], frame!.Value.ToArray());
+        Check.Equal([1, 2, 3], frame!.Value.ToArray());
     }
 
-    [Fact]
-    [Row("C7")]
     public async Task A_frame_too_large_is_not_sent_and_the_link_lives_on()
     {
         await using var link = await LinkAsync();
 
-        var refusal = await Assert.ThrowsAsync<TransportException>(async () =>
+        Error = await Check.ThrowsAsync<TransportException>(async () =>
             await link.Dialer.SendAsync(Frames(1, Sizes.FrameBytesMax + 1), Stop));
 
-        Assert.Contains($"{Sizes.FrameBytesMax}", refusal.Message, StringComparison.Ordinal);
+        Check.Contains($"{Sizes.FrameBytesMax}", Error.Message);
         var frames = Frames(4);
         await link.Dialer.SendAsync(frames, Stop);
         await ExpectAsync(link.Accepted, frames);
     }
 
-    [Fact]
-    public async Task An_end_in_order_comes_after_the_last_frame()
+    public async Task A_clean_close_comes_after_the_last_frame()
     {
         await using var link = await LinkAsync();
         var frames = Frames(10, 20);
@@ -116,12 +77,11 @@ public abstract class TransportContract : IDisposable
         var closing = link.Dialer.DisposeAsync();
 
         await ExpectAsync(link.Accepted, frames);
-        Assert.Null(await link.Accepted.ReceiveAsync(Stop));
+        Check.Null(await link.Accepted.ReceiveAsync(Stop));
         await link.Accepted.DisposeAsync();
         await closing;
     }
 
-    [Fact]
     public async Task Disposing_ends_a_receive_that_waits()
     {
         await using var link = await LinkAsync();
@@ -129,14 +89,13 @@ public abstract class TransportContract : IDisposable
 
         await link.Dialer.DisposeAsync();
 
-        await Assert.ThrowsAsync<TransportException>(() => waiting);
-        await Assert.ThrowsAsync<TransportException>(
+        await Check.ThrowsAsync<TransportException>(() => waiting);
+        await Check.ThrowsAsync<TransportException>(
             async () => await link.Dialer.ReceiveAsync(Stop));
-        await Assert.ThrowsAsync<TransportException>(
+        await Check.ThrowsAsync<TransportException>(
             async () => await link.Dialer.SendAsync(Frames(1), Stop));
     }
 
-    [Fact]
     public async Task Stopping_ends_a_receive_that_waits()
     {
         await using var link = await LinkAsync();
@@ -145,40 +104,32 @@ public abstract class TransportContract : IDisposable
 
         await stop.CancelAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+        await Check.ThrowsAsync<OperationCanceledException>(() => waiting);
     }
 
-    [Fact]
-    [Row("C6")]
     public async Task Silence_ends_a_receive_at_the_deadline()
     {
         await using var link = await LinkAsync(
             Times with { IdleTimeout = TimeSpan.FromMilliseconds(100) });
 
-        var end = await Assert.ThrowsAsync<TransportException>(
+        Error = await Check.ThrowsAsync<TransportException>(
             async () => await link.Dialer.ReceiveAsync(Stop));
-
-        Assert.Contains("nothing was received", end.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    [Row("C6")]
     public async Task A_peer_that_takes_nothing_ends_a_send_at_the_deadline()
     {
         await using var link = await LinkAsync(
             Times with { WriteTimeout = TimeSpan.FromMilliseconds(200) });
         var frames = Enumerable.Repeat(Frames(Sizes.FrameBytesMax)[0], 64).ToArray();
 
-        var end = await Assert.ThrowsAsync<TransportException>(
+        Error = await Check.ThrowsAsync<TransportException>(
             async () => await link.Dialer.SendAsync(frames, Stop));
 
-        Assert.Contains("read nothing", end.Message, StringComparison.Ordinal);
-        await Assert.ThrowsAsync<TransportException>(
+        await Check.ThrowsAsync<TransportException>(
             async () => await link.Dialer.SendAsync(Frames(1), Stop));
     }
 
-    [Fact]
-    public async Task Dialling_where_nobody_listens_says_so()
+    public async Task Dialling_an_address_without_a_listener_fails()
     {
         var transport = Transport(One);
         string gone;
@@ -187,38 +138,32 @@ public abstract class TransportContract : IDisposable
             gone = listener.Address;
         }
 
-        var refusal = await Assert.ThrowsAsync<TransportException>(
+        Error = await Check.ThrowsAsync<TransportException>(
             () => transport.DialAsync(gone, Stop));
 
-        Assert.Contains(
-            $"Connection refused by {gone}", refusal.Message, StringComparison.Ordinal);
+        Check.Contains(gone, Error.Message);
     }
 
-    [Fact]
-    public async Task Listening_where_someone_listens_says_so()
+    public async Task Listening_on_an_address_in_use_fails()
     {
         var transport = Transport(One);
         await using var listener = await transport.ListenAsync(Free, Stop);
 
-        var refusal = await Assert.ThrowsAsync<TransportException>(
+        Error = await Check.ThrowsAsync<TransportException>(
             () => transport.ListenAsync(listener.Address, Stop));
-
-        Assert.Contains("is in use", refusal.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("nowhere")]
-    [InlineData(":1")]
-    [InlineData("here:70000")]
-    public async Task What_is_no_address_is_refused(string address)
+    public async Task An_invalid_address_is_refused()
     {
-        await Assert.ThrowsAsync<TransportException>(
-            () => Transport(One).DialAsync(address, Stop));
-        await Assert.ThrowsAsync<TransportException>(
-            () => Transport(One).ListenAsync(address, Stop));
+        foreach (var invalid in (string[])["nowhere", ":1", "here:70000"])
+        {
+            await Check.ThrowsAsync<TransportException>(
+                () => Transport(One).DialAsync(invalid, Stop));
+            await Check.ThrowsAsync<TransportException>(
+                () => Transport(One).ListenAsync(invalid, Stop));
+        }
     }
 
-    [Fact]
     public async Task Disposing_a_listener_ends_an_accept_that_waits()
     {
         var listener = await Transport(One).ListenAsync(Free, Stop);
@@ -226,16 +171,14 @@ public abstract class TransportContract : IDisposable
 
         await listener.DisposeAsync();
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
-        Assert.False(Stop.IsCancellationRequested);
+        await Check.ThrowsAsync<OperationCanceledException>(() => waiting);
+        Check.False(Stop.IsCancellationRequested);
     }
 
-    [Fact]
     public async Task Many_connections_live_side_by_side()
     {
         var (one, other) = (Transport(One), Transport(Other));
         await using var listener = await other.ListenAsync(Free, Stop);
-        var clock = Stopwatch.StartNew();
         var dialled = await Task.WhenAll(
             Enumerable.Range(0, 32).Select(_ => one.DialAsync(listener.Address, Stop)));
         var accepted = await Task.WhenAll(
@@ -244,46 +187,7 @@ public abstract class TransportContract : IDisposable
         await Task.WhenAll(dialled.Select(c => c.SendAsync(Frames(2000), Stop).AsTask()));
         await Task.WhenAll(accepted.Select(c => ExpectAsync(c, Frames(2000))));
 
-        Assert.InRange(clock.Elapsed, TimeSpan.Zero, Patience);
+        Check.False(Stop.IsCancellationRequested);
         await Task.WhenAll(dialled.Concat(accepted).Select(c => c.DisposeAsync().AsTask()));
-    }
-
-    protected static OutboundFrame[] Frames(params int[] sizes) =>
-    [
-        .. sizes.Select((size, i) =>
-        {
-            var frame = new byte[size];
-            new Random(size + i).NextBytes(frame);
-            return (OutboundFrame)frame;
-        }),
-    ];
-
-    protected async Task ExpectAsync(
-        IConnection connection,
-        IEnumerable<OutboundFrame> frames)
-    {
-        foreach (var expected in frames)
-        {
-            var frame = await connection.ReceiveAsync(Stop);
-            Assert.True(frame!.Value.Span.SequenceEqual(expected.Head.Span));
-        }
-    }
-
-    protected async Task<TestLink> LinkAsync(GossipTimeoutOptions? dialerTimes = null)
-    {
-        var listener = await Transport(Other).ListenAsync(Free, Stop);
-        var dialling = Transport(One, dialerTimes).DialAsync(listener.Address, Stop);
-        var accepted = await listener.AcceptAsync(Stop);
-        return new(listener, await dialling, accepted);
-    }
-
-    protected sealed record TestLink(IListener Listener, IConnection Dialer, IConnection Accepted)
-        : IAsyncDisposable
-    {
-        public async ValueTask DisposeAsync()
-        {
-            await Task.WhenAll(Dialer.DisposeAsync().AsTask(), Accepted.DisposeAsync().AsTask());
-            await Listener.DisposeAsync();
-        }
     }
 }

@@ -1,5 +1,4 @@
 using Gossip.Actors.Protocol;
-using Gossip.Tests.Storage;
 
 namespace Gossip.Tests.Protocol;
 

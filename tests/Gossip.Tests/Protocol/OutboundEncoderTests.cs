@@ -2,7 +2,6 @@ using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Wire;
-using Gossip.Tests.Storage;
 
 namespace Gossip.Tests.Protocol;
 

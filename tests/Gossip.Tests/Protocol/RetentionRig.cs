@@ -1,7 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
-using Gossip.Tests.Storage;
 
 namespace Gossip.Tests.Protocol;
 

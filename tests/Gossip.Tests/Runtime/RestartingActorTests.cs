@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Reflection;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -19,7 +18,7 @@ namespace Gossip.Tests.Runtime;
 /// them, for a moment.
 /// </summary>
 [Row("G9")]
-public sealed class RestartingActorTests : TestKit
+public sealed class RestartingActorTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly MachineId AntiEntropy = new MachineId.AntiEntropy();
     private static readonly MachineId.Topic Topic = new(TopicId.OfPublic(new("news")));

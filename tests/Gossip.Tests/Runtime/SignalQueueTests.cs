@@ -1,5 +1,4 @@
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Tests.Protocol;
@@ -7,7 +6,7 @@ using Gossip.Tests.Protocol;
 namespace Gossip.Tests.Runtime;
 
 /// <summary>A mailbox is bounded, and everything that must arrive arrives.</summary>
-public sealed class SignalQueueTests : TestKit
+public sealed class SignalQueueTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly TopicId Topic = TopicId.OfPublic(new("news"));
 

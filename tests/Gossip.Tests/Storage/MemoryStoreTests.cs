@@ -3,16 +3,11 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Storage;
 
-public sealed class MemoryStoreTests : StoreContract
+public sealed class MemoryStoreTests : StoreTestBase
 {
-    protected override Task<IEntryStore> CreateAsync() =>
-        Task.FromResult<IEntryStore>(new MemoryStore());
+    private readonly MemoryStore _store = new();
 
-    protected override async Task<IEntryStore> ReopenAsync(IEntryStore store)
-    {
-        await store.DisposeAsync();
-        return store;
-    }
+    protected override Task<IEntryStore> OpenAsync() => Task.FromResult<IEntryStore>(_store);
 
     [Fact]
     public void Every_task_has_ended_when_it_is_returned()

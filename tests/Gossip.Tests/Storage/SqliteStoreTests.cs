@@ -2,18 +2,12 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Storage;
 
-public class SqliteStoreTests : StoreContract, IDisposable
+public class SqliteStoreTests : StoreTestBase, IDisposable
 {
     private readonly TestDirectory _directory = new();
 
-    protected override async Task<IEntryStore> CreateAsync() =>
+    protected override async Task<IEntryStore> OpenAsync() =>
         await SqliteStore.OpenAsync(_directory.Path, Go);
-
-    protected override async Task<IEntryStore> ReopenAsync(IEntryStore store)
-    {
-        await store.DisposeAsync();
-        return await CreateAsync();
-    }
 
     public void Dispose()
     {
@@ -25,9 +19,9 @@ public class SqliteStoreTests : StoreContract, IDisposable
 /// <summary>The same contract, with all but the smallest payloads in files.</summary>
 public sealed class SqliteStoreWithFilesTests : SqliteStoreTests
 {
-    protected override async Task<IEntryStore> CreateAsync()
+    protected override async Task<IEntryStore> OpenAsync()
     {
-        var store = (SqliteStore)await base.CreateAsync();
+        var store = (SqliteStore)await base.OpenAsync();
         await store.Writer.DoAsync((s, _) => ((SqliteSession)s).Files.BytesMin = 10, Go);
         return store;
     }

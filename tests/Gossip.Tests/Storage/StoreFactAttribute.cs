@@ -11,13 +11,17 @@ public sealed class StoreFactAttribute : FactAttribute;
 /// <summary>Decides by the class that runs a fact, which may have inherited it.</summary>
 public sealed class StoreFactDiscoverer(IMessageSink messages) : FactDiscoverer(messages)
 {
-    protected override IXunitTestCase CreateTestCase(
-        ITestFrameworkDiscoveryOptions discoveryOptions, ITestMethod testMethod,
-        IAttributeInfo factAttribute) =>
+    /// <summary>Returns a skipped test if the method cannot run here, or else null.</summary>
+    internal static IXunitTestCase? Skipped(IMessageSink sink, ITestMethod testMethod) =>
         PostgresServer.Programs is null && testMethod.TestClass.Class.ToRuntimeType()
             .IsAssignableTo(typeof(IClassFixture<PostgresServer>))
             ? new XunitSkippedDataRowTestCase(
-                DiagnosticMessageSink, TestMethodDisplay.ClassAndMethod, default, testMethod,
+                sink, TestMethodDisplay.ClassAndMethod, default, testMethod,
                 "There is no PostgreSQL server: apt-get install postgresql")
-            : base.CreateTestCase(discoveryOptions, testMethod, factAttribute);
+            : null;
+
+    protected override IXunitTestCase CreateTestCase(
+        ITestFrameworkDiscoveryOptions discoveryOptions, ITestMethod testMethod,
+        IAttributeInfo factAttribute) => Skipped(DiagnosticMessageSink, testMethod)
+        ?? base.CreateTestCase(discoveryOptions, testMethod, factAttribute);
 }

@@ -4,7 +4,7 @@ using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
 
-public sealed class MemoryTransportTests : TransportContract
+public sealed class MemoryTransportTests : TransportTestBase
 {
     private readonly MemoryNetwork _network = new();
 

@@ -12,7 +12,7 @@ namespace Gossip.Tests.Transport;
 /// another address after each batch, passes the contract and carries nodes.
 /// </summary>
 [Row("C2")]
-public sealed class MigratingTransportTests : TransportContract
+public sealed class MigratingTransportTests : TransportTestBase
 {
     private const int Streams = 3;
 

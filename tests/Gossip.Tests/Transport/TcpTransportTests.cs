@@ -10,7 +10,7 @@ using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
 
-public sealed class TcpTransportTests : TransportContract
+public sealed class TcpTransportTests : TransportTestBase
 {
     protected override string Free => "127.0.0.1:0";
 

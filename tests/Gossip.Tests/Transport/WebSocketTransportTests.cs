@@ -7,7 +7,7 @@ using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
 
-public sealed class WebSocketTransportTests : TransportContract
+public sealed class WebSocketTransportTests : TransportTestBase
 {
     protected override string Free => "127.0.0.1:0";
 

@@ -1,0 +1,40 @@
+using Gossip.Actors.Storage;
+using Gossip.TestKit;
+using Gossip.TestKit.Contracts;
+
+namespace Gossip.Tests.Storage;
+
+/// <summary>Runs the contract of Gossip.TestKit against a built-in store.</summary>
+[Row("E1")]
+public abstract class StoreTestBase
+{
+    protected static readonly CancellationToken Go = CancellationToken.None;
+    private static readonly CheckList Recovery = new(typeof(RecoveredKeyChecks));
+
+    public static TheoryData<string> Checks => [.. StoreContract.Checks];
+
+    public static TheoryData<string> RecoveryChecks => [.. Recovery.Names];
+
+    [StoreTheory]
+    [Row("C7")]
+    [Row("D12")]
+    [Row("D13")]
+    [Row("E3")]
+    [Row("E6")]
+    [Row("G1")]
+    [Row("G12")]
+    [Row("G13")]
+    [Row("G14")]
+    [MemberData(nameof(Checks))]
+    public Task The_store_passes_its_contract(string check) =>
+        StoreContract.RunAsync(check, OpenAsync);
+
+    [StoreTheory]
+    [Row("G12")]
+    [MemberData(nameof(RecoveryChecks))]
+    public Task The_store_keeps_recovered_keys(string check) =>
+        StoreChecks.RunAsync(Recovery.Find(check), OpenAsync);
+
+    /// <summary>Opens the store of this test, which is empty at first.</summary>
+    protected abstract Task<IEntryStore> OpenAsync();
+}
