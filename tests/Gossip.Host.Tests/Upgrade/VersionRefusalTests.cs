@@ -41,7 +41,7 @@ public sealed class VersionRefusalTests
 
         Assert.Equal([null, GoodbyeCode.WrongVersion, GoodbyeCode.WrongVersion], answers);
         Assert.Matches(
-            $@"^Warning: {peer.Did} at 127\.0\.0\.1:\d+ .*228347b.* Upgrade that node\.$",
+            $@"^Warning: Peer {peer.Did} at 127\.0\.0\.1:\d+ .*228347b.* Upgrade that node\.$",
             Assert.Single(log.LinesWith("Warning: ")));
         Assert.Equal(nodeDials ? 1 : 0, log.LinesWith("Cannot connect").Length);
         Assert.All(node.Peers(), listed => Assert.Equal(PeerReputation.Unknown, listed.Reputation));
