@@ -46,6 +46,7 @@ public sealed partial class SamplesTests
             5 words, {"Total":2}
             2 lines in the cart
             """ },
+        { "mediator", "Order { What = soup, Count = 1 } in orders" },
         { "monitoring", "gossip.ready 1\ngossip.peers.connected 0" },
         { "named-subscription", """
             billed one
@@ -60,6 +61,7 @@ public sealed partial class SamplesTests
             2 payloads in one entry, 2
             a retry is the same entry: True
             """ },
+        { "streams", "2 x beer\n1 x soup" },
         { "subscribe", """
             1: question
             2: answer

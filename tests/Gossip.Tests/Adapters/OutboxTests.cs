@@ -1,0 +1,250 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Hosting;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Gossip.Actors;
+using Gossip.Actors.Adapters;
+using Gossip.Actors.Hosting;
+using Gossip.Actors.PublishSubscribe;
+using Gossip.Tests.Nodes;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Tests.Adapters;
+
+/// <summary>Runs an application whose events are in a SQLite journal of its own.</summary>
+public sealed class OutboxTests : IDisposable
+{
+    private const string Query = "akka.persistence.query.journal.sql";
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task Every_tagged_event_is_published_once_through_failures_and_restarts()
+    {
+        var seen = new ConcurrentQueue<object>();
+        var isBroken = false;
+        object? MessageOf(EventEnvelope envelope)
+        {
+            seen.Enqueue(envelope.Event);
+            return envelope.Event is "a3" && Volatile.Read(ref isBroken)
+                ? throw new InvalidOperationException("a3 cannot be mapped")
+                : envelope.Event is "hidden" ? null : envelope.Event;
+        }
+
+        using (var host = await StartAsync(MessageOf))
+        {
+            await StoreAsync(host, "a", "a1", "untagged", "hidden");
+            await ReadAsync(host, 1);
+
+            // a2 is published, but the progress of its batch is not stored.
+            Volatile.Write(ref isBroken, true);
+            await StoreAsync(host, "b", "a2+a3");
+            await ExpectHealthAsync(host, HealthStatus.Degraded, "a3 cannot be mapped");
+            await host.StopAsync();
+        }
+
+        Volatile.Write(ref isBroken, false);
+        seen.Clear();
+        using (var host = await StartAsync(MessageOf))
+        {
+            await StoreAsync(host, "b", "a4");
+            var messages = await ReadAsync(host, 4);
+
+            Assert.Equal(["a1", "a2", "a3", "a4"], messages.Select(message => message.Value));
+            Assert.Equal(
+                ["a 1", "b 1", "b 1", "b 2"],
+                messages.Select(m => $"{m.Headers["persistence-id"]} {m.Headers["sequence-nr"]}"));
+            Assert.DoesNotContain("a1", seen);
+            await ExpectHealthAsync(host, HealthStatus.Healthy, "");
+            await host.StopAsync();
+        }
+    }
+
+    [Fact]
+    public async Task The_mediator_publishes_what_it_was_told_before_the_application_stops()
+    {
+        using (var host = await StartAsync(null))
+        {
+            var mediator = GossipPubSub.Get(host.Services.GetRequiredService<ActorSystem>());
+            for (var i = 0; i < 20_000; i++)
+            {
+                mediator.Mediator.Tell(new Publish("news", $"{i}"));
+            }
+
+            await host.StopAsync();
+        }
+
+        using (var host = await StartAsync(null))
+        {
+            var node = host.Services.GetRequiredService<GossipNode>();
+            Assert.Equal(20_000, (await Cluster.ReadAllAsync(node)).Count);
+            await host.StopAsync();
+        }
+    }
+
+    [Fact]
+    public void Progress_resumes_among_events_that_share_an_offset()
+    {
+        long[] offsets = [3, 7, 7, 7, 9];
+        var places = PlacesOf(OutboxProgress.Start, offsets);
+
+        for (var done = 1; done <= offsets.Length; done++)
+        {
+            var stored = OutboxProgress.Parse(places[done - 1].ToString());
+            var after = (stored.After as Sequence)?.Value ?? 0;
+            Assert.Equal(
+                places[done..],
+                PlacesOf(stored.Rewound, [.. offsets.Where(offset => offset > after)])
+                    .Where(place => !stored.Includes(place)));
+        }
+
+        static OutboxProgress[] PlacesOf(OutboxProgress place, long[] offsets) =>
+            [.. offsets.Select(offset => place = place.Next(Offset.Sequence(offset)))];
+    }
+
+    [Fact]
+    public void Progress_keeps_a_time_based_offset()
+    {
+        var progress = OutboxProgress.Start.Next(
+            Offset.TimeBasedUuid(new("5f0c2a52-8f3b-11ee-b9d1-0242ac120002")));
+
+        Assert.Equal(progress, OutboxProgress.Parse(progress.ToString()));
+    }
+
+    [Theory]
+    [InlineData("a/b", "tag", "news", "The name of an outbox")]
+    [InlineData("name", "", "news", "The tag of an outbox")]
+    [InlineData("name", "tag", "no spaces", "U+0020")]
+    public void Invalid_options_are_refused(string name, string tag, string topic, string reason)
+    {
+        var options = Options(e => e.Event) with { Name = name, Tag = tag, Topic = topic };
+
+        var error = Assert.Throws<ArgumentException>(() => GossipOutbox.Props(null!, options));
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+    }
+
+    private static OutboxOptions Options(Func<EventEnvelope, object?> messageOf) => new()
+    {
+        Name = "orders",
+        Tag = "order",
+        Topic = "news",
+        ReadJournal = system => system.ReadJournalFor<IEventsByTagQuery>(Query),
+        MessageOf = messageOf,
+    };
+
+    private async Task<IHost> StartAsync(Func<EventEnvelope, object?>? messageOf)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddGossipNode().AddLogging().AddHealthChecks();
+        builder.Services.AddAkka("shop", akka =>
+        {
+            akka.AddHocon(Settings(), HoconAddMode.Prepend).WithGossip(new GossipOptions
+            {
+                DataDirectory = Path.Combine(_directory.FullName, "node"),
+                Listen = null,
+            });
+            if (messageOf is not null)
+            {
+                akka.WithOutbox(Options(messageOf));
+            }
+        });
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    private Config Settings()
+    {
+        var database = $"""
+            provider-name = "SQLite.MS"
+            connection-string = "Data Source={_directory.FullName}/shop.db;Pooling=false"
+            """;
+        var sql = System.Reflection.Assembly.Load("Akka.Persistence.Sql");
+        return ConfigurationFactory
+            .ParseString($$"""
+                akka { loglevel = OFF, stdout-loglevel = OFF }
+                akka.coordinated-shutdown.default-phase-timeout = 2m
+                akka.persistence.journal.plugin = "akka.persistence.journal.sql"
+                akka.persistence.journal.sql {
+                  {{database}}
+                  recovery-event-timeout = 2m
+                  event-adapters.orders = "{{typeof(Adapter).AssemblyQualifiedName}}"
+                  event-adapter-bindings { "System.String" = orders }
+                }
+                {{Query}} {
+                  {{database}}
+                  refresh-interval = 100ms
+                  journal-sequence-retrieval.query-delay = 100ms
+                }
+                """)
+            .WithFallback(ConfigurationFactory.FromResource(
+                "Akka.Persistence.Sql.persistence.conf", sql));
+    }
+
+    private static async Task StoreAsync(IHost host, string id, params string[] events)
+    {
+        var writer = host.Services.GetRequiredService<ActorSystem>()
+            .ActorOf(Props.Create(() => new Writer(id)));
+        foreach (var stored in events)
+        {
+            await writer.Ask<bool>(stored, Deadline);
+        }
+
+        await writer.GracefulStop(Deadline, false);
+    }
+
+    private static async Task<List<Message<string>>> ReadAsync(IHost host, int count)
+    {
+        using var deadline = new CancellationTokenSource(Deadline, TimeProvider.System);
+        return await host.Services.GetRequiredService<GossipNode>()
+            .SubscribeAsync<string>("news", cancellationToken: deadline.Token)
+            .Take(count).ToListAsync(deadline.Token);
+    }
+
+    private static Task ExpectHealthAsync(IHost host, HealthStatus status, string reason) =>
+        Cluster.UntilAsync(
+            async () => (await host.Services.GetRequiredService<HealthCheckService>()
+                    .CheckHealthAsync(check => check.Name == "gossip-outbox-orders"))
+                .Entries.Values.Single() is var entry
+                && entry.Status == status
+                && $"{entry.Description}".Contains(reason, StringComparison.Ordinal),
+            () => $"the outbox is not {status}");
+
+    /// <summary>Tags all but one event, the outbox's own too, and splits events at '+'.</summary>
+    public sealed class Adapter : IEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) =>
+            evt is "untagged" ? evt : new Tagged(evt, ImmutableHashSet.Create("order"));
+
+        public IEventSequence FromJournal(object evt, string manifest) =>
+            EventSequence.Create(((string)evt).Split('+').Cast<object>());
+    }
+
+    private sealed class Writer : ReceivePersistentActor
+    {
+        public Writer(string id)
+        {
+            PersistenceId = id;
+            SnapshotPluginId = "akka.persistence.no-snapshot-store";
+            Recover<string>(_ => { });
+            Command<string>(stored => Persist(stored, _ => Sender.Tell(true)));
+            Command<bool>(_ => Context.Stop(Self));
+        }
+
+        public override string PersistenceId { get; }
+
+        public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
+    }
+}
