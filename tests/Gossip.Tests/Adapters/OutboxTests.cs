@@ -46,7 +46,7 @@ public sealed class OutboxTests : IDisposable
             await StoreAsync(host, "a", "a1", "untagged", "hidden");
             await ReadAsync(host, 1);
 
-            // a2 is published, but the progress of its batch is not stored.
+            // The outbox fails between two events that share their offset.
             Volatile.Write(ref isBroken, true);
             await StoreAsync(host, "b", "a2+a3");
             await ExpectHealthAsync(host, HealthStatus.Degraded, "a3 cannot be mapped");
@@ -68,6 +68,26 @@ public sealed class OutboxTests : IDisposable
             await ExpectHealthAsync(host, HealthStatus.Healthy, "");
             await host.StopAsync();
         }
+    }
+
+    [Fact]
+    public async Task A_repeated_batch_adds_only_the_events_that_differ()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        var outbox = new OutboxPublisher(node, Options(envelope => envelope.Event));
+
+        await outbox.PublishAsync([At(1, "same"), At(2, "old format"), At(3, "again")], default);
+        await outbox.PublishAsync(
+            [At(1, "same"), At(2, "new format"), At(3, "again", timestamp: 2)], default);
+
+        Assert.Equal(
+            ["same", "old format", "again", "new format", "again"],
+            await Cluster.ReadAllAsync(node));
+
+        static (EventEnvelope, OutboxProgress) At(long number, string text, long timestamp = 1) => (
+            new(Offset.Sequence(number), "a", number, text, timestamp, []),
+            OutboxProgress.Start.Next(Offset.Sequence(number)));
     }
 
     [Fact]
