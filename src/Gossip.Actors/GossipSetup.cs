@@ -95,7 +95,20 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
     /// <summary>
     /// Closes the node's store, port and directory. Called when the node stops or the system ends.
     /// </summary>
-    public ValueTask DisposeAsync() => new(_end.Value);
+    public ValueTask DisposeAsync()
+    {
+        if (Volatile.Read(ref _isTaken) == 0)
+        {
+            Fail(NeverStarted());
+        }
+
+        return new(_end.Value);
+    }
+
+    /// <summary>The error for those who wait for a node that will not start any more.</summary>
+    internal static GossipException NeverStarted() => new(
+        "not-started",
+        "The application stopped before its node had started. Its log has the reason.");
 
     internal static async Task<GossipSetup> PrepareAsync(
         GossipOptions options, GossipDependencies parts, bool isOwn, TimeProvider time,

@@ -5,50 +5,112 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Actors.Hosting;
 
-/// <summary>Starts a node, in an actor system of its own, with the host, and stops it in order.
+/// <summary>
+/// Runs a node in an actor system of its own. It starts with the host, or when a service needs it
+/// earlier, and shuts down after all other hosted services.
 /// </summary>
-internal sealed class GossipService(IServiceProvider services, GossipBuilder builder)
-    : IHostedService, IAsyncDisposable
+internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
 {
+    private readonly IServiceProvider _services;
+    private readonly GossipBuilder _builder;
+    private readonly Lazy<Task<GossipNode>> _node;
+    private readonly CancellationTokenSource _abort = new();
     private readonly TaskCompletionSource<GossipNode> _started =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private bool _stopsLast;
+
+    public GossipService(
+        IServiceProvider services, GossipBuilder builder,
+        Func<IServiceProvider, OptionsSource> source)
+    {
+        (_services, _builder) = (services, builder);
+        _node = new(() => StartNodeAsync(source));
+    }
+
+    /// <summary>Completes when the node runs and its topic actors are attached.</summary>
     public Task<GossipNode> Started => _started.Task;
+
+    /// <summary>Starts the node if it has not started yet. Actors wait for the host.</summary>
+    public Task<GossipNode> StartNodeAsync() => _node.Value;
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        GossipNode? node = null;
         try
         {
-            node = await GossipNode.StartAsync(
-                builder.OptionsOf(services),
-                builder.PartsOf(services),
-                services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance,
-                services.GetService<TimeProvider>() ?? TimeProvider.System,
-                cancellationToken).ConfigureAwait(false);
-            foreach (var attach in builder.Actors)
+            using var aborting = cancellationToken.Register(_abort.Cancel);
+            var node = await _node.Value.ConfigureAwait(false);
+            foreach (var attach in _builder.Actors)
             {
-                await attach(node, services, cancellationToken).ConfigureAwait(false);
+                await attach(node, _services, cancellationToken).ConfigureAwait(false);
             }
 
-            _started.SetResult(node);
+            _started.TrySetResult(node);
         }
         catch (Exception e)
         {
-            if (node is not null)
-            {
-                await node.DisposeAsync().ConfigureAwait(false);
-            }
-
             _started.TrySetException(e);
+            await DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
 
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>A host that calls this method also calls <see cref="StoppedAsync"/>.</summary>
+    public Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        _stopsLast = true;
+        return Task.CompletedTask;
+    }
+
     public Task StopAsync(CancellationToken cancellationToken) =>
+        _stopsLast ? Task.CompletedTask : StoppedAsync(cancellationToken);
+
+    public Task StoppedAsync(CancellationToken cancellationToken) =>
         DisposeAsync().AsTask().WaitAsync(cancellationToken);
 
-    public ValueTask DisposeAsync() => _started.Task.IsCompletedSuccessfully
-        ? _started.Task.Result.DisposeAsync()
-        : ValueTask.CompletedTask;
+    public async ValueTask DisposeAsync()
+    {
+        await _abort.CancelAsync().ConfigureAwait(false);
+        if (_started.TrySetException(GossipSetup.NeverStarted()))
+        {
+            // Marks the exception as observed, in case no caller awaits the node.
+            _ = _started.Task.Exception;
+        }
+
+        if (!_node.IsValueCreated)
+        {
+            return;
+        }
+
+        await ((Task)_node.Value).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_node.Value.IsCompletedSuccessfully)
+        {
+            var node = await _node.Value.ConfigureAwait(false);
+            await node.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task<GossipNode> StartNodeAsync(Func<IServiceProvider, OptionsSource> sourceOf)
+    {
+        if (_abort.IsCancellationRequested)
+        {
+            throw GossipSetup.NeverStarted();
+        }
+
+        var source = sourceOf(_services);
+        var parts = _builder.PartsOf(_services);
+        var logs = _services.GetService<ILoggerFactory>() ?? NullLoggerFactory.Instance;
+        var time = _services.GetService<TimeProvider>() ?? TimeProvider.System;
+        var logger = logs.CreateLogger(HostingLog.Category);
+        source.Review(_services, hocon: null).ForEach(logger.SettingIgnored);
+
+        // The caller may be an actor, whose context must not become the node's.
+        return await Task.Run(
+            () => GossipNode.StartAsync(source.Options, parts, logs, time, _abort.Token),
+            CancellationToken.None).ConfigureAwait(false);
+    }
 }

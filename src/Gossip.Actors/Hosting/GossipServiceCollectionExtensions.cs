@@ -1,80 +1,90 @@
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Gossip.Actors.Entities;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
 
 /// <summary>
-/// Adds a node to an application's services. Inject <see cref="GossipNode"/> where requests are
-/// served, or <see cref="HostedGossip"/> into services that are created before the host has
-/// started.
+/// Adds a node to an application's services. Any service or actor can then inject
+/// <see cref="IGossipPublisher"/>, <see cref="IGossipSubscriber"/> and <see cref="GossipNode"/>.
 /// </summary>
 public static class GossipServiceCollectionExtensions
 {
     /// <summary>
     /// Adds a node that starts and stops with the host, in an actor system of its own. An
-    /// application with an actor system calls <see cref="GossipAkka.WithGossip"/> instead.
+    /// application with an actor system calls <c>WithGossip</c> instead.
     /// </summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="configuration">
+    /// The section with the options. An unknown key or an invalid value fails the host's start.
+    /// </param>
+    public static GossipBuilder AddGossip(
+        this IServiceCollection services, IConfiguration configuration)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        return services.AddOwnNode((_, builder) => OptionsSource.Of(configuration, builder));
+    }
+
+    /// <summary>Adds a node in an actor system of its own, with options from code.</summary>
+    [OverloadResolutionPriority(1)]
     public static GossipBuilder AddGossip(
         this IServiceCollection services, GossipOptions options) =>
         services.AddGossip(_ => options);
 
-    /// <summary>As above, with options that depend on other services.</summary>
+    /// <summary>
+    /// Adds a node in an actor system of its own, with options that depend on other services.
+    /// </summary>
     public static GossipBuilder AddGossip(
-        this IServiceCollection services, Func<IServiceProvider, GossipOptions> options)
+        this IServiceCollection services, Func<IServiceProvider, GossipOptions> options) =>
+        services.AddOwnNode((provider, builder) => OptionsSource.Of(options(provider), builder));
+
+    /// <summary>
+    /// Registers the services of the node that <c>WithGossip</c> adds. That method cannot do so
+    /// itself, because Akka.Hosting calls it after the service provider has been built.
+    /// </summary>
+    public static IServiceCollection AddGossipNode(this IServiceCollection services) => services
+        .AddNode(provider => new(
+            () => GossipSetup.Get(SystemOf(provider)).Node,
+            () => AkkaNode.StartAsync(SystemOf(provider))))
+        .AddSingleton(typeof(IReplicatedEntities<>), typeof(HostedEntities<>));
+
+    private static ActorSystem SystemOf(IServiceProvider provider) =>
+        provider.GetService<ActorSystem>() ?? throw new GossipException(
+            "system-unfit",
+            "AddGossipNode needs AddAkka(…, akka => akka.WithGossip(…)). In an application without "
+            + "actors, call AddGossip instead.");
+
+    private static GossipBuilder AddOwnNode(
+        this IServiceCollection services,
+        Func<IServiceProvider, GossipBuilder, OptionsSource> source)
     {
-        var builder = new GossipBuilder(options);
-        services.AddSingleton(provider => new GossipService(provider, builder));
+        var builder = new GossipBuilder();
+        services.AddSingleton(p => new GossipService(p, builder, _ => source(p, builder)));
         services.AddSingleton<IHostedService>(p => p.GetRequiredService<GossipService>());
-        services.AddNode(p => new(() => p.GetRequiredService<GossipService>().Started));
+        services.AddNode(p => new(
+            () => p.GetRequiredService<GossipService>().Started,
+            () => p.GetRequiredService<GossipService>().StartNodeAsync()));
 
         // Health checks need loggers, and a service collection without a host has none.
         GossipHealth.AddTo(services.AddLogging().AddHealthChecks());
         return builder;
     }
 
-    /// <summary>
-    /// Registers the node of <see cref="GossipAkka.WithGossip"/> as a service. That method cannot
-    /// do so itself, because Akka.Hosting calls it when the host starts.
-    /// </summary>
-    public static IServiceCollection AddGossipNode(this IServiceCollection services) =>
-        services.AddNode(p => HostedGossip.In(p.GetRequiredService<ActorSystem>()))
-            .AddSingleton(typeof(IReplicatedEntities<>), typeof(HostedEntities<>));
-
     private static IServiceCollection AddNode(
-        this IServiceCollection services, Func<IServiceProvider, HostedGossip> hosted) => services
-        .AddSingleton(hosted)
-        .AddSingleton(provider => provider.GetRequiredService<HostedGossip>().Node);
-}
-
-/// <summary>Configures a hosted node beyond its options.</summary>
-public sealed class GossipBuilder
-{
-    private readonly List<Func<GossipNode, IServiceProvider, CancellationToken, Task>> _actors = [];
-
-    internal GossipBuilder(Func<IServiceProvider, GossipOptions> options) => OptionsOf = options;
-
-    internal Func<IServiceProvider, GossipOptions> OptionsOf { get; }
-
-    internal Func<IServiceProvider, GossipDependencies> PartsOf { get; private set; } = _ => new();
-
-    internal IEnumerable<Func<GossipNode, IServiceProvider, CancellationToken, Task>> Actors =>
-        _actors;
-
-    /// <summary>Sets your own store, transport or keys.</summary>
-    public GossipBuilder WithParts(Func<IServiceProvider, GossipDependencies> parts)
+        this IServiceCollection services, Func<IServiceProvider, HostedGossip> hosted)
     {
-        PartsOf = parts;
-        return this;
-    }
+        // A factory cannot await. Code that must not block injects one of the interfaces.
+        services.AddSingleton(hosted).AddSingleton(p => p.GetRequiredService<HostedGossip>()
+            .StartAsync(CancellationToken.None).GetAwaiter().GetResult());
 
-    /// <inheritdoc cref="GossipAkka.WithTopicActor"/>
-    public GossipBuilder WithTopicActor<T>(string topic, string? name = null)
-        where T : TopicActor
-    {
-        _actors.Add((node, services, stop) =>
-            TopicActorServices.AttachAsync<T>(node, services, topic, name, stop));
-        return this;
+        // A fake that a test has registered before stays in place.
+        services.TryAddSingleton<HostedMessaging>();
+        services.TryAddSingleton<IGossipPublisher>(p => p.GetRequiredService<HostedMessaging>());
+        services.TryAddSingleton<IGossipSubscriber>(p => p.GetRequiredService<HostedMessaging>());
+        return services;
     }
 }

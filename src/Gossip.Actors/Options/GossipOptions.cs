@@ -15,7 +15,20 @@ public sealed record GossipOptions
     {
         SettingConverter.RegisterListOf<Did>();
         SettingConverter.RegisterListOf<ScopedTopic>();
+        SettingConverter.RegisterListOf<TopicMethod>();
     }
+
+    /// <summary>
+    /// The preset high-throughput.conf: more messages per second, at the cost of memory and some
+    /// latency. Add your own options with a <c>with</c> expression.
+    /// </summary>
+    public static GossipOptions HighThroughput => GossipPresets.HighThroughput();
+
+    /// <summary>
+    /// The preset low-resource.conf, for a small machine on a slow link. Add your own options with
+    /// a <c>with</c> expression.
+    /// </summary>
+    public static GossipOptions LowResource => GossipPresets.LowResource();
 
     /// <summary>
     /// Name of the network. Hellos and entries carry it, so a test entry never enters production.

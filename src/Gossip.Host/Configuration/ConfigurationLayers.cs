@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Text.Json.Nodes;
+using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Host.Output;
 

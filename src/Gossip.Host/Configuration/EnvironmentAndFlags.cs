@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration.Hocon;
 
 namespace Gossip.Host.Configuration;
@@ -43,7 +44,7 @@ internal static partial class EnvironmentAndFlags
 
             if (Keys.FirstOrDefault(key => key.Variable == name) is { } key)
             {
-                Assign(layer, key, key.IsList ? Split(value) : [value], Name(name));
+                Assign(layer, key, key.IsList ? SettingType.Split(value) : [value], Name(name));
             }
             else if (name == RuntimeSetting.Variable)
             {
@@ -76,9 +77,6 @@ internal static partial class EnvironmentAndFlags
         Schema.Keys.Where(key => !NotSettings.Contains(key.Variable));
 
     private static string Name(string variable) => $"environment variable {variable}";
-
-    private static string[] Split(string value) => value.Split(
-        ',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     private static void Assign(
         HoconNode.Object layer, SettingKey key, IReadOnlyList<string> values, string origin)

@@ -1,3 +1,4 @@
+using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration.Hocon;
 
 namespace Gossip.Host.Configuration;
@@ -5,9 +6,15 @@ namespace Gossip.Host.Configuration;
 /// <summary>Configuration key: its path, its allowed values and the setting it changes.</summary>
 /// <param name="name">Dotted path below gossip.</param>
 /// <param name="type">Allowed values.</param>
-internal sealed class SettingKey(string name, SettingType type)
+/// <param name="owner">Path from the settings to the record that has the key.</param>
+internal sealed class SettingKey(string name, SettingType type, string owner = "")
 {
-    private readonly SettingProperty _property = new(name);
+    private readonly SettingProperty<Settings> _property = new(owner + name);
+
+    public SettingKey(OptionKey key)
+        : this(key.Name, key.Type, $"{nameof(Settings.Options)}.")
+    {
+    }
 
     /// <summary>Dotted path from the root.</summary>
     public string Path { get; } = $"gossip.{name}";
@@ -24,14 +31,14 @@ internal sealed class SettingKey(string name, SettingType type)
     public string LastWord => Path[(Path.LastIndexOf('.') + 1)..];
 
     /// <summary>Environment variable, such as GOSSIP_TIMES_ROUND_INTERVAL.</summary>
-    public string Variable => Path.Replace('.', '_').Replace('-', '_').ToUpperInvariant();
+    public string Variable => OptionKey.VariableOf(name);
 
     /// <exception cref="HoconException">The value is not allowed; names the key.</exception>
     public Settings Set(Settings settings, HoconValue value)
     {
         try
         {
-            return _property.With(settings, type.Read(value));
+            return _property.With(settings, Read(value));
         }
         catch (HoconException e)
         {
@@ -46,4 +53,47 @@ internal sealed class SettingKey(string name, SettingType type)
     /// <summary>Returns the first settings, with this key's value from the second.</summary>
     public Settings Reset(Settings settings, Settings other) =>
         _property.With(settings, _property.Get(other));
+
+    /// <summary>Counted before any is read: substitutions can produce very many.</summary>
+    private static IReadOnlyList<HoconValue> Elements(HoconValue value)
+    {
+        var elements = value switch
+        {
+            HoconValue.List list => list.Items,
+            HoconValue.Object level when ValueConcatenation.Numbered(level.Fields) is { } fields =>
+                [.. fields.Select(field => field.Value)],
+            _ => throw Unexpected(value),
+        };
+        return elements.Count <= HoconLimits.ElementsMax
+            ? elements
+            : throw new HoconException(value.Location,
+                $"found {elements.Count} elements; at most {HoconLimits.ElementsMax}");
+    }
+
+    private static HoconException Unexpected(HoconValue value) => new(value.Location, value switch
+    {
+        HoconValue.List => "found a list",
+        HoconValue.Object => "found an object { … }",
+        HoconValue.Scalar scalar => $"found {scalar.Text}",
+        _ => throw new System.Diagnostics.UnreachableException(),
+    });
+
+    private object? Read(HoconValue value) =>
+        type.ToList is { } toList ? toList(Elements(value).Select(Parse))
+        : type.IsNullable && value is HoconValue.Scalar { IsNull: true } ? null
+        : Parse(value);
+
+    private object Parse(HoconValue value)
+    {
+        try
+        {
+            return value is HoconValue.Scalar { IsNull: false, Text: var text }
+                ? type.Parse(text)
+                : throw Unexpected(value);
+        }
+        catch (FormatException e)
+        {
+            throw new HoconException(value.Location, e.Message);
+        }
+    }
 }

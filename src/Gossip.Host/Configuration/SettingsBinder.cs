@@ -1,3 +1,4 @@
+using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration.Hocon;
 
 namespace Gossip.Host.Configuration;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
+using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration;
 using Gossip.Host.Configuration.Hocon;
 using Gossip.Tests;
@@ -27,8 +28,9 @@ public sealed partial class ReferenceTests
         var options = Knobs(typeof(GossipOptions), "gossip").Concat(HostKeys).ToArray();
         var keys = Schema.Keys.Select(key => key.Path).ToArray();
 
-        AssertNone(options.Except(keys), "has no line in Schema.cs");
-        AssertNone(keys.Except(options), "stands in Schema.cs and sets no option");
+        AssertNone(options.Except(keys), "has no line in OptionKeys.cs or Schema.cs");
+        AssertNone(keys.Except(options), "is a key and sets no option");
+        Assert.Equal(OptionKeys.OfCommandOnly, HostKeys.Select(k => k.Split('.')[1]).Distinct());
         AssertNone(keys.GroupBy(k => k).Where(k => k.Count() > 1).Select(k => k.Key), "is twice");
     }
 

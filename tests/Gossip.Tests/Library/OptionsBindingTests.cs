@@ -54,11 +54,13 @@ public sealed class OptionsBindingTests
     {
         var options = Bind(
             """
-            "Topics": [], "TopicScopes": "orders=cluster", "Retention": { "Protected": "orders" }
+            "Topics": [], "TopicScopes": "orders=cluster", "Retention": { "Protected": "orders" },
+            "AntiEntropy": { "TopicMethods": "a=bloom" }
             """,
             isStrict);
 
         Assert.Empty(options.Topics);
+        Assert.Equal("a=bloom", $"{Assert.Single(options.AntiEntropy.TopicMethods)}");
         Assert.Equal("orders=cluster", $"{Assert.Single(options.TopicScopes)}");
         Assert.Equal(new TopicRef("orders"), Assert.Single(options.Retention.Protected));
     }

@@ -46,7 +46,7 @@ internal static class Bench
     public static string Timer<T>(this IEnumerable<Effect> effects)
         where T : Signal =>
         effects.OfType<Effect.After>().LastOrDefault(after => after.Signal is T) is { } last
-            ? Gossip.Host.Configuration.Units.Show(last.Delay)
+            ? Gossip.Actors.Configuration.Units.Show(last.Delay)
             : "none";
 
     /// <summary>The messages that go out on links, decoded.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Configuration;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Runtime;

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Configuration;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Configuration;

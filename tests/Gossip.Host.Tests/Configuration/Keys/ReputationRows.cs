@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Actors.Configuration;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Configuration;
 

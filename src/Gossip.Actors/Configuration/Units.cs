@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Gossip.Host.Configuration;
+namespace Gossip.Actors.Configuration;
 
 /// <summary>Parses and formats durations and sizes, in the units of HOCON.</summary>
 internal static class Units
@@ -51,6 +51,36 @@ internal static class Units
         return bytes <= long.MaxValue && bytes == decimal.Truncate(bytes)
             ? (long)bytes
             : throw new FormatException($"'{text}' is no number of whole bytes");
+    }
+
+    /// <summary>
+    /// Also accepts the .NET form <c>[d.]hh:mm:ss</c>. A number without a unit is refused, because
+    /// .NET reads it as days and HOCON as milliseconds: a wrong guess could delete entries.
+    /// </summary>
+    /// <exception cref="FormatException">Says what was found.</exception>
+    public static string DurationFromDotNet(string text)
+    {
+        var culture = CultureInfo.InvariantCulture;
+        if (text.Contains(':', StringComparison.Ordinal))
+        {
+            return text.Count(c => c == ':') == 2
+                && TimeSpan.TryParseExact(text.Trim(), "c", culture, out var time)
+                ? (time.Ticks / TicksPerMillisecond).ToString(culture) + " ms"
+                : throw new FormatException($"'{text}' is not in the form [d.]hh:mm:ss");
+        }
+
+        return decimal.TryParse(text, NumberStyles.Float, culture, out var number) && number != 0
+            ? throw new FormatException($"'{text}' needs a unit: ms, s, m, h or d")
+            : text;
+    }
+
+    /// <summary>Corrects the letter case of a unit, as in <c>64KB</c> or <c>1gib</c>.</summary>
+    public static string SizeFromDotNet(string text)
+    {
+        var number = string.Concat(text.TakeWhile(c => !char.IsAsciiLetter(c)));
+        var unit = text[number.Length..].Trim();
+        return number + (Sizes.SelectMany(size => size.Names.Split(' '))
+            .FirstOrDefault(name => name.Equals(unit, StringComparison.OrdinalIgnoreCase)) ?? unit);
     }
 
     public static string Show(TimeSpan time) => Show(time.Ticks, Durations[1..]);

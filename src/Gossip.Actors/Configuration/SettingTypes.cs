@@ -1,11 +1,8 @@
 using System.Globalization;
 using System.Text;
-using Gossip.Actors;
 using Gossip.Actors.Protocol;
-using Gossip.AspNetCore.Api;
-using Gossip.Host.Configuration.Hocon;
 
-namespace Gossip.Host.Configuration;
+namespace Gossip.Actors.Configuration;
 
 /// <summary>Types that settings can have.</summary>
 internal static class SettingTypes
@@ -21,11 +18,6 @@ internal static class SettingTypes
         "auto, true or false",
         ("auto", MulticastMode.Auto), ("true yes on", MulticastMode.On),
         ("false no off", MulticastMode.Off));
-
-    public static readonly SettingType Level = OneOf(
-        "trace, debug, info, warn or error",
-        ("trace", LogLevel.Trace), ("debug", LogLevel.Debug), ("info", LogLevel.Information),
-        ("warn", LogLevel.Warning), ("error", LogLevel.Error));
 
     public static readonly SettingType Compressed = OneOf(
         "off or answers or all",
@@ -50,34 +42,11 @@ internal static class SettingTypes
             && ushort.TryParse(text.AsSpan(colon + 1), out _) ? text : null,
         Quote);
 
-    public static readonly SettingType OwnAddress = Of<string>(
-        "an address of this machine \"127.0.0.1:PORT\", port 0 to 65535",
-        text => ApiAddress.Parse(text, out var reason) is null ? throw Refused(reason) : text,
-        Quote);
-
-    public static readonly SettingType Collector = Of<string>(
-        "a URL \"http://HOST:4317\"",
-        text => Uri.TryCreate(text, UriKind.Absolute, out var url)
-            && url.Scheme is "http" or "https" ? text : null,
-        Quote);
-
     public static readonly SettingType Folder = NotEmpty("a directory");
 
     public static readonly SettingType FileName = NotEmpty("a file");
 
     public static readonly SettingType Database = NotEmpty("a connection string of PostgreSQL");
-
-    public static readonly SettingType HostName = Of<string>(
-        "a name \"node.example.org\", or an address without a port",
-        text => Uri.CheckHostName(text.StartsWith("*.", StringComparison.Ordinal)
-            ? text[2..]
-            : text) == UriHostNameType.Unknown ? null : text,
-        Quote);
-
-    public static readonly SettingType PageOrigin = Of<string>(
-        "an origin \"https://HOST\" or \"http://HOST:PORT\", without a path",
-        text => WebOrigin.Parse(text) is null ? null : text,
-        Quote);
 
     public static readonly SettingType Identity = Of<Did>(
         "a key, did:key:z…",
@@ -91,11 +60,6 @@ internal static class SettingTypes
             : throw Refused(reason),
         topic => Quote($"{topic}"));
 
-    public static readonly SettingType Actor = Of<TopicActorReference>(
-        $"a topic actor \"{TopicActorReference.Form}\"",
-        text => TopicActorReference.Parse(text, out var reason) ?? throw Refused(reason),
-        actor => Quote($"{actor}"));
-
     public static readonly SettingType Method = NameOf(GossipAntiEntropyOptions.MethodNames);
 
     public static readonly SettingType Partners = NameOf(GossipAntiEntropyOptions.PartnerNames);
@@ -106,7 +70,8 @@ internal static class SettingTypes
             : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
                 && count is >= 1 and <= 64 ? count
             : null,
-        count => count == GossipAntiEntropyOptions.AdaptiveFanout ? "adaptive" : $"{count}");
+        count => count == GossipAntiEntropyOptions.AdaptiveFanout ? "adaptive" : $"{count}",
+        LowerCase);
 
     public static readonly SettingType MethodOfTopic = Of<TopicMethod>(
         "a topic and a method \"TOPIC=METHOD\"",
@@ -114,7 +79,8 @@ internal static class SettingTypes
             && GossipAntiEntropyOptions.MethodNames.Contains(text[(end + 1)..])
                 ? new TopicMethod(text[..end], text[(end + 1)..])
                 : null,
-        method => Quote($"{method}"));
+        method => Quote($"{method}"),
+        LowerCaseValue);
 
     public static readonly SettingType ScopeOfTopic = Of<ScopedTopic>(
         "a public topic and a scope \"TOPIC=region\" or \"TOPIC=cluster\" or \"TOPIC=global\"",
@@ -124,7 +90,8 @@ internal static class SettingTypes
                 .FirstOrDefault(topic => $"{topic}" == text) is { } found
                 ? found
                 : null,
-        topic => Quote($"{topic}"));
+        topic => Quote($"{topic}"),
+        LowerCaseValue);
 
     public static SettingType Name(int bytesMax) => Of<string>(
         $"a name of 1 to {bytesMax} bytes",
@@ -139,7 +106,8 @@ internal static class SettingTypes
             && time >= Units.Duration(min) && time <= Units.Duration(max)
             ? time
             : throw new FormatException($"found {text}"),
-        Units.Show);
+        Units.Show,
+        Units.DurationFromDotNet);
 
     /// <summary>A size, of an option that is an int or a long.</summary>
     public static SettingType Bytes(long min, long max) => Of<object>(
@@ -147,7 +115,8 @@ internal static class SettingTypes
         text => Units.Bytes(text) is var bytes && bytes >= min && bytes <= max
             ? bytes
             : throw new FormatException($"found {text}"),
-        value => Units.Show(Convert.ToInt64(value, CultureInfo.InvariantCulture)));
+        value => Units.Show(Convert.ToInt64(value, CultureInfo.InvariantCulture)),
+        Units.SizeFromDotNet);
 
     public static SettingType Count(int min, int max) => Of<int>(
         $"a whole number from {min} to {max}",
@@ -156,43 +125,29 @@ internal static class SettingTypes
             && count >= min && count <= max ? count : null,
         value => $"{value}");
 
-    public static SettingType ListOf<T>(SettingType element) => new(
-        $"a list, [ …, … ]; each element {element.Expected}",
-        value => Elements(value).Select(item => (T)element.Read(item)!).ToArray(),
-        values => $"[{string.Join(
-            ", ", ((IReadOnlyList<T>)values!).Select(value => element.Show(value)))}]")
+    public static SettingType ListOf<T>(SettingType element) => element with
     {
-        IsList = true,
+        Expected = $"a list, [ …, … ]; each element {element.Expected}",
+        Show = values => $"[{string.Join(
+            ", ", ((IReadOnlyList<T>)values!).Select(value => element.Show(value)))}]",
+        ToList = elements => elements.Cast<T>().ToArray(),
     };
 
-    /// <summary>Counted before any is read: substitutions can produce very many.</summary>
-    private static IReadOnlyList<HoconValue> Elements(HoconValue value)
-    {
-        var elements = value switch
-        {
-            HoconValue.List list => list.Items,
-            HoconValue.Object level when ValueConcatenation.Numbered(level.Fields) is { } fields =>
-                [.. fields.Select(field => field.Value)],
-            _ => throw new HoconException(value.Location, $"found {Found(value)}"),
-        };
-        return elements.Count <= HoconLimits.ElementsMax
-            ? elements
-            : throw new HoconException(value.Location,
-                $"found {elements.Count} elements; at most {HoconLimits.ElementsMax}");
-    }
-
     /// <summary>One of some words. Of those with one meaning, the first is shown.</summary>
-    private static SettingType OneOf<T>(
-        string expected, params (string Words, T Meaning)[] values)
+    public static SettingType OneOf<T>(string expected, params (string Words, T Meaning)[] values)
         where T : struct => Of<T>(
         expected,
         text => Array.Find(values, value => value.Words.Split(' ').Contains(text))
             is { Words: not null } found ? found.Meaning : null,
-        meaning => Array.Find(values, value => value.Meaning.Equals(meaning)).Words.Split(' ')[0]);
+        meaning => Array.Find(values, value => value.Meaning.Equals(meaning)).Words.Split(' ')[0],
+        LowerCase);
 
     /// <summary>One of the names that the library knows.</summary>
     private static SettingType NameOf(IReadOnlyList<string> names) => Of<string>(
-        string.Join(" or ", names), text => names.Contains(text) ? text : null, name => name);
+        string.Join(" or ", names),
+        text => names.Contains(text) ? text : null,
+        name => name,
+        LowerCase);
 
     private static SettingType NotEmpty(string expected) => Of<string>(
         expected,
@@ -202,39 +157,27 @@ internal static class SettingTypes
     /// <param name="expected">Allowed values.</param>
     /// <param name="parse">Returns null, or throws with a better reason, for all others.</param>
     /// <param name="show">Formats a value as in a file.</param>
-    private static SettingType Of<T>(
-        string expected, Func<string, object?> parse, Func<T, string> show) => new(
+    /// <param name="fromDotNet">See <see cref="SettingType.FromDotNet"/>.</param>
+    public static SettingType Of<T>(
+        string expected, Func<string, object?> parse, Func<T, string> show,
+        Func<string, string>? fromDotNet = null) => new(
         expected,
-        value =>
+        text => parse(text) ?? throw new FormatException($"found '{text}'"),
+        value => show((T)value!))
         {
-            if (value is not HoconValue.Scalar { IsNull: false, Text: var text })
-            {
-                throw new HoconException(value.Location, $"found {Found(value)}");
-            }
+            FromDotNet = fromDotNet ?? (text => text),
+        };
 
-            try
-            {
-                return parse(text) ?? throw new FormatException($"found '{text}'");
-            }
-            catch (FormatException e)
-            {
-                throw new HoconException(value.Location, e.Message);
-            }
-        },
-        value => show((T)value!));
+    public static FormatException Refused(string reason) => new(reason.TrimEnd('.'));
 
-    private static FormatException Refused(string reason) => new(reason.TrimEnd('.'));
+    private static string LowerCase(string text) => text.Trim().ToLowerInvariant();
 
-    private static string Found(HoconValue value) => value switch
-    {
-        HoconValue.List => "a list",
-        HoconValue.Object => "an object { … }",
-        HoconValue.Scalar scalar => scalar.Text,
-        _ => throw new System.Diagnostics.UnreachableException(),
-    };
+    /// <summary>Changes only the value of <c>TOPIC=VALUE</c>: names are case-sensitive.</summary>
+    private static string LowerCaseValue(string text) =>
+        text.LastIndexOf('=') is > 0 and var end ? text[..end] + LowerCase(text[end..]) : text;
 
     /// <summary>Quotes a text as JSON does.</summary>
-    private static string Quote(string text) =>
+    public static string Quote(string text) =>
         $"\"{string.Concat(text.Select(c => c switch
         {
             '"' or '\\' => $"\\{c}",

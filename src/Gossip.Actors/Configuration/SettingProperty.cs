@@ -1,12 +1,13 @@
 using System.Reflection;
 
-namespace Gossip.Host.Configuration;
+namespace Gossip.Actors.Configuration;
 
 /// <summary>
-/// The property that a key names: <c>times.round-interval</c> is Times.RoundInterval of the
-/// settings or, if these have no Times, of the library's options.
+/// The property of an immutable record that a key names: <c>times.round-interval</c> is
+/// Times.RoundInterval.
 /// </summary>
-internal sealed class SettingProperty
+internal sealed class SettingProperty<TRoot>
+    where TRoot : class
 {
     private static readonly MethodInfo Clone = typeof(object).GetMethod(
         "MemberwiseClone", BindingFlags.Instance | BindingFlags.NonPublic)!;
@@ -15,21 +16,19 @@ internal sealed class SettingProperty
 
     public SettingProperty(string key)
     {
-        var names = key.Split('.').Select(NameOf).ToArray();
-        var isOwn = typeof(Settings).GetProperty(names[0]) is not null;
-        foreach (var name in isOwn ? names : names.Prepend(nameof(Settings.Options)))
+        foreach (var name in key.Split('.').Select(NameOf))
         {
-            var owner = _path is [.., var last] ? last.PropertyType : typeof(Settings);
+            var owner = _path is [.., var last] ? last.PropertyType : typeof(TRoot);
             _path.Add(owner.GetProperty(name)
                 ?? throw new ArgumentException($"No option has the key {key}.", nameof(key)));
         }
     }
 
-    public object? Get(Settings settings) =>
+    public object? Get(TRoot settings) =>
         _path.Aggregate((object?)settings, (owner, property) => property.GetValue(owner));
 
     /// <summary>Returns settings that differ in this property only.</summary>
-    public Settings With(Settings settings, object? value) => (Settings)With(settings, 0, value);
+    public TRoot With(TRoot settings, object? value) => (TRoot)With(settings, 0, value);
 
     private object With(object owner, int depth, object? value)
     {
@@ -42,6 +41,6 @@ internal sealed class SettingProperty
         return copy;
     }
 
-    private static string NameOf(string word) => string.Concat(
+    public static string NameOf(string word) => string.Concat(
         word.Split('-').Select(part => $"{char.ToUpperInvariant(part[0])}{part[1..]}"));
 }

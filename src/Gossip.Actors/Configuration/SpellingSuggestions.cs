@@ -1,4 +1,4 @@
-namespace Gossip.Host.Configuration;
+namespace Gossip.Actors.Configuration;
 
 /// <summary>Suggests known names that are similar to an unknown one.</summary>
 internal static class SpellingSuggestions

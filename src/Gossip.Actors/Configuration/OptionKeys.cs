@@ -1,0 +1,129 @@
+using System.Text.Json;
+using Gossip.Actors.Protocol;
+using static Gossip.Actors.Configuration.SettingTypes;
+
+namespace Gossip.Actors.Configuration;
+
+/// <summary>
+/// The keys of all <see cref="GossipOptions"/>, for applications and for the gossip command. A new
+/// one is one line here and one in reference.conf; tests name what is missing.
+/// </summary>
+internal static class OptionKeys
+{
+    public const int KiB = 1024;
+    public const int MiB = 1024 * KiB;
+    private const int GiB = 1024 * MiB;
+    private const long PiB = 1L << 50;
+    private const int PointsMax = 1_000_000;
+
+    /// <summary>Top-level keys that only the gossip command has.</summary>
+    public static readonly IReadOnlyList<string> OfCommandOnly =
+        ["api", "actors", "log-level", "collector", "http"];
+
+    public static readonly IReadOnlyList<OptionKey> All =
+    [
+        new("network", Name(ProtocolLimits.NetworkBytesMax)),
+        new("data-directory", Folder.OrNull("nothing is kept on disk")),
+        new("key-passphrase-file", FileName.OrNull("the key is not encrypted")),
+        new("listen", Address.OrNull("only dial")),
+        new("advertise", Address.OrNull("where it listens")),
+        new("transport", Carrier),
+        new("bootstrap", ListOf<string>(Address)),
+        new("topics", ListOf<TopicRef>(Topic)),
+        new("region", Name(ProtocolLimits.RegionBytesMax).OrNull("none")),
+        new("topic-scopes", ListOf<ScopedTopic>(ScopeOfTopic)),
+        new("database", Database.OrNull("in the data directory")),
+        new("actor-database", Database.OrNull("where the entries are")),
+        new("push", Switch),
+        new("cluster", Switch),
+        new("members", ListOf<Did>(Identity)),
+        new("member-secret-file", FileName.OrNull("there is no secret")),
+        new("trust.enabled", TrustSwitch),
+        new("trust.known-min", Fraction),
+        new("trust.partner-min", Fraction),
+        new("trust.federated-min", Fraction),
+        new("compression", Compressed),
+        .. typeof(GossipTimeoutOptions).GetProperties().Select(time => new OptionKey(
+            $"times.{JsonNamingPolicy.KebabCaseLower.ConvertName(time.Name)}",
+            Duration("1 ms", "1 h"))),
+        new("sizes.frame-bytes-max", Bytes(MiB, 16 * MiB)),
+        new("sizes.payload-bytes-max", Bytes(1, ProtocolLimits.PayloadListBytesMax - KiB)),
+        new("sizes.page-bytes-max", Bytes(4 * KiB, 16 * MiB - 16 * KiB)),
+        new("sizes.page-entries-max", Count(1, 64 * KiB)),
+        new("sizes.credit-bytes", Bytes(MiB, GiB)),
+        new("sizes.received-bytes-max", Bytes(MiB, GiB)),
+        new("sizes.send-queue-bytes-max", Bytes(MiB, GiB)),
+        new("sizes.send-burst-bytes-max", Bytes(0, GiB)),
+        new("sizes.mailbox-max", Count(64, MiB)),
+        new("sizes.connections-max", Count(1, 64 * KiB)),
+        new("sizes.connections-per-address-max", Count(1, 64 * KiB)),
+        new("sizes.loopback-limited", Switch),
+        new("sizes.connections-per-identity-max", Count(1, 64 * KiB)),
+        new("sizes.connections-per-process-max", Count(2, 64 * KiB)),
+        new("sizes.handshakes-max", Count(1, 64 * KiB)),
+        new("sizes.topics-per-peer-max", Count(1, MiB)),
+        new("sizes.events-max", Count(1, MiB)),
+        new("sizes.traces-max", Count(1, MiB)),
+        new("sizes.actor-failures-max", Count(1, 1000)),
+        new("sizes.actor-snapshot-every", Count(1, GiB)),
+        new("sizes.actor-snapshot-bytes-max", Bytes(1, GiB)),
+        new("sizes.entities-live-max", Count(1, 16 * MiB)),
+        new("sizes.entity-commands-max", Count(1, MiB)),
+        new("sizes.publishes-max", Count(1, MiB)),
+        new("sizes.trust-attestations-max", Count(64 * KiB, 16 * MiB)),
+        new("reputation.half-life", Duration("1 s", "365 d")),
+        new("reputation.ban-time", Duration("1 s", "365 d")),
+        new("reputation.quarantine-score", Count(1, PointsMax)),
+        new("reputation.ban-score", Count(1, PointsMax)),
+        new("reputation.signature-wrong", Count(0, PointsMax)),
+        new("reputation.protocol-abuse", Count(0, PointsMax)),
+        new("reputation.promise-broken", Count(0, PointsMax)),
+        new("reputation.flood", Count(0, PointsMax)),
+        new("reputation.identities-max", Count(1, 64 * KiB)),
+        new("reputation.reasons-max", Count(1, 1000)),
+        new("rates.burst", Duration("10 ms", "1 m")),
+        new("rates.peer-frames", Count(10, MiB)),
+        new("rates.peer-bytes", Bytes(MiB, GiB)),
+        new("rates.peer-entries", Count(1, MiB)),
+        new("rates.peer-verifications", Count(1, MiB)),
+        new("rates.verifications", Count(1, MiB)),
+        new("rates.peer-rows", Count(1, 16 * MiB)),
+        new("rates.peer-pulls", Count(1, MiB)),
+        new("rates.peer-subscriptions", Count(1, MiB)),
+        new("rates.peer-exchanges", Count(1, MiB)),
+        new("discovery.exchange", Switch),
+        new("discovery.connections", Count(1, 64 * KiB)),
+        new("discovery.dials-max", Count(1, 64 * KiB)),
+        new("discovery.peers-max", Count(1, 64 * KiB)),
+        new("discovery.peers-per-source-max", Count(1, 64 * KiB)),
+        new("discovery.interval", Duration("1 s", "1 h")),
+        new("discovery.multicast", MulticastSwitch),
+        new("anti-entropy.partners", Partners),
+        new("anti-entropy.fanout", Fanout),
+        new("anti-entropy.method", Method),
+        new("anti-entropy.topic-methods", ListOf<TopicMethod>(MethodOfTopic)),
+        new("mesh.degree", Count(1, 64)),
+        new("mesh.degree-min", Count(1, 64)),
+        new("mesh.degree-max", Count(1, 64)),
+        new("mesh.outbound-min", Count(0, 64)),
+        new("mesh.first-links", Count(1, 64)),
+        new("mesh.sources", Count(1, 8)),
+        new("mesh.heads-per-second", Count(1, 1000)),
+        new("mesh.heads-burst", Count(1, 1000)),
+        new("mesh.backoff", Duration("1 s", "1 h")),
+        new("retention.keep", Duration("0", "36500 d")),
+        new("retention.keep-keys", Duration("0", "36500 d")),
+        new("retention.topic-bytes-max", Bytes(0, PiB)),
+        new("retention.bytes-max", Bytes(0, PiB)),
+        new("retention.grace", Duration("0", "365 d")),
+        new("retention.clock-grace", Duration("1 m", "365 d")),
+        new("retention.protected", ListOf<TopicRef>(Topic)),
+        new("retention.delete-idle-logs", Switch),
+        new("retention.sweep-interval", Duration("100 ms", "1 h")),
+        new("retention.entity-settle", Duration("100 ms", "365 d")),
+        new("entities.wait-for-peers", Switch),
+        new("entities.count-commands-once", Switch),
+        new("entities.verify", Switch),
+        new("entities.forget-deleted", Duration("0", "36500 d")),
+    ];
+}

@@ -1,0 +1,39 @@
+namespace Gossip.Actors.Configuration;
+
+/// <summary>Type of a setting: parses, checks and formats its values.</summary>
+/// <param name="Expected">Allowed values, with the range: "a duration from 1 ms to 1 h".</param>
+/// <param name="Parse">
+/// Reads a value, or one element of a list. Throws a <see cref="FormatException"/> that says what
+/// was found.
+/// </param>
+/// <param name="Show">Formats a value as in a file.</param>
+internal sealed record SettingType(
+    string Expected, Func<string, object> Parse, Func<object?, string> Show)
+{
+    /// <summary>Creates the list from its parsed elements; null for a single value.</summary>
+    public Func<IEnumerable<object>, object>? ToList { get; init; }
+
+    /// <summary>
+    /// Rewrites a text from a .NET configuration, such as <c>True</c> or <c>00:00:05</c>, into the
+    /// form that <see cref="Parse"/> reads. It may throw like <see cref="Parse"/>.
+    /// </summary>
+    public Func<string, string> FromDotNet { get; init; } = text => text;
+
+    /// <summary>Whether a variable's commas separate elements.</summary>
+    public bool IsList => ToList is not null;
+
+    /// <summary>Whether a variable or a flag may say none.</summary>
+    public bool IsNullable { get; init; }
+
+    /// <summary>Splits a list that is written as one text, as in an environment variable.</summary>
+    public static string[] Split(string list) => list.Split(
+        ',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Allows null, too, which means what <paramref name="meaning"/> says.</summary>
+    public SettingType OrNull(string meaning) => this with
+    {
+        Expected = $"{Expected}, or null: {meaning}",
+        Show = value => value is null ? "null" : Show(value),
+        IsNullable = true,
+    };
+}

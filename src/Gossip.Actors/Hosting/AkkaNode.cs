@@ -1,0 +1,102 @@
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.DependencyInjection;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Hosting;
+
+/// <summary>
+/// The node of <c>WithGossip</c>. It starts when Akka.Hosting reaches that call, or when a service
+/// needs it earlier: the host starts its services one after the other, so a service that only
+/// waited for the node would wait forever.
+/// </summary>
+/// <param name="source">The node's options.</param>
+/// <param name="expectsServices">Whether to warn if <c>AddGossipNode</c> was not called.</param>
+internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Setup
+{
+    private readonly Lock _gate = new();
+    private Task<GossipNode>? _node;
+
+    /// <summary>Opens the node's resources, and adds it to the future actor system.</summary>
+    public static AkkaConfigurationBuilder Add(
+        AkkaConfigurationBuilder akka, Action<GossipBuilder>? configure,
+        Func<GossipBuilder, OptionsSource> sourceOf, bool expectsServices = true)
+    {
+        var builder = new GossipBuilder();
+        configure?.Invoke(builder);
+        var source = sourceOf(builder);
+        var parts = builder.PartsOf(new NoServices());
+
+        // Akka.Hosting creates the actor system synchronously, and needs the setup for it.
+        var setup = GossipSetup
+            .PrepareAsync(source.Options, parts, TimeProvider.System, CancellationToken.None)
+            .GetAwaiter().GetResult();
+        akka.AddSetup(setup)
+            .AddSetup(new AkkaNode(source, expectsServices))
+            .AddHocon(setup.Config, HoconAddMode.Append)
+            .WithActors(async (system, registry) => registry.Register<GossipNode>(
+                (await StartAsync(system).ConfigureAwait(false)).Supervisor))
+            .AddStartup(async (system, _) =>
+            {
+                var node = await setup.Node.ConfigureAwait(false);
+                foreach (var attach in builder.Actors)
+                {
+                    await attach(node, ServicesOf(system), CancellationToken.None)
+                        .ConfigureAwait(false);
+                }
+            });
+        return GossipHealth.AddTo(akka);
+    }
+
+    /// <summary>Only waits if the application starts the node itself, without WithGossip.</summary>
+    /// <exception cref="GossipException">system-unfit: the system will have no node.</exception>
+    public static Task<GossipNode> StartAsync(ActorSystem system) =>
+        system.Settings.Setup.Get<AkkaNode>() is { HasValue: true, Value: var starter }
+            ? starter.StartOnceAsync(system)
+            : GossipSetup.Get(system).Node;
+
+    private static IServiceProvider ServicesOf(ActorSystem system) =>
+        DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+
+    private Task<GossipNode> StartOnceAsync(ActorSystem system)
+    {
+        lock (_gate)
+        {
+            // The caller may be an actor, whose context must not become the node's.
+            return _node ??= Task.Run(() => StartNodeAsync(system));
+        }
+    }
+
+    private async Task<GossipNode> StartNodeAsync(ActorSystem system)
+    {
+        try
+        {
+            var services = ServicesOf(system);
+            var logs = services.GetRequiredService<ILoggerFactory>();
+            var logger = logs.CreateLogger(HostingLog.Category);
+            source.Review(services, system.Settings.Config).ForEach(logger.SettingIgnored);
+            if (expectsServices && services.GetService<HostedGossip>() is null)
+            {
+                logger.ServicesMissing();
+            }
+
+            return await GossipNode.StartAsync(system, logs, CancellationToken.None)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            GossipSetup.Get(system).Fail(e);
+            throw;
+        }
+    }
+
+    /// <summary>Akka.Hosting does not pass its service provider to extension methods.</summary>
+    private sealed class NoServices : IServiceProvider
+    {
+        public object GetService(Type serviceType) => throw new InvalidOperationException(
+            $"WithParts cannot resolve {serviceType.Name} inside WithGossip. Use the services of "
+            + "AddAkka(name, (akka, services) => …) instead.");
+    }
+}

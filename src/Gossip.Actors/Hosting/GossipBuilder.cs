@@ -1,0 +1,70 @@
+namespace Gossip.Actors.Hosting;
+
+/// <summary>Configures a hosted node beyond its options.</summary>
+public sealed class GossipBuilder
+{
+    private readonly List<Func<GossipNode, IServiceProvider, CancellationToken, Task>> _actors = [];
+    private readonly List<Action<MessageTypes>> _messages = [];
+    private Func<IServiceProvider, GossipDependencies> _parts = _ => new();
+
+    internal GossipBuilder()
+    {
+    }
+
+    internal GossipOptions? Defaults { get; private set; }
+
+    internal IEnumerable<Func<GossipNode, IServiceProvider, CancellationToken, Task>> Actors =>
+        _actors;
+
+    /// <summary>Registers a type of message, which is sent as JSON.</summary>
+    /// <param name="name">
+    /// Letters, digits, '-', '_' and '.'. It is stored with every message, so keep it when you
+    /// rename the class.
+    /// </param>
+    public GossipBuilder AddMessage<T>(string name)
+        where T : notnull
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        _messages.Add(messages => messages.Add<T>(name));
+        return this;
+    }
+
+    /// <summary>
+    /// Sets the options that apply where the configuration sets nothing, for example
+    /// <see cref="GossipOptions.HighThroughput"/>. The configuration's section can then be absent.
+    /// Not for a node that is given its <see cref="GossipOptions"/> directly.
+    /// </summary>
+    public GossipBuilder WithDefaults(GossipOptions defaults)
+    {
+        ArgumentNullException.ThrowIfNull(defaults);
+        Defaults = defaults;
+        return this;
+    }
+
+    /// <summary>
+    /// Sets your own store, transport, keys or message serializers. Inside <c>WithGossip</c>, take
+    /// services from the second argument of <c>AddAkka((akka, services) => …)</c> instead.
+    /// </summary>
+    public GossipBuilder WithParts(Func<IServiceProvider, GossipDependencies> parts)
+    {
+        _parts = parts;
+        return this;
+    }
+
+    /// <inheritdoc cref="GossipAkka.WithTopicActor"/>
+    public GossipBuilder WithTopicActor<T>(string topic, string? name = null)
+        where T : TopicActor
+    {
+        _actors.Add((node, services, stop) =>
+            TopicActorServices.AttachAsync<T>(node, services, topic, name, stop));
+        return this;
+    }
+
+    /// <exception cref="ArgumentException">The name of a message is invalid or taken.</exception>
+    internal GossipDependencies PartsOf(IServiceProvider services)
+    {
+        var parts = _parts(services);
+        _messages.ForEach(add => add(parts.Messages));
+        return parts;
+    }
+}

@@ -1,0 +1,88 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Actors.Hosting;
+
+/// <summary>
+/// The publisher and subscriber that services get. It exists before the node does, and a call that
+/// the host's shutdown interrupts is canceled, which the host does not log as a failure.
+/// </summary>
+internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifetime? host = null)
+    : IGossipPublisher, IGossipSubscriber
+{
+    private readonly SubscriberDrain _drain = new();
+
+    public async Task<PublishReceipt> PublishAsync<T>(
+        string topic, T message, PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        try
+        {
+            IGossipPublisher node =
+                await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
+            return await node.PublishAsync(topic, message, options, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (GossipException e) when (IsShutdown(e))
+        {
+            throw Canceled(e);
+        }
+    }
+
+    public async Task<IReadOnlyList<PublishReceipt>> PublishManyAsync<T>(
+        string topic, IEnumerable<T> messages, PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        try
+        {
+            IGossipPublisher node =
+                await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
+            return await node.PublishManyAsync(topic, messages, options, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (GossipException e) when (IsShutdown(e))
+        {
+            throw Canceled(e);
+        }
+    }
+
+    public async IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
+        string topic, SubscribeOptions? options = null,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        var node = await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
+        using var reader = _drain.Enter(node, cancellationToken);
+        var messages = ((IGossipSubscriber)node).SubscribeAsync<T>(topic, options, reader.Token)
+            .GetAsyncEnumerator(reader.Token);
+        await using (messages.ConfigureAwait(false))
+        {
+            while (await MoveNextAsync(messages).ConfigureAwait(false))
+            {
+                yield return messages.Current;
+            }
+        }
+    }
+
+    private async ValueTask<bool> MoveNextAsync<T>(IAsyncEnumerator<T> messages)
+    {
+        try
+        {
+            return !_drain.HasBegun && await messages.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (_drain.HasBegun)
+        {
+            return false;
+        }
+    }
+
+    private bool IsShutdown(GossipException e) =>
+        e.Code == "stopped" && host is { ApplicationStopping.IsCancellationRequested: true };
+
+    private OperationCanceledException Canceled(GossipException e) => new(
+        "The application is shutting down, and its node has stopped.",
+        e,
+        host!.ApplicationStopping);
+}
