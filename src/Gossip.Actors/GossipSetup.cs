@@ -50,9 +50,12 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             ground.Transport,
             ground.Listener,
             new(Self.Did, Self.ListenAddress, RandomNumberGenerator.GetInt32(1, ushort.MaxValue)),
-            isOwn ? Membership.Of(options) : Membership.Nobody,
+            Membership.Of(options),
             options,
-            clock);
+            clock)
+        {
+            MembersReachActors = isOwn,
+        };
     }
 
     /// <summary>
@@ -116,18 +119,6 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
     {
         AkkaVersions.Check(AkkaVersions.Loaded);
         var refusals = options.Refusals();
-        if (!isOwn && (options.Members.Count > 0 || options.MemberSecretFile is not null))
-        {
-            refusals = [.. refusals, "members: none in an application's actor system, whose "
-                + "actors are reached by its own remoting"];
-        }
-
-        if (!isOwn && options.TopicScopes.Any(topic => topic.Scope == TopicScope.Cluster))
-        {
-            refusals = [.. refusals, "topic-scopes: "
-                + options.RefusalOf(TopicScope.Cluster, isOwn)];
-        }
-
         if (refusals.Count > 0)
         {
             throw new GossipException("options-invalid", string.Join("; ", refusals));

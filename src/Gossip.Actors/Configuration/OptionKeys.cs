@@ -38,6 +38,7 @@ internal static class OptionKeys
         new("cluster", Switch),
         new("members", ListOf<Did>(Identity)),
         new("member-secret-file", FileName.OrNull("there is no secret")),
+        new("members-only", Switch),
         new("trust.enabled", TrustSwitch),
         new("trust.known-min", Fraction),
         new("trust.partner-min", Fraction),

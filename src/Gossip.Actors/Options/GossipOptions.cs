@@ -10,6 +10,9 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed record GossipOptions
 {
+    private const string NoMembers =
+        "nobody is a member; set gossip.members or gossip.member-secret-file";
+
     // GossipRetentionOptions, which every instance creates, registers the list of topics.
     static GossipOptions()
     {
@@ -67,9 +70,9 @@ public sealed record GossipOptions
     public bool Cluster { get; init; } = true;
 
     /// <summary>
-    /// Keys of members: nodes whose messages may reach Akka.Cluster and actors other than the
-    /// sessions. Other peers may only gossip. Without keys and secret, every peer is a member if
-    /// <see cref="Listen"/> is on loopback with TCP, and none is otherwise.
+    /// Keys of the cluster members. Without keys and secret, every peer is a member if
+    /// <see cref="Listen"/> is on loopback with TCP, and none is otherwise. In the node's own actor
+    /// system, members can reach Akka.Cluster and other actors; in an application's, no peer can.
     /// </summary>
     public IReadOnlyList<Did> Members { get; init; } = [];
 
@@ -78,6 +81,12 @@ public sealed record GossipOptions
     /// copy it to the others. It is never sent. Null: none.
     /// </summary>
     public string? MemberSecretFile { get; init; }
+
+    /// <summary>
+    /// Whether the node connects only to cluster members. Other nodes are disconnected before they
+    /// learn anything about its topics, peers or entries. Set it on every member.
+    /// </summary>
+    public bool MembersOnly { get; init; }
 
     /// <summary>
     /// PostgreSQL connection string of this node's own database, for its entries and its topic
@@ -161,7 +170,7 @@ public sealed record GossipOptions
         {
             var refusal = topic.Topic.Contains('@', StringComparison.Ordinal)
                 ? "its policy says its scope: gossip topic terms"
-                : RefusalOf(topic.Scope, isOwn: true);
+                : RefusalOf(topic.Scope);
             Check(refusal is null, $"topic-scopes: {topic}: {refusal}");
         }
 
@@ -170,6 +179,7 @@ public sealed record GossipOptions
         CheckEach(
             "retention.protected", Retention.Protected, topic => topic.Name != default, TopicForm);
         CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");
+        Check(!MembersOnly || HasMembers, $"members-only: {NoMembers}");
         Check(Transport is TransportKind.Tcp or TransportKind.WebSocket,
             "transport: QUIC is not supported on this platform: this build has no carrier for it, "
             + "which would need libmsquic. Use tcp or websocket");
@@ -215,22 +225,19 @@ public sealed record GossipOptions
         && Transport == TransportKind.Tcp
         && Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true };
 
+    private bool HasMembers => Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback;
+
     internal TopicScope ScopeOf(TopicName topic) =>
         TopicScopes.LastOrDefault(t => t.Topic == topic.Value)?.Scope ?? TopicScope.Global;
 
     /// <summary>
     /// Why the node would share topics of a scope with nobody; null when it can share them.
     /// </summary>
-    /// <param name="scope">The scope.</param>
-    /// <param name="isOwn">Whether its actor system is its own, not an application's.</param>
-    internal string? RefusalOf(TopicScope scope, bool isOwn) => scope switch
+    internal string? RefusalOf(TopicScope scope) => scope switch
     {
         TopicScope.Region when Region is null =>
             "this node is in no region; set gossip.region",
-        TopicScope.Cluster when !isOwn =>
-            "there are no members in an application's actor system",
-        TopicScope.Cluster when Members.Count == 0 && MemberSecretFile is null && !TrustsLoopback =>
-            "nobody is a member; set gossip.members or gossip.member-secret-file",
+        TopicScope.Cluster when !HasMembers => NoMembers,
         _ => Enum.IsDefined(scope) ? null : "the scope must be global, region or cluster",
     };
 

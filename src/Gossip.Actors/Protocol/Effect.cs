@@ -264,6 +264,9 @@ public enum RefusalCode
     LimitReached,
     GraftTooSoon,
     PeerRecordInvalid,
+
+    /// <summary>A connection with a peer that <c>members-only</c> excludes.</summary>
+    NotMember,
 }
 
 /// <summary>Counters other than those of refusals.</summary>

@@ -40,7 +40,8 @@ internal sealed class Association : AssociationHandle
         : base(connections.Self, remote)
     {
         (_connections, Number, _connection) = (connections, number, connection);
-        (IsMember, _filter) = (isMember, new(connections.Self, remote, isMember));
+        IsMember = isMember;
+        _filter = new(connections.Self, remote, isMember && connections.MembersReachActors);
         _writer = new(connection, why => _ = OnWriteFailedAsync(why));
         Window = new(connections.Sizes.CreditBytes, connections.Received);
         Bodies = new(Window);

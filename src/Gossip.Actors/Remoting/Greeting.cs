@@ -23,7 +23,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static Task<Greeting> ExchangeAsync(
         IConnection connection, LocalGreeting self, Membership members, CancellationToken stop) =>
-        ExchangeAsync(connection, self, members, readsFirst: false, stop);
+        ExchangeAsync(connection, self, members, readsFirst: false, isAccepted: false, stop);
 
     /// <summary>
     /// Exchanges greetings. With <paramref name="readsFirst"/>, this side greets only after the
@@ -32,7 +32,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static async Task<Greeting> ExchangeAsync(
         IConnection connection, LocalGreeting self, Membership members, bool readsFirst,
-        CancellationToken stop)
+        bool isAccepted, CancellationToken stop)
     {
         var own = new Membership.Party(self.Did, RandomNumberGenerator.GetBytes(NonceBytes));
         if (!readsFirst)
@@ -67,15 +67,9 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         var address = AddressIn(greeting, connection);
         var peer = new Membership.Party(connection.Peer, greeting.Nonce.ToByteArray());
-        var proved = new Wire.Proto.MembershipProof
-        {
-            Proof = ByteString.CopyFrom(members.Prove(own, peer)),
-        };
-        await connection.SendAsync([proved.ToByteArray()], stop).ConfigureAwait(false);
-        var proof = await ReceiveAsync(connection, Wire.Proto.MembershipProof.Parser, stop)
+        var isMember = await ProveAsync(connection, members, own, peer, isAccepted, stop)
             .ConfigureAwait(false);
-        return new(address, members.Includes(
-            peer, own, connection.RemoteAddress, proof.Proof.Span));
+        return new(address, isMember);
     }
 
     /// <summary>Tells the peer why its connection is ended now.</summary>
@@ -84,6 +78,49 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         IConnection connection, string reason, CancellationToken stop) => connection.SendAsync(
         [new Wire.Proto.Greeting { Refusal = ByteString.CopyFromUtf8(reason) }.ToByteArray()],
         stop);
+
+    /// <summary>
+    /// Exchanges the proofs, and returns whether the peer is a member. A node that accepts only
+    /// members reads the proof of the dialing side first, so that it can answer with a refusal.
+    /// </summary>
+    private static async Task<bool> ProveAsync(
+        IConnection connection, Membership members, Membership.Party own, Membership.Party peer,
+        bool isAccepted, CancellationToken stop)
+    {
+        var answers = members.IsRequired && isAccepted;
+        var proof = new Wire.Proto.MembershipProof
+        {
+            Proof = ByteString.CopyFrom(members.Prove(own, peer)),
+        };
+        if (!answers)
+        {
+            await connection.SendAsync([proof.ToByteArray()], stop).ConfigureAwait(false);
+        }
+
+        var received = await ReceiveAsync(connection, Wire.Proto.MembershipProof.Parser, stop)
+            .ConfigureAwait(false);
+        if (received.Refused)
+        {
+            throw new TransportException(
+                $"{connection.RemoteAddress} accepts only cluster members. Give this node the same "
+                + "member secret, or add its key to the members of that node.");
+        }
+
+        // A connection to the node's own address must get far enough to be recognized as such.
+        var isMember = members.Includes(peer, own, connection.RemoteAddress, received.Proof.Span);
+        var isRefused = members.IsRequired && !isMember && !peer.Did.Equals(own.Did);
+        if (answers)
+        {
+            var answer = isRefused ? new() { Refused = true } : proof;
+            await connection.SendAsync([answer.ToByteArray()], stop).ConfigureAwait(false);
+        }
+
+        return !isRefused ? isMember : throw new TransportException(
+            $"{connection.RemoteAddress} is not a cluster member, and members-only is set.")
+        {
+            IsStranger = true,
+        };
+    }
 
     /// <summary>Removes control characters, since a peer chose the text.</summary>
     private static string Show(ByteString reason) =>

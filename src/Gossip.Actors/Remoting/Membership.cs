@@ -5,10 +5,9 @@ using Gossip.Actors.Transport;
 namespace Gossip.Actors.Remoting;
 
 /// <summary>
-/// Decides which peers are members: only their messages reach Akka.Cluster and other actors than
-/// the sessions. A member's key is listed, or the peer proves the secret that the operator gave to
-/// all members. The secret never travels: each side shows a keyed hash over both keys and both
-/// nonces.
+/// Decides which peers are cluster members. A member's key is listed, or the peer proves the secret
+/// that the operator gave to all members. The secret never travels: each side shows a keyed hash
+/// over both keys and both nonces.
 /// </summary>
 /// <param name="keys">The listed keys.</param>
 /// <param name="secret">Null: there is none.</param>
@@ -21,16 +20,19 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? secret, 
     /// <summary>Bytes that a secret must have: 128 bits cannot be guessed.</summary>
     public const int SecretBytesMin = 16;
 
-    /// <summary>Membership of no peer, for an application that has remoting of its own.</summary>
-    public static readonly Membership Nobody = new([], null, isOpen: false);
-
     private static readonly byte[] Tag = "gossip/member/1"u8.ToArray();
+
+    /// <summary>Whether connections with all other peers are refused.</summary>
+    public bool IsRequired { get; init; }
 
     /// <exception cref="GossipException">member-secret: it cannot be used.</exception>
     public static Membership Of(GossipOptions options) => new(
         options.Members,
         MemberSecret.ReadOrCreate(options.MemberSecretFile),
-        options.TrustsLoopback);
+        options.TrustsLoopback)
+    {
+        IsRequired = options.MembersOnly,
+    };
 
     /// <summary>Computes what a prover shows to a verifier; empty without a secret.</summary>
     public byte[] Prove(Party prover, Party verifier) => secret is null

@@ -62,6 +62,15 @@ internal sealed class PeerConnections(
     /// </summary>
     public Action<Did, string, bool> RefusedFirstRelease { get; set; } = (_, _, _) => { };
 
+    /// <summary>Called with the key and address of a peer that members-only excludes.</summary>
+    public Action<Did, string> RefusedStranger { get; set; } = (_, _) => { };
+
+    /// <summary>
+    /// Whether members can reach actors other than the sessions. They cannot in an application's
+    /// actor system, which has its own remoting and its own cluster.
+    /// </summary>
+    public bool MembersReachActors { get; init; } = true;
+
     /// <summary>
     /// Number of messages that were dropped: their sender may not reach the recipient, or they
     /// could create an object of any type.
@@ -216,7 +225,7 @@ internal sealed class PeerConnections(
             }
 
             var (address, isMember) = await Greeting
-                .ExchangeAsync(connection, self, members, readsFirst, either.Token)
+                .ExchangeAsync(connection, self, members, readsFirst, isAccepted, either.Token)
                 .ConfigureAwait(false);
             _firstRelease.Remove(connection.Peer);
             return new(this, Interlocked.Increment(ref _last), connection, address, isMember)
@@ -231,6 +240,10 @@ internal sealed class PeerConnections(
             {
                 var warns = _firstRelease.Add(connection.Peer);
                 RefusedFirstRelease(connection.Peer, connection.RemoteAddress, warns);
+            }
+            else if (e is TransportException { IsStranger: true })
+            {
+                RefusedStranger(connection.Peer, connection.RemoteAddress);
             }
 
             await connection.DisposeAsync().ConfigureAwait(false);

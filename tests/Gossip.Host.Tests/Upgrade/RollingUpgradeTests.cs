@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
@@ -51,6 +52,27 @@ public sealed class RollingUpgradeTests : IDisposable
         await upgraded.ExpectAsync(dispute.Topic, [.. VoidTakeOver.Kept, .. DuringDispute]);
         await ExchangeAsync(upgraded, current);
         Assert.Empty((await current.GetAsync("/status"))["accessWarnings"]!.AsArray());
+    }
+
+    /// <summary>The old node dials, because only the accepting side behaves differently.</summary>
+    [ReleaseFact(Builds.OldestCompatible)]
+    public async Task An_old_node_with_the_secret_replicates_with_one_that_accepts_only_members()
+    {
+        var secret = DataOf("member.secret");
+        await using var cluster = new Cluster(onDisk: false);
+        var current = await cluster.StartAsync(
+            "current",
+            o => o with { Network = "default", MemberSecretFile = secret, MembersOnly = true });
+        await Cluster.PublishAsync(current, "from the new node");
+        using var old = await RunningBuild.StartAsync(
+            Builds.OldestCompatible,
+            DataOf(Builds.OldestCompatible),
+            hocon: $"gossip {{ member-secret-file = \"{secret}\", "
+                + $"bootstrap = [\"{current.Address}\"] }}");
+        await old.PublishAsync(RunningBuild.PublicTopic, "from the old node");
+
+        await old.ExpectAsync(RunningBuild.PublicTopic, ["from the new node", "from the old node"]);
+        await Cluster.ConvergeAsync(2, current);
     }
 
     private static async Task ExpectFlowDespiteOtherRightsAsync(

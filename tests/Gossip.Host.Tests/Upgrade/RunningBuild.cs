@@ -40,10 +40,10 @@ internal sealed class RunningBuild : IDisposable
 
     /// <summary>Starts a node that dials the given peer, or only listens.</summary>
     public static async Task<RunningBuild> StartAsync(
-        string build, string data, RunningBuild? dials = null)
+        string build, string data, RunningBuild? dials = null, string hocon = "")
     {
         var settings = $"{data}.conf";
-        await File.WriteAllTextAsync(settings, Settings);
+        await File.WriteAllTextAsync(settings, $"{Settings}\n{hocon}");
         var log = new CapturedLog();
         string[] arguments =
         [

@@ -49,6 +49,7 @@ internal sealed class NodeCore : IAsyncDisposable
         _router = effects.Router;
         _connections.Exceeded = (limit, detail) => effects.Reports.Exceed(limit, 1, detail);
         _connections.RefusedFirstRelease = effects.Reports.RefuseFirstRelease;
+        _connections.RefusedStranger = effects.Reports.RefuseStranger;
         _knownPeers = new(options.DataDirectory);
         Calls = new(_router, Outputs.Calls, Storage);
         Machines = new(_router);
@@ -56,8 +57,7 @@ internal sealed class NodeCore : IAsyncDisposable
         // Publishing.
         _keyRecovery = new(node, Storage, Outputs, Topics, Calls);
         Publisher = new(_router, Outputs, _keyRecovery, options.Sizes.PublishesMax);
-        TopicAdministration = new(
-            node, Storage, Topics, Publisher, Signer, StartTopicAsync, setup.IsOwn);
+        TopicAdministration = new(node, Storage, Topics, Publisher, Signer, StartTopicAsync);
         Replacement = new(
             node, ground.PendingKey, Files, Topics, Publisher, Calls, effects.Reports,
             Outputs.Status);

@@ -13,6 +13,8 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     /// <summary>The second in which each limit was logged last, from 1; 0: never.</summary>
     private readonly long[] _loggedAt = new long[Enum.GetValues<LimitKind>().Length];
 
+    private readonly StrangerLog _strangers = new(node);
+
     /// <summary>Performs an effect that only reports; false when it does more.</summary>
     public bool TryReport(Effect effect)
     {
@@ -85,6 +87,13 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
         }
 
         Refuse(RefusalCode.VersionWrong, $"{peer.Tail} at {address} {FirstRelease.Advice}");
+    }
+
+    /// <summary>Counts a connection that was closed because of <c>members-only</c>.</summary>
+    public void RefuseStranger(Did peer, string address)
+    {
+        outputs.Status.Refuse(RefusalCode.NotMember, $"{peer} at {address}");
+        _strangers.Refused(peer, address);
     }
 
     /// <summary>Counts that a limit was reached, and logs it at most once a second.</summary>

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Joins and creates topics, and changes their policies.</summary>
 internal sealed class TopicAdministration(
     NodeContext node, StoreAccess storage, CarriedTopics topics, Publisher publisher,
-    ISigner signer, Func<TopicRef, Task> startTopic, bool hasOwnSystem)
+    ISigner signer, Func<TopicRef, Task> startTopic)
 {
     private const int TopicsAtOnce = 256;
 
@@ -58,7 +58,7 @@ internal sealed class TopicAdministration(
     }
 
     /// <summary>Why topics of a scope would be shared with nobody; null when they are.</summary>
-    public string? RefusalOf(TopicScope scope) => node.Options.RefusalOf(scope, hasOwnSystem);
+    public string? RefusalOf(TopicScope scope) => node.Options.RefusalOf(scope);
 
     /// <summary>
     /// Carries all topics at the start, many at a time, so that they share commits of the store.

@@ -91,6 +91,13 @@ internal static class NodeRows
                 File.Delete(Secret);
             }
         }),
+        new("members-only", "on", "refuses", async s =>
+        {
+            var options = s.Options with { Members = [Bench.Theirs.Self] };
+            var refusal = await Record.ExceptionAsync(() => NodeAsync(
+                s with { Options = options }, async node => (await HelloAsync(node)).Network));
+            return refusal is TransportException ? "refuses" : "greets";
+        }),
         new("log-level", "debug", "each dial", s =>
         {
             using var logs = NodeLogs.Create(false, s.LogLevel);

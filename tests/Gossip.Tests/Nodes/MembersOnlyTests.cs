@@ -1,0 +1,157 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Gossip.Actors;
+using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Transport;
+using Gossip.Tests.Hostile;
+
+namespace Gossip.Tests.Nodes;
+
+/// <summary>Cluster members of a node in an application, and the setting members-only.</summary>
+[Row("G18")]
+public sealed class MembersOnlyTests : IAsyncLifetime
+{
+    private const string Refusals = "refused.not-member";
+
+    private readonly LoggedWarnings _log = new();
+    private readonly Cluster _cluster = new(onDisk: false);
+    private readonly P256Signer _peer = P256Signer.Generate();
+    private ActorSystem? _system;
+
+    private string Secret => _cluster.DirectoryOf("member.secret");
+
+    private TcpTransport Transport => new(_peer, new(), new(), TimeProvider.System);
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await (_system?.Terminate() ?? Task.CompletedTask);
+        await _cluster.DisposeAsync();
+        _peer.Dispose();
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task A_node_replicates_with_those_who_have_its_secret_and_with_nobody_else()
+    {
+        var node = await StartAsync(new() { MemberSecretFile = Secret, MembersOnly = true });
+        await Cluster.PublishAsync(node, "for members");
+        var member = await _cluster.StartAsync(
+            "member", o => o with { MemberSecretFile = Secret, MembersOnly = true }, node);
+        var stranger = await _cluster.StartAsync(
+            "stranger", o => o with { MemberSecretFile = $"{Secret}.other" }, node);
+        await Cluster.PublishAsync(stranger, "from a stranger");
+
+        await RefusedAsync(node, 2);
+        await Cluster.ConvergeAsync(1, node, member);
+        Assert.Equal(["for members"], await Cluster.ReadAllAsync(member));
+        Assert.Equal(["from a stranger"], await Cluster.ReadAllAsync(stranger));
+        Assert.Contains(
+            $"{stranger.Did}",
+            Assert.Single(_log.With("not a cluster member")),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stranger_that_connects_is_told_why_and_receives_nothing_else()
+    {
+        var node = await StartAsync(new() { MemberSecretFile = Secret, MembersOnly = true });
+        await using var connection = await Transport.DialAsync(node.Address!, default);
+
+        var refusal = await Assert.ThrowsAsync<TransportException>(() => GreetAsync(connection));
+        Assert.Contains("accepts only cluster members", refusal.Message, StringComparison.Ordinal);
+        Assert.Null(await connection.ReceiveAsync(default));
+    }
+
+    [Fact]
+    public async Task A_stranger_that_is_dialed_receives_nothing_after_the_greeting()
+    {
+        await using var listener = await Transport.ListenAsync("127.0.0.1:0", default);
+        var node = await StartAsync(new()
+        {
+            MemberSecretFile = Secret,
+            MembersOnly = true,
+            Bootstrap = [listener.Address],
+        });
+        await using var connection = await listener.AcceptAsync(default);
+
+        await GreetAsync(connection);
+        Assert.Null(await connection.ReceiveAsync(default));
+        await RefusedAsync(node, 1);
+    }
+
+    [Fact]
+    public async Task A_topic_of_the_scope_cluster_reaches_only_members()
+    {
+        var node = await StartAsync(new()
+        {
+            MemberSecretFile = Secret,
+            TopicScopes = [new("news", TopicScope.Cluster)],
+        });
+        await Cluster.PublishAsync(node, "for members");
+        await node.JoinAsync(new("open"), default);
+        var stranger = await _cluster.StartAsync(
+            "stranger", o => o with { Topics = [Cluster.Topic, new("open")] }, node);
+        var member = await _cluster.StartAsync(
+            "member", o => o with { MemberSecretFile = Secret }, node);
+
+        await Cluster.ConvergeAsync(1, node, member);
+        await Cluster.CompareAsync(stranger, 1);
+        Assert.Empty(await Cluster.ReadAllAsync(stranger));
+    }
+
+    [Fact]
+    public async Task A_listed_member_is_accepted_and_cannot_reach_the_actors_of_the_application()
+    {
+        var node = await StartAsync(new() { Members = [_peer.Self], MembersOnly = true });
+        await using var member = await RawSession.OpenAsync(
+            Transport, _peer, node.Address!, default);
+        var actor = member.Recipient.Replace(
+            "gossip/sessions/accept", "orders", StringComparison.Ordinal);
+
+        await member.SendRawAsync(
+            RemotePduWriter.Envelope(actor, member.Self, "S", "hi"u8.ToArray(), 17));
+        await Cluster.UntilAsync(
+            () => Task.FromResult(node.Status().Counters["messages-dropped"] == 1),
+            () => "The message was not dropped.");
+        Assert.Equal(0, node.Status().Counters[Refusals]);
+    }
+
+    [Fact]
+    public void The_setting_is_refused_where_no_peer_could_be_a_member()
+    {
+        Assert.StartsWith(
+            "members-only:",
+            Assert.Single(new GossipOptions { Listen = null, MembersOnly = true }.Refusals()),
+            StringComparison.Ordinal);
+        Assert.Empty(new GossipOptions { MembersOnly = true }.Refusals());
+    }
+
+    private static Task RefusedAsync(GossipNode node, int times) => Cluster.UntilAsync(
+        () => Task.FromResult(node.Status().Counters[Refusals] >= times),
+        () => $"{node.Status().Counters[Refusals]} connections were refused.");
+
+    private Task<Greeting> GreetAsync(IConnection connection) => Greeting.ExchangeAsync(
+        connection, new(_peer.Self, "", 1), new([], null, isOpen: false), default);
+
+    /// <summary>Starts a node in an application's actor system.</summary>
+    private async Task<GossipNode> StartAsync(GossipOptions options)
+    {
+        options = options with
+        {
+            Network = "test",
+            Listen = "127.0.0.1:0",
+            Topics = [Cluster.Topic],
+            Times = new() { HandshakeTimeout = TimeSpan.FromMinutes(1) },
+        };
+        var setup = await GossipSetup.PrepareAsync(options, new(), TimeProvider.System, default);
+        var config = ConfigurationFactory
+            .ParseString("akka { loglevel = OFF, stdout-loglevel = OFF }")
+            .WithFallback(setup.Config);
+        _system = ActorSystem.Create("app", BootstrapSetup.Create().WithConfig(config).And(setup));
+        return await GossipNode.StartAsync(_system, _log, default);
+    }
+}
