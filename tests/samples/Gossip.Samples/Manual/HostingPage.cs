@@ -12,41 +12,43 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Samples.Manual;
 
 /// <summary>
-/// The examples of docs/hosting.md. The samples akka-hosting, hosting and actor-system run the same
-/// calls on free ports.
+/// The examples of docs/hosting.md and docs/configuring.md. The samples akka-hosting, hosting and
+/// actor-system run such calls on free ports.
 /// </summary>
 public static class HostingPage
 {
-    public static GossipOptions Options()
+    public static void WithAkkaHosting(IHostApplicationBuilder builder)
     {
-        var options = new GossipOptions
-        {
-            DataDirectory = "data",
-            Listen = "10.0.0.7:7700",
-            Bootstrap = ["10.0.0.8:7700"],
-        };
-        return options;
-    }
-
-    public static GossipOptions Bind(IHostApplicationBuilder builder)
-    {
-        var options = builder.Configuration.GetRequiredSection("Gossip")
-            .Get<GossipOptions>(binder => binder.ErrorOnUnknownConfiguration = true)!;
-        return options;
-    }
-
-    public static void WithAkkaHosting(IHostApplicationBuilder builder, GossipOptions options)
-    {
-        builder.Services.AddHealthChecks();
-        builder.Services.AddGossipNode(); // Lets your services inject GossipNode.
-        builder.Services.AddAkka("app", akka => akka
-            .WithGossip(options)
+        builder.Services.AddGossipNode();
+        builder.Services.AddAkka("shop", akka => akka
+            .WithGossip(builder.Configuration.GetSection("Gossip"), gossip => gossip
+                .AddMessage<OrderPlaced>("order-placed"))
             .WithTopicActor<WordTotal>("news", "word-total"));
     }
 
-    public static void WithHost(IHostApplicationBuilder builder, GossipOptions options)
+    public static void WithHost(IHostApplicationBuilder builder)
     {
-        builder.Services.AddGossip(options).WithTopicActor<WordTotal>("news", "word-total");
+        builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
+            .AddMessage<OrderPlaced>("order-placed")
+            .WithTopicActor<WordTotal>("news", "word-total");
+    }
+
+    public static void WithPreset(AkkaConfigurationBuilder akka, IConfiguration configuration)
+    {
+        akka.WithGossip(configuration.GetSection("Gossip"), gossip => gossip
+            .WithDefaults(GossipOptions.HighThroughput));
+    }
+
+    public static void WithHocon(AkkaConfigurationBuilder akka)
+    {
+        akka.AddHocon("gossip { data-directory = data, topics = [orders] }", HoconAddMode.Prepend)
+            .WithGossip(gossip => gossip.AddMessage<OrderPlaced>("order-placed"));
+    }
+
+    public static void WithOptions(AkkaConfigurationBuilder akka)
+    {
+        var options = new GossipOptions { DataDirectory = "data", Bootstrap = ["10.0.0.8:7700"] };
+        akka.WithGossip(options, gossip => gossip.AddMessage<OrderPlaced>("order-placed"));
     }
 
     public static async Task<GossipNode> InActorSystemAsync(
@@ -69,5 +71,21 @@ public static class HostingPage
         await using var node = await GossipNode.StartAsync(
             options, dependencies, NullLoggerFactory.Instance, TimeProvider.System, stop);
         await use(node);
+    }
+
+    public sealed record OrderPlaced(string Id);
+
+    public sealed class Billing(IGossipSubscriber subscriber, IGossipPublisher publisher)
+        : BackgroundService
+    {
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await foreach (var order in subscriber.SubscribeAsync<OrderPlaced>(
+                "orders", new() { Name = "billing" }, stoppingToken))
+            {
+                await publisher.PublishAsync("invoices", order.Value.Id, null, stoppingToken);
+                await order.AcknowledgeAsync(stoppingToken);
+            }
+        }
     }
 }
