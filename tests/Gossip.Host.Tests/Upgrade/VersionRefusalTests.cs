@@ -62,7 +62,7 @@ public sealed class VersionRefusalTests
         await using (var upgraded = await transport.DialAsync(node.Address!, default))
         {
             var greeting = await Greeting.ExchangeAsync(
-                upgraded, new(keys.Self, "", 1), Membership.Nobody, default);
+                upgraded, new(keys.Self, "", 1), new([], null, false), default);
             Assert.Equal(node.Address, RemoteAddress.ListenAddressOf(greeting.Address));
 
             // The node reads this frame, and disconnects, only after it has finished greeting.
