@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -192,6 +193,44 @@ public sealed partial class GossipNode : IAsyncDisposable
         return await _node.Actors.AttachAsync(new(topic, name, create), stop)
             .ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Runs a topic actor, and joins its topic if necessary. Attach the actor again after each
+    /// start of the node: its state is restored. A <see cref="PoisonPill"/> detaches it.
+    /// </summary>
+    /// <param name="topic">The topic that the actor reads.</param>
+    /// <param name="name">The name under which its state is stored; unique in the topic.</param>
+    /// <param name="create">Creates an instance, also for each restart.</param>
+    /// <param name="options">Its failure policy and other options.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <returns>A reference to the actor that stays valid through its restarts.</returns>
+    /// <exception cref="GossipException">
+    /// actor-name, actor-exists, options-invalid, topic-unknown, store-…, stopped.
+    /// </exception>
+    [OverloadResolutionPriority(-1)]
+    public async Task<IActorRef> AttachAsync(
+        string topic, string name, Func<TopicActor> create, TopicActorOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        var joined = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
+        return await _node.Actors
+            .AttachAsync(
+                new(joined, name, create) { Options = options ?? new() }, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Waits until a topic actor of this node has handled or skipped a message, so that its answers
+    /// include that message. The receipt can come from any node.
+    /// </summary>
+    /// <param name="name">The name of an actor that reads the receipt's topic.</param>
+    /// <param name="receipt">The result of the publish.</param>
+    /// <param name="cancellationToken">Cancels the wait, which has no other limit.</param>
+    /// <exception cref="GossipException">actor-unknown, actor-parked, store-…, stopped.</exception>
+    public Task WaitForActorAsync(
+        string name, PublishReceipt receipt, CancellationToken cancellationToken = default) =>
+        _node.Actors.WaitAsync(name, receipt, cancellationToken);
 
     /// <summary>
     /// Logs a warning for each topic actor that stored something in an earlier run and has not been

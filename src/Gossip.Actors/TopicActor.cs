@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Akka.Actor;
 using Akka.Dispatch;
 using Gossip.Actors.Diagnostics;
@@ -12,13 +14,14 @@ namespace Gossip.Actors;
 /// <summary>
 /// An Akka actor that gets every entry of a topic, once, in causal order. It may have other
 /// messages, children and timers, like any actor. After a restart a new instance gets its
-/// <see cref="State{TState}"/> back, then the entries after it, in the order in which this node
+/// <c>State</c> back, then the entries after it, in the order in which this node
 /// recorded them; without a state, all entries. (Two nodes may have recorded concurrent entries in
 /// different orders.) Other messages wait until then. <see cref="ActorBase.Self"/> is this instance
 /// and ends with it: give others <see cref="StableSelf"/>. An exception restarts this actor alone,
-/// and drops the messages that waited; three failures on one entry park it until a person resumes
-/// it. The topic never waits for it. It is told each <see cref="LogClosure"/>; if that removed
-/// entries that it had received, a new instance is replayed without them.
+/// and drops the messages that waited; after three failures on one entry its
+/// <see cref="FailurePolicy"/> applies. The topic never waits for it. It is told each
+/// <see cref="LogClosure"/>; if that removed entries that it had received, a new instance is
+/// replayed without them.
 /// </summary>
 public abstract class TopicActor : ReceiveActor
 {
@@ -26,14 +29,16 @@ public abstract class TopicActor : ReceiveActor
         ?? throw new InvalidOperationException(
             "A topic actor is made by GossipNode.AttachAsync, not by ActorOf.");
 
-    private ActorState? _state;
+    private IActorState? _state;
     private Action<ReadOnlyMemory<byte>>? _restoreFormer;
     private readonly IStash _early = Context.CreateStash<TopicActorSupervisor>();
     private bool _isCaughtUp;
-    private List<(TopicName Topic, Payload Payload)>? _published;
+    private TopicActorOutput? _published;
     private long _position;
-    private ImmutableHashSet<MessagePosition> _skipped = [];
+    private TopicActorMessage.Entry _current = null!;
+    private HashSet<string>? _unknown;
     private int? _index;
+    private bool _isLate;
 
     /// <summary>Message types of this node; your constructor may add some.</summary>
     protected MessageTypes Messages => _context.Messages;
@@ -43,6 +48,23 @@ public abstract class TopicActor : ReceiveActor
     /// current instance.
     /// </summary>
     protected IActorRef StableSelf => _context.StableSelf;
+
+    /// <summary>
+    /// Whether this node's actor has handled the current message successfully before, and gets it
+    /// again to rebuild its state. Skip side effects then, but still change the state and call
+    /// <c>PublishMessage</c>. After a power failure or a restore it can be false for a message that
+    /// was handled; it is never true for one that was not.
+    /// </summary>
+    protected bool IsReplaying { get; private set; }
+
+    /// <summary>The topic that the actor reads.</summary>
+    private protected TopicName OwnTopic => _context.Topic;
+
+    /// <summary>The types of messages that the actor can read.</summary>
+    private protected virtual IEnumerable<string> ReadableTypes => [];
+
+    /// <summary>Whether saving its state writes nothing, so that it can be done often.</summary>
+    internal virtual bool SavesCheaply => true;
 
     /// <summary>Whether it is parked when retention has removed entries that it needs.</summary>
     internal virtual bool NeedsWholePast => true;
@@ -64,9 +86,8 @@ public abstract class TopicActor : ReceiveActor
 
     /// <summary>
     /// Registers the state that is saved, so that a restart need not replay all entries. Call it in
-    /// the constructor. Hyperion serializes the state, which may hold whatever its type declares.
-    /// A snapshot is not used after a member of these types was renamed, removed, added or retyped:
-    /// the actor is then replayed, or parked if entries were removed.
+    /// the constructor. The state is stored by member name, so members can be added or removed and
+    /// classes renamed. For other changes, give the state a version and an upgrade function.
     /// </summary>
     /// <param name="save">Returns the current state; it is written at once.</param>
     /// <param name="restore">
@@ -77,17 +98,49 @@ public abstract class TopicActor : ReceiveActor
     /// </param>
     protected void State<TState>(
         Func<TState> save, Action<TState> restore, params Type[] types)
-        where TState : notnull =>
-        _state = new(
-            Context.System,
-            GetType().Assembly,
-            new(typeof(TState), types),
+        where TState : notnull => State(save, restore, version: 1, upgrade: null, types);
+
+    /// <summary>Registers a state that has a version. A state without one has version 1.</summary>
+    /// <param name="save">Returns the current state; it is written at once.</param>
+    /// <param name="restore">
+    /// Restores a saved state; if it throws, all entries are replayed.
+    /// </param>
+    /// <param name="version">The version of the state, from 1.</param>
+    /// <param name="upgrade">
+    /// Converts a state of a lower version, given that version and the state as JSON. Without it,
+    /// or if it throws, such a state is rebuilt by a replay of all entries.
+    /// </param>
+    /// <param name="types">
+    /// Further types that the state may contain, where it declares an interface or a base class.
+    /// </param>
+    protected void State<TState>(
+        Func<TState> save, Action<TState> restore, int version,
+        Func<int, JsonElement, TState>? upgrade = null, params Type[] types)
+        where TState : notnull
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(version, 1);
+        var (system, assembly) = (Context.System, GetType().Assembly);
+        _state = new VersionedState(
+            typeof(TState),
             () => save(),
-            state => restore((TState)state));
+            state => restore((TState)state),
+            (write, read) => new(system, assembly, new(typeof(TState), types), write, read))
+        {
+            Version = version,
+            Upgrade = upgrade is null ? null : (from, old) => upgrade(from, old),
+        };
+    }
+
+    /// <summary>
+    /// Declares that the actor keeps nothing in memory from one message to the next, for example
+    /// because it writes to a database. The node then saves its position, and a restart does not
+    /// replay all entries. Call it in the constructor, in place of <c>State</c>.
+    /// </summary>
+    protected void Stateless() => _state = new NoState();
 
     /// <summary>
     /// Registers the method that receives the state of an actor that was ported from release
-    /// 228347b. Call it in the constructor, together with <see cref="State{TState}"/>.
+    /// 228347b. Call it in the constructor, together with <c>State</c>.
     /// </summary>
     /// <param name="restore">
     /// Receives the bytes that the actor's <c>Snapshot</c> method returned in that release, before
@@ -107,18 +160,23 @@ public abstract class TopicActor : ReceiveActor
     /// topic-unknown, payload-too-large, payloads-too-many: it is not published.
     /// </exception>
     /// <exception cref="InvalidOperationException">Called outside OnEntryAsync.</exception>
-    protected void Publish(TopicName topic, Payload payload)
-    {
-        var published = _published ?? throw new InvalidOperationException(
-            "A topic actor publishes in OnEntryAsync, before its task ends.");
-        _context.Check(topic, [.. PayloadsOf(topic, published), payload]);
-        published.Add((topic, payload));
-    }
+    protected void Publish(TopicName topic, Payload payload) => Add(topic, payload, joins: false);
 
     /// <summary>As above, a message of a listed type (<see cref="Messages"/>).</summary>
     /// <exception cref="GossipException">message-type-unknown, and as above.</exception>
     protected void PublishMessage<T>(TopicName topic, T message)
         where T : notnull => Publish(topic, Messages.Write(message));
+
+    /// <summary>
+    /// Publishes a message of a registered type, a string or bytes, once the current entry has been
+    /// handled, and never twice. The node joins a public topic if necessary.
+    /// </summary>
+    /// <exception cref="GossipException">
+    /// message-type-unknown, topic-unknown, payload-too-large, payloads-too-many.
+    /// </exception>
+    [OverloadResolutionPriority(-1)]
+    protected void PublishMessage<T>(string topic, T message)
+        where T : notnull => Add(TopicText.Parse(topic).Name, Messages.Write(message), joins: true);
 
     /// <summary>
     /// Stores an event that changes the state for another reason than an entry, and applies it by
@@ -147,12 +205,14 @@ public abstract class TopicActor : ReceiveActor
     {
         switch (message)
         {
-            case TopicActorMessage.Entry(var entry, var skipped):
-                _skipped = skipped;
-                ActorTaskScheduler.RunTask(() => TakeAsync(entry));
+            case TopicActorMessage.Entry entry:
+                _current = entry;
+                ActorTaskScheduler.RunTask(() => TakeAsync(entry.Next));
                 return true;
             case TopicActorMessage.Event(var payload):
+                IsReplaying = true;
                 Guard(null, () => OnEvent(Messages.Read(payload)));
+                IsReplaying = false;
                 return true;
             case TopicActorMessage.Begin begin:
                 Begin(begin);
@@ -177,20 +237,45 @@ public abstract class TopicActor : ReceiveActor
     /// Handles the payloads of an entry one by one, so that one that fails can be skipped alone.
     /// </summary>
     private protected async Task ForEachMessageAsync(
-        DeliveredEntry entry, Func<Payload, Task> handle)
+        long position, ImmutableArray<Payload> payloads, Func<int, Task> handle)
     {
-        var payloads = entry.Payloads;
+        var bookmark = _context.Bookmark;
         for (var i = 0; i < payloads.Length; i++)
         {
-            if (!_skipped.Contains(new(entry.Position, i)))
+            if (_current.Skipped.Contains(new(position, i)))
             {
-                _index = payloads.Length > 1 ? i : null;
-                await handle(payloads[i]).ConfigureAwait(true);
+                continue;
             }
+
+            _index = payloads.Length > 1 ? i : null;
+            _isLate = _current.Late.Count > 0 && MessageKinds.IsAny(
+                payloads[i], _current.Late, Messages);
+            IsReplaying = !_isLate && bookmark.HasHandled(position, i);
+            if (_index is not null)
+            {
+                bookmark.EnterMessage(position, i);
+            }
+
+            await handle(i).ConfigureAwait(true);
+            bookmark.LeaveMessage(position, i);
         }
 
-        _index = null;
+        (_index, _isLate) = (null, false);
     }
+
+    /// <summary>Notes a skipped message, which a later version may be able to read.</summary>
+    private protected void NoteSkipped(Payload payload)
+    {
+        if (MessageKinds.IfUnknown(payload, Messages) is { } type)
+        {
+            (_unknown ??= new(StringComparer.Ordinal)).Add(type);
+        }
+    }
+
+    private void Add(TopicName topic, Payload payload, bool joins) =>
+        (_published ?? throw new InvalidOperationException(
+            "A topic actor can publish only while it handles a message of its topic."))
+        .Add(topic, payload, joins, _isLate);
 
     private void Begin(TopicActorMessage.Begin begin)
     {
@@ -199,17 +284,20 @@ public abstract class TopicActor : ReceiveActor
             throw new TopicActorFault(null, new NotSupportedException(outdated));
         }
 
-        string? refusal = null;
-        if (begin.State is { } bytes)
-        {
-            refusal = begin.IsFormer ? RestoreFormer(bytes)
-                : _state is null ? "it keeps no state any more"
-                : _state.Restore(bytes.ToArray(), begin.Shape);
-        }
-
+        var refusal = begin.Former is { } former ? RestoreFormer(former)
+            : begin.State is not { } saved ? null
+            : _state is null ? "it keeps no state any more"
+            : _state.Restore(saved);
+        var types = ReadableTypes.ToImmutableSortedSet(StringComparer.Ordinal);
+        _context.Bookmark.Begin(
+            Bookmark.Fingerprint($"{GetType().Module.ModuleVersionId}"),
+            Bookmark.Fingerprint(string.Join(' ', types)), begin.Position, begin.Id);
         _position = begin.Position;
-        _context.Feed.Tell(
-            new TopicActorMessage.Begun(_state is not null, refusal, NeedsWholePast));
+        _context.Feed.Tell(new TopicActorMessage.Begun(_state is not null, refusal, NeedsWholePast)
+        {
+            SavesCheaply = SavesCheaply,
+            Types = types,
+        });
     }
 
     /// <summary>Returns why the state cannot be restored, or null.</summary>
@@ -221,7 +309,10 @@ public abstract class TopicActor : ReceiveActor
 
     private async Task TakeAsync(DeliveredEntry entry)
     {
-        _published = [];
+        var (bookmark, output) = (_context.Bookmark, new TopicActorOutput(_context));
+        bookmark.Enter(entry);
+        (_published, _unknown) = (output, null);
+        IsReplaying = bookmark.HasHandled(entry.Position, null);
 
         // An actor that replays its past handles what was traced long ago.
         using var span = _isCaughtUp && MessageTracing.IsOn
@@ -230,13 +321,9 @@ public abstract class TopicActor : ReceiveActor
         try
         {
             await OnEntryAsync(entry, _context.Stopping).ConfigureAwait(true);
-            var published = _published;
             _published = null;
-            foreach (var topic in published.Select(p => p.Topic).Distinct())
-            {
-                await _context.PublishAsync(topic, PayloadsOf(topic, published), entry.Entry.Id)
-                    .ConfigureAwait(true);
-            }
+            await output.PublishAsync(entry.Entry.Id, _current.Late).ConfigureAwait(true);
+            _position = entry.Position;
         }
         catch (Exception e) when (e is not OperationCanceledException
             || !_context.Stopping.IsCancellationRequested)
@@ -244,13 +331,20 @@ public abstract class TopicActor : ReceiveActor
             span?.SetStatus(ActivityStatusCode.Error, e.Message);
             throw new TopicActorFault(entry.Position, e)
             {
+                Entry = entry,
                 Index = _index,
+                WasReplaying = !_isLate && bookmark.HasHandled(entry.Position, _index),
                 Messages = _index is null ? entry.Entry.PayloadCount : 1,
             };
         }
+        finally
+        {
+            IsReplaying = false;
+            bookmark.Leave(entry, _position == entry.Position, _unknown is not null);
+        }
 
-        _position = entry.Position;
-        _context.Feed.Tell(new TopicActorMessage.Taken(entry.Position));
+        _context.Feed.Tell(
+            new TopicActorMessage.Taken(entry.Position, _unknown?.ToArray() ?? []));
     }
 
     private static void Guard(long? position, Action call)
@@ -264,8 +358,4 @@ public abstract class TopicActor : ReceiveActor
             throw new TopicActorFault(position, e);
         }
     }
-
-    private static ImmutableArray<Payload> PayloadsOf(
-        TopicName topic, List<(TopicName Topic, Payload Payload)> published) =>
-        [.. published.Where(p => p.Topic == topic).Select(p => p.Payload)];
 }

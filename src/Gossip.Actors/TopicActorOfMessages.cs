@@ -1,6 +1,7 @@
 using System.Numerics;
 using Akka.Event;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors;
@@ -13,18 +14,27 @@ namespace Gossip.Actors;
 public abstract class TopicActor<T> : TopicActor
     where T : notnull
 {
+    private MessageReader<T>? _reader;
     private long _others;
+    private long _incomplete;
+
+    /// <summary>The message that is being handled, with its id, headers, author and time.</summary>
+    protected Message<T> Message { get; private set; } = null!;
 
     /// <summary>Entry that holds the current message, with its author and time.</summary>
     protected DeliveredEntry Entry { get; private set; } = null!;
+
+    private protected sealed override IEnumerable<string> ReadableTypes =>
+        MessageKinds.ReadableAs(typeof(T), Messages);
 
     /// <summary>Handles the next message; see <see cref="TopicActor.OnEntryAsync"/>.</summary>
     protected abstract Task OnMessageAsync(T message, CancellationToken stop);
 
     /// <summary>
-    /// Handles a payload that is no readable <typeparamref name="T"/>. By default it is logged and
-    /// skipped, because every author in the topic can send one. To park the actor instead, override
-    /// this and throw <paramref name="reason"/>.
+    /// Handles a payload that is not a readable <typeparamref name="T"/>. By default it is skipped,
+    /// because every author in the topic can send one, and logged unless it has another registered
+    /// type. If its type is unknown, it is handled once a version of the actor knows that type. To
+    /// park the actor instead, override this and throw <paramref name="reason"/>.
     /// </summary>
     /// <param name="payload">As it was published.</param>
     /// <param name="reason">message-type-unknown, message-unreadable.</param>
@@ -33,10 +43,10 @@ public abstract class TopicActor<T> : TopicActor
         Payload payload, GossipException reason, CancellationToken stop)
     {
         // Logs the 1st, 2nd, 4th, 8th …, so that many of them do not fill the log.
-        if (BitOperations.IsPow2(++_others))
+        if (reason is UnreadableMessageException && BitOperations.IsPow2(++_others))
         {
             Context.GetLogger().Warning(
-                "passed over a payload of {0} that is no {1} ({2} until now): {3}",
+                "Skipped a message of entry {0} that is not a {1} ({2} so far): {3}",
                 Entry.Entry.Id, typeof(T).Name, _others, reason.Message);
         }
 
@@ -46,25 +56,38 @@ public abstract class TopicActor<T> : TopicActor
     protected sealed override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop)
     {
         Entry = entry;
-        return ForEachMessageAsync(entry, payload => Read(payload, out var reason) is T message
-            ? OnMessageAsync(message, stop)
-            : OnOtherAsync(payload, reason!, stop));
+        var reader = _reader ??= new(Messages) { OnIncomplete = ReportIncomplete };
+        var payloads = reader.PayloadsOf(OwnTopic, entry);
+        return ForEachMessageAsync(entry.Position, payloads, index =>
+        {
+            if (reader.Read(OwnTopic, entry, index, out var error) is { } message)
+            {
+                Message = message;
+                return OnMessageAsync(message.Value, stop);
+            }
+
+            if (error is not null)
+            {
+                NoteSkipped(payloads[index]);
+            }
+
+            return OnOtherAsync(payloads[index], error ?? OtherType(payloads[index]), stop);
+        });
     }
 
-    private object? Read(Payload payload, out GossipException? reason)
+    private static GossipException OtherType(Payload payload) => new(
+        "message-type-unknown",
+        $"The message has the type '{MessageTypes.NameOf(payload)}', and this actor handles "
+        + $"{typeof(T).Name}.");
+
+    private void ReportIncomplete(GossipException reason)
     {
-        try
+        if (BitOperations.IsPow2(++_incomplete))
         {
-            var message = Messages.Read(payload);
-            reason = message is T ? null : new(
-                "message-type-unknown",
-                $"A payload is a {message.GetType().Name}, and this actor takes {typeof(T).Name}.");
-            return message;
-        }
-        catch (GossipException e)
-        {
-            reason = e;
-            return null;
+            Context.GetLogger().Warning(
+                "A message of entry {0} lacks a required member, which gets its default value "
+                + "({1} so far): {2}",
+                Entry.Entry.Id, _incomplete, reason.Message);
         }
     }
 }

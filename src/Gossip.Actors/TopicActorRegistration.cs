@@ -7,6 +7,8 @@ namespace Gossip.Actors;
 public sealed record TopicActorRegistration(
     TopicName Topic, string Name, Func<TopicActor> Create)
 {
+    internal TopicActorOptions Options { get; init; } = new();
+
     /// <summary>
     /// Returns why a class that derives from <see cref="TopicActor"/> cannot run with this version
     /// of the library, or null if it can. The node parks such an actor. A host that loads classes

@@ -12,7 +12,10 @@ public enum TopicActorState
     /// <summary>Starts, or restarts shortly after a failure.</summary>
     Restarting,
 
-    /// <summary>Failed repeatedly on one entry, or misses entries; must be resumed.</summary>
+    /// <summary>
+    /// Failed repeatedly on one entry, or misses entries. It must be resumed unless it has a
+    /// <see cref="TopicActorStatus.NextRetry"/>.
+    /// </summary>
     Parked,
 }
 
@@ -39,7 +42,8 @@ public sealed record TopicActorStatus(
 
     /// <summary>
     /// The number of messages that are left out if the actor is resumed with a skip; null unless it
-    /// is parked at an entry.
+    /// is parked at an entry. It is 0 if a skip keeps the state and gives up only messages that are
+    /// no longer stored.
     /// </summary>
     public int? MessagesToSkip { get; init; }
 
@@ -48,6 +52,12 @@ public sealed record TopicActorStatus(
     /// <see cref="Skipped"/> lists the entries that are skipped as a whole.
     /// </summary>
     public ImmutableArray<MessagePosition> SkippedMessages { get; init; } = [];
+
+    /// <summary>The automatic retries that have failed since the actor was parked.</summary>
+    public int Retries { get; init; }
+
+    /// <summary>When the parked actor tries again; null if it waits to be resumed.</summary>
+    public DateTimeOffset? NextRetry { get; init; }
 }
 
 /// <summary>A message in this node's order of delivery.</summary>

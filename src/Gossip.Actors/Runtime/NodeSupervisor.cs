@@ -109,7 +109,7 @@ internal sealed class NodeSupervisor : ReceiveActor
     private Child Retention(SupervisedMachine machine) =>
         new("retention", ActorProps.OfMachine<RetentionActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Store,
-            _parts.Outputs.Holds, _parts.BeforeTrim)));
+            _parts.Outputs.Holds, _parts.Outputs.ReplayHolds, _parts.BeforeTrim)));
 
     private Child DeadLetters() => new(
         "dead-letters", ActorProps.Of<DeadLetterListener>(() => new(_parts.Effects.Undeliverable)));

@@ -103,9 +103,15 @@ public sealed class MessageActorTests
         var stock = await AttachAsync(node, hasState: false);
         await Cluster.PublishAsync(node, "just bytes");
         await node.PublishAsync(Cluster.Topic, new Doubled("beer"), Go);
+        await node.PublishAsync(
+            Cluster.Topic,
+            [new Payload("{}"u8.ToArray(), [new("content-type", "application/json; type=new")])],
+            Go);
         await node.PublishAsync(Cluster.Topic, new Delivered("beer", 1), Go);
         await CountAsync(stock, 1);
-        foreach (var reason in new[] { "content type", "is a Doubled" })
+
+        // Another registered type is no mistake, and is not counted.
+        foreach (var reason in new[] { "(1 so far): The message has no", "(2 so far): The cont" })
         {
             log.ReceiveWhere(
                 said => $"{((Warning)said).Message}".Contains(reason, StringComparison.Ordinal),

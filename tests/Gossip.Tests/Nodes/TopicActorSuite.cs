@@ -43,10 +43,10 @@ public abstract class TopicActorSuite
         var node = await cluster.StartAsync("a", null);
         var other = await AttachAsync(node, "other");
         var calls = new ConcurrentQueue<string>();
-        await node.AttachAsync(Cluster.Topic, "picky", () => new Scribe(calls)
+        await node.AttachAsync(Cluster.Topic.Value, "picky", () => new Scribe(calls)
         {
             OnPayload = text => text == "poison" ? throw new FormatException("no!") : "",
-        }, Go);
+        }, new() { OnFailure = FailurePolicy.StayParked }, Go);
         await PublishAsync(node, "one", "poison", "two");
         await ParkedAsync(node, "picky");
         var status = node.Actors().Single(s => s.Name == "picky");

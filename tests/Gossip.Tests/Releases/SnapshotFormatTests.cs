@@ -23,7 +23,7 @@ public sealed class SnapshotFormatTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public async Task A_snapshot_without_a_version_is_read_and_the_next_one_has_version_1()
+    public async Task A_snapshot_without_a_version_is_read_and_the_next_one_has_version_2()
     {
         Assert.Equal(0u, ReadSnapshot().Version);
 
@@ -33,8 +33,8 @@ public sealed class SnapshotFormatTests : IDisposable
             await ReleaseComparison.ActorsEqualAsync(Actors, release);
         }
 
-        Assert.Equal(1u, ReadSnapshot().Version);
-        Assert.Contains("Payloads", ReadSnapshot().Shape[typeof(Tally).FullName!]);
+        Assert.Equal(2u, ReadSnapshot().Version);
+        Assert.Contains("state.Payloads", ReadSnapshot().Shape.Keys);
     }
 
     /// <summary>The snapshots get another member name, as if the class had changed since.</summary>
@@ -66,7 +66,7 @@ public sealed class SnapshotFormatTests : IDisposable
         }
 
         Assert.Equal(sum, ReadSnapshot(OfSum));
-        Assert.Contains("Payloads", ReadSnapshot().Shape[typeof(Tally).FullName!]);
+        Assert.Contains("state.Payloads", ReadSnapshot().Shape.Keys);
     }
 
     [Fact]

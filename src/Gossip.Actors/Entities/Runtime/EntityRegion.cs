@@ -72,6 +72,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
     /// <summary>A checkpoint takes the place of what retention removed.</summary>
     internal override bool NeedsWholePast => _host.Topic.IsPublic;
 
+    /// <summary>Saving commits the index.</summary>
+    internal override bool SavesCheaply => false;
+
     protected override void PreStart()
     {
         var (options, log) = (_host.Node.Options, Context.GetLogger());

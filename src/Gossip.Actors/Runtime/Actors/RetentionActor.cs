@@ -10,7 +10,8 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class RetentionActor(
     SupervisedMachine machine, NodeContext node, EffectRunner effects, CarriedTopics topics,
-    IEntryStore store, RetentionHolds holds, Func<TopicId, Task> beforeTrim)
+    IEntryStore store, RetentionHolds holds, ReplayHolds replayHolds,
+    Func<TopicId, Task> beforeTrim)
     : RestartingActor(machine, node, effects)
 {
     protected override IEnumerable<Signal> InitialSignals => topics.Carried;
@@ -38,6 +39,8 @@ internal sealed class RetentionActor(
     {
         if (await AskStoreAsync(measure).ConfigureAwait(false) is Signal.StorageMeasured measured)
         {
+            measured = await replayHolds.ApplyAsync(measured, store, Node.Stopping)
+                .ConfigureAwait(false);
             Answer(await holds.ApplyAsync(measured, store, Node.Stopping).ConfigureAwait(false));
         }
     }

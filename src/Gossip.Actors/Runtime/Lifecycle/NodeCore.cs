@@ -65,11 +65,11 @@ internal sealed class NodeCore : IAsyncDisposable
         // Topic actors, trust, peers and integrity.
         Messages = setup.Parts.Messages;
         Messages.Json.LeftOut = logger.MembersLeftOut;
-        Actors = new(
-            new(
-                node, Storage, Outputs, Topics, Publisher, Messages, new(node, Store),
-                new(options, system, Files)),
-            _router);
+        Outputs.ReplayHolds.Exceeded = logger.HoldExceeded;
+        var host = new TopicActorHost(
+            Topics, TopicAdministration, Publisher, Outputs.Facts.Policies, _router);
+        Actors = new(new(
+            node, Storage, Outputs, host, Messages, new(node, Store), new(options, system, Files)));
         Trust = new(
             node, Storage, Outputs, Topics, Publisher, TopicAdministration, setup.Parts.Trust);
         PeerAdministration = new(node, Storage, Outputs, _router, _system.Remove);

@@ -10,7 +10,7 @@ internal sealed class NodeOutputs
     public NodeOutputs(GossipOptions options, DuplicateIdentityWrites foreign, TimeProvider time)
     {
         (Foreign, Readers, ReplicationAcks) = (foreign, new(time), new(options, time));
-        Faults = new(time);
+        (Faults, ReplayHolds) = (new(time), new(time));
         History = new(options.Sizes.TracesMax);
         Events = new(options.Sizes.EventsMax, () => Status.Exceed(LimitKind.Events, 1));
     }
@@ -39,6 +39,8 @@ internal sealed class NodeOutputs
     public ErasureWatchers Erasures { get; } = new();
 
     public RetentionHolds Holds { get; } = new();
+
+    public ReplayHolds ReplayHolds { get; }
 
     /// <summary>Publishes that wait for peers.</summary>
     public ReplicationAcks ReplicationAcks { get; }

@@ -25,6 +25,9 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     private string[] _watched = [];
     private bool _isReady;
 
+    /// <summary>Whether the plugins have answered once, and so have finished starting.</summary>
+    public bool HasStarted { get; set; }
+
     private string? Postgres => options.ActorDatabase ?? options.Database;
 
     /// <exception cref="GossipException">store-…: the file cannot be opened.</exception>

@@ -11,8 +11,9 @@ internal static class SnapshotFormat
     /// <summary>
     /// The version that is written, and the newest that is read. Raise it when a build that ignores
     /// a change would restore a wrong state. A field that can be ignored needs no new version.
+    /// Version 2 added states in JSON, their versions, and the unknown message types.
     /// </summary>
-    public const uint Version = 1;
+    public const uint Version = 2;
 
     /// <summary>
     /// Parks the actor if its snapshot is too new. A replay would overwrite that snapshot.

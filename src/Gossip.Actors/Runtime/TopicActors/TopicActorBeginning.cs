@@ -1,3 +1,5 @@
+using Gossip.Actors.Wire.Proto;
+
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Options for the start of a topic actor.</summary>
@@ -16,6 +18,15 @@ internal sealed record TopicActorBeginning(
 {
     /// <summary>Why the snapshot is ignored; null if an operator discarded it.</summary>
     public string? Refusal { get; init; }
+
+    /// <summary>With <see cref="IsAnew"/>, an older snapshot to begin with.</summary>
+    public ActorSnapshot? From { get; init; }
+
+    /// <summary>With <see cref="IsAnew"/>, what the ignored snapshot lacks.</summary>
+    public ActorUnknownTypes? Unknown { get; init; }
+
+    /// <summary>Whether an operator gave up the messages that were once skipped.</summary>
+    public bool ForgetsSkipped { get; init; }
 
     /// <summary>Whether an operator chose to give up the actor's state.</summary>
     public bool DiscardsState => IsAnew && Forgotten is null;

@@ -7,17 +7,19 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Creates one instance of a topic actor, and gives it access to its node.</summary>
 internal sealed class TopicActorContext(
-    TopicActorRegistration registration, TopicActorParts parts, IActorRef supervisor,
-    IActorRef feed, CancellationToken stop)
+    TopicActorProgress progress, TopicActorParts parts, IActorRef supervisor, IActorRef feed,
+    CancellationToken stop)
     : IIndirectActorProducer
 {
     [ThreadStatic]
     private static TopicActorContext? _current;
 
+    private IAsyncDisposable? _services;
+
     /// <summary>The context of the instance that is being created on this thread.</summary>
     public static TopicActorContext? Current => _current;
 
-    public TopicName Topic => registration.Topic;
+    public TopicName Topic => Registration.Topic;
 
     public MessageTypes Messages => parts.Messages;
 
@@ -28,14 +30,18 @@ internal sealed class TopicActorContext(
     /// <summary>Cancelled when the node stops.</summary>
     public CancellationToken Stopping => stop;
 
+    public Bookmark Bookmark => progress.Bookmark;
+
     public Type ActorType => typeof(TopicActor);
+
+    private TopicActorRegistration Registration => progress.Registration;
 
     public ActorBase Produce()
     {
         _current = this;
         try
         {
-            return registration.Create();
+            return Registration.Create();
         }
         finally
         {
@@ -47,10 +53,28 @@ internal sealed class TopicActorContext(
     {
     }
 
-    public void Check(TopicName to, ImmutableArray<Payload> payloads)
+    /// <summary>Takes the scope of the instance's services, which ends with the instance.</summary>
+    public void Own(IAsyncDisposable services) => _services = services;
+
+    public void ReleaseServices()
+    {
+        if (Interlocked.Exchange(ref _services, null) is { } services)
+        {
+            _ = Task.Run(() => services.DisposeAsync().AsTask(), CancellationToken.None);
+        }
+    }
+
+    /// <param name="to">The topic.</param>
+    /// <param name="payloads">All payloads of the entry for that topic.</param>
+    /// <param name="joins">Whether a public topic is joined if necessary.</param>
+    public void Check(TopicName to, ImmutableArray<Payload> payloads, bool joins)
     {
         PublishValidator.Check(to);
-        parts.Topics.IdOf(to);
+        if (!joins || !to.IsPublic)
+        {
+            parts.Host.IdOf(to);
+        }
+
         PublishValidator.Check(payloads.AsSpan(), parts.Node.Options.Sizes);
     }
 
@@ -58,21 +82,20 @@ internal sealed class TopicActorContext(
     /// Publishes with a key, so that it is safe to retry while a disk is full or a topic restarts.
     /// </summary>
     /// <exception cref="GossipException">The publish is refused permanently.</exception>
-    public async Task PublishAsync(TopicName to, ImmutableArray<Payload> payloads, EntryId cause)
+    public async Task PublishAsync(TopicName to, ImmutableArray<Payload> payloads, string cause)
     {
-        parts.Stored.Record(registration);
+        parts.Stored.Record(Registration);
         var options = new PublishOptions
         {
-            Key = new($"actor/{registration.Name}/{cause}"),
+            Key = new($"actor/{Registration.Name}/{cause}"),
             AllowsAnyContent = true,
         };
         while (true)
         {
             try
             {
-                await parts.Publisher
-                    .PublishAsync(new TopicRef(parts.Topics.IdOf(to), to), payloads, options, stop)
-                    .ConfigureAwait(false);
+                await parts.Host.JoinAsync(to, stop).ConfigureAwait(false);
+                await parts.Host.PublishAsync(to, payloads, options, stop).ConfigureAwait(false);
                 return;
             }
             catch (GossipException e) when (e.Code is "topic-busy" or "topic-failed"
@@ -86,7 +109,7 @@ internal sealed class TopicActorContext(
 
     public Task PersistAsync(long position, Payload payload)
     {
-        parts.Stored.Record(registration);
+        parts.Stored.Record(Registration);
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         feed.Tell(new TopicActorMessage.Persist(position, payload, done));
         return done.Task;
@@ -96,16 +119,23 @@ internal sealed class TopicActorContext(
     /// Saves the actor's state. A failure only makes the next replay longer, so it is logged and
     /// the actor goes on.
     /// </summary>
-    public void Save(TopicActorMessage.Save asked, ActorState state)
+    public void Save(TopicActorMessage.Save asked, IActorState state)
     {
-        parts.Stored.Record(registration);
+        parts.Stored.Record(Registration);
         try
         {
-            var bytes = state.Save();
             var most = parts.Node.Options.Sizes.ActorSnapshotBytesMax;
-            feed.Tell(bytes.Length <= most
-                ? new TopicActorMessage.Saved(asked, bytes) { Shape = state.Shape.Parts }
-                : Refused($"{bytes.Length} bytes, at most {most} (actor-snapshot-bytes-max)"));
+            var saved = state.Save(most);
+            if (saved.WhyNotJson is { } reason && !progress.HasReportedFormat)
+            {
+                progress.HasReportedFormat = true;
+                parts.Node.Logger.StateNotJson(Registration.Name, reason);
+            }
+
+            var bytes = saved.Bytes.Length;
+            feed.Tell(bytes <= most
+                ? new TopicActorMessage.Saved(asked, saved)
+                : Refused($"{bytes} bytes, at most {most} (actor-snapshot-bytes-max)"));
         }
 #pragma warning disable CA1031 // Not swallowed: a snapshot only spares a replay.
         catch (Exception e)
@@ -116,7 +146,7 @@ internal sealed class TopicActorContext(
 
         TopicActorMessage.Saved Refused(string reason)
         {
-            parts.Node.Logger.SnapshotFailed(registration.Name, reason);
+            parts.Node.Logger.SnapshotFailed(Registration.Name, reason);
             return new(asked, null, reason);
         }
     }

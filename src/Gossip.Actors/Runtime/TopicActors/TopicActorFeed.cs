@@ -5,7 +5,6 @@ using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
-using ActorMessagePlace = Gossip.Actors.Wire.Proto.ActorMessagePlace;
 using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
 
 namespace Gossip.Actors.Runtime;
@@ -17,22 +16,33 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class TopicActorFeed : ReceivePersistentActor
 {
+    /// <summary>
+    /// On a starved processor the database plugins have needed more than three minutes to start.
+    /// </summary>
+    private static readonly TimeSpan StartTimeMax = TimeSpan.FromMinutes(5);
+
     private readonly NodeContext _node;
     private readonly ActorPersistence _persistence;
     private readonly TopicActorProgress _progress;
     private readonly TopicActorBeginning _beginning;
     private readonly TopicActorSource _source;
-    private readonly Queue<ActorEvent> _events = [];
+    private readonly ReplayPlanner _planner;
+    private readonly Queue<(long Number, ActorEvent Event)> _events = [];
     private readonly Queue<DeliveredEntry> _page = [];
     private readonly Dictionary<LogId, long> _closed = [];
     private readonly List<TaskCompletionSource> _awaiting = [];
     private ActorSnapshot? _snapshot;
     private string? _unreadable;
     private TopicActorSource.Past _past = null!;
+    private DeliveryHistory _history = null!;
     private IActorRef _actor = ActorRefs.Nobody;
     private TopicActorMessage.Save _last = new(0, default);
     private long _goal;
+    private long? _retried;
+    private int _messages;
+    private int _deleting;
     private bool _hasState;
+    private bool _isWaitingForSave;
     private bool _isRunning;
     private bool _isBusy = true;
     private bool _isCaughtUp;
@@ -43,43 +53,42 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private long _savedEvents;
 
     public TopicActorFeed(
-        NodeContext node, TopicActorSource source, ActorPersistence persistence,
-        TopicActorProgress progress, TopicActorBeginning beginning)
+        TopicActorParts parts, TopicActorProgress progress, TopicActorBeginning beginning)
     {
-        (_node, _progress, _beginning) = (node, progress, beginning);
-        (_source, _persistence) = (source, persistence);
+        (_node, _persistence) = (parts.Node, parts.Persistence);
+        (_progress, _beginning, _retried) = (progress, beginning, progress.Now.FailedAt);
+        _planner = new(parts, progress);
+        _source = new(
+            parts.Storage, parts.Outputs.Watermarks, parts.Outputs.Facts, progress.Topic,
+            progress.Registration.Name);
         JournalPluginId = ActorPersistence.Journal;
         SnapshotPluginId = ActorPersistence.Snapshots;
 
         Recover<SnapshotOffer>(Recall);
         Recover<byte[]>(bytes => Recall(ActorEvent.Parser.ParseFrom(bytes)));
 
-        Command<IActorRef>(actor =>
-        {
-            _actor = actor;
-            Skip();
-        });
+        Command<TopicActorMessage.Start>(Start);
         Command<TopicActorSource.Past>(Begin);
         Command<TopicActorMessage.Begun>(Begin);
         Command<TopicActorSource.Page>(Take);
         Command<Moved>(_ => Read());
-        Command<TopicActorMessage.Taken>(taken => Advance(taken.Position));
+        Command<TopicActorMessage.Taken>(Advance);
         Command<TopicActorMessage.Persist>(Keep);
         Command<TopicActorMessage.Saved>(Keep);
         Command<TopicActorMessage.SaveNow>(Save);
         Command<SaveSnapshotSuccess>(EndSave);
         Command<SaveSnapshotFailure>(EndSave);
-        Command<DeleteSnapshotsSuccess>(_ => { });
-        Command<DeleteSnapshotsFailure>(_ => { });
+        Command<DeleteSnapshotsSuccess>(_ => EndDelete());
+        Command<DeleteSnapshotsFailure>(_ => EndDelete());
         Command<TopicActorMessage.Stop>(_ =>
         {
             _isStopping = true;
             Rest();
         });
-        Command<Status.Failure>(
+        Command<TopicActorMessage.Failed>(
             failure => failure.Cause is not GossipException { Code: "stopped" },
             failure => throw failure.Cause);
-        Command<Status.Failure>(_ =>
+        Command<TopicActorMessage.Failed>(_ =>
         {
             _isBusy = false;
             Rest();
@@ -91,6 +100,19 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     public override Recovery Recovery => _beginning.IsAnew
         ? new(SnapshotSelectionCriteria.None)
         : Recovery.Default;
+
+    protected override void OnRecoveryFailure(Exception reason, object? message = null)
+    {
+        if (reason is RecoveryTimedOutException or TimeoutException or OperationCanceledException
+            && !_persistence.HasStarted && _node.Now.Elapsed < StartTimeMax)
+        {
+            Context.Parent.Tell(new TopicActorMessage.SlowStart());
+        }
+        else
+        {
+            base.OnRecoveryFailure(reason, message);
+        }
+    }
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
@@ -106,14 +128,9 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         try
         {
             _snapshot = ActorSnapshot.Parser.ParseFrom((byte[])offer.Snapshot);
-            _progress.Skipped = [.. _snapshot.Skipped.Select(p => (long)p)];
-            _progress.SkippedMessages =
-            [
-                .. _snapshot.SkippedMessages
-                    .Select(message => new MessagePosition(
-                        (long)message.Position, (int)message.Index)),
-            ];
-            _savedEvents = offer.Metadata.SequenceNr;
+            _snapshot.Events = (ulong)offer.Metadata.SequenceNr;
+            _progress.RecallSkips(_snapshot);
+            (_savedAt, _savedEvents) = ((long)_snapshot.Position, offer.Metadata.SequenceNr);
         }
         catch (Exception e) when (e is InvalidProtocolBufferException or InvalidCastException)
         {
@@ -123,22 +140,33 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
     private void Recall(ActorEvent recalled)
     {
-        if (recalled.HasIndex)
+        if (recalled.Type.Length == 0)
         {
-            _progress.SkippedMessages =
-                _progress.SkippedMessages.Add(new((long)recalled.Position, (int)recalled.Index));
-        }
-        else if (recalled.Type.Length == 0)
-        {
-            _progress.Skipped = _progress.Skipped.Add((long)recalled.Position);
+            _progress.RecallSkip(recalled);
         }
         else
         {
-            _events.Enqueue(recalled);
+            _events.Enqueue((LastSequenceNr, recalled));
         }
     }
 
-    /// <summary>Stores a person's decision to skip an entry or a message, before it is.</summary>
+    /// <summary>Prefers a rewind point or a checkpoint to the stored snapshot.</summary>
+    private void Start(TopicActorMessage.Start start)
+    {
+        (_actor, _persistence.HasStarted) = (start.Actor, true);
+        _snapshot = _beginning.IsAnew ? _beginning.From
+            : _progress.Checkpoint is { } checkpoint && checkpoint.Events <= LastSequenceNr
+                ? checkpoint.ToSnapshot()
+            : _snapshot;
+        while (_events.TryPeek(out var first) && first.Number <= (long?)_snapshot?.Events)
+        {
+            _events.Dequeue();
+        }
+
+        Skip();
+    }
+
+    /// <summary>Stores the decision to skip an entry or a message, before it is skipped.</summary>
     private void Skip()
     {
         if (_beginning.Skipped is { } skipped
@@ -154,20 +182,23 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             {
                 Recall(skip);
                 skipped.Done.TrySetResult();
-                _source.LookBackAsync(_snapshot, _beginning).PipeTo(Self);
+                LookBack();
             });
         }
         else
         {
             _beginning.Skipped?.Done.TrySetResult();
-            _source.LookBackAsync(_snapshot, _beginning).PipeTo(Self);
+            LookBack();
         }
     }
+
+    private void LookBack() => _source.LookBackAsync(_snapshot, _beginning)
+        .PipeTo(Self, failure: TopicActorMessage.Failed.Of);
 
     private void Begin(TopicActorSource.Past past)
     {
         SnapshotFormat.Check(_snapshot);
-        _past = past;
+        (_past, _history) = (past, past.History);
         _progress.Skipped = _progress.Skipped.Union(past.Former?.Skipped ?? []);
         if (_unreadable is not null)
         {
@@ -186,7 +217,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
         if (_snapshot is null)
         {
-            _actor.Tell(new TopicActorMessage.Begin(null, 0));
+            _actor.Tell(new TopicActorMessage.Begin(null, 0, default));
             return;
         }
 
@@ -202,16 +233,15 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
 
         _last = new(position, past.Last ?? default);
-        (_savedAt, _progress.Position) = (position, position);
-        _actor.Tell(new TopicActorMessage.Begin(_snapshot.State.Memory, position)
-        {
-            Shape = _snapshot.Shape,
-        });
+        _progress.Position = position;
+        _actor.Tell(
+            new TopicActorMessage.Begin(ActorCheckpoint.StateIn(_snapshot), position, _last.Id));
     }
 
     private void Begin(TopicActorMessage.Begun begun)
     {
         (_hasState, _source.NeedsWholePast) = (begun.HasState, begun.NeedsWholePast);
+        _progress.HasSnapshots = begun.HasState;
         var isFromFormer = _past.Former?.Snapshot is not null;
         if (begun.Refusal is { } refusal)
         {
@@ -240,6 +270,12 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
                 + $"{_beginning.Refusal?.TrimEnd('.')}.");
         }
 
+        if (_planner.Begin(begun, _snapshot, _beginning, _history) is { } rewind)
+        {
+            Context.Parent.Tell(new TopicActorMessage.Outdated(rewind));
+            return;
+        }
+
         // This snapshot records where its history began: it cannot be replayed without entries that
         // are removed later. So it is durable before the first entry is handled.
         if (_snapshot is not null || !Save())
@@ -252,7 +288,11 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     {
         (_isRunning, _isBusy) = (true, false);
         _goal = _source.Newest;
-        _progress.Now = _progress.Now with { State = TopicActorState.Running };
+        if (_progress.Now is { State: not TopicActorState.Parked } now)
+        {
+            _progress.Now = now with { State = TopicActorState.Running, IsWaiting = false };
+        }
+
         Read();
         Rest();
     }
@@ -262,7 +302,13 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     {
         _isBusy = true;
         _node.Logger.ActorReplays(_progress.Registration.Name, reason);
-        Context.Parent.Tell(new TopicActorMessage.Outdated(_past.History.Forgotten, reason));
+        var beginning = new TopicActorBeginning(IsAnew: true, _past.History.Forgotten)
+        {
+            Refusal = reason,
+            Unknown = _progress.Checkpoint?.Unknown
+                ?? (_beginning.IsAnew ? _beginning.Unknown : _snapshot?.Unknown),
+        };
+        Context.Parent.Tell(new TopicActorMessage.Outdated(beginning));
     }
 
     private void Read()
@@ -270,7 +316,8 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         if (!_isStopping && !_isBusy)
         {
             _isBusy = true;
-            _source.ReadAsync(_progress.Position, _past).PipeTo(Self);
+            _source.ReadAsync(_progress.Position, _past)
+                .PipeTo(Self, failure: TopicActorMessage.Failed.Of);
         }
     }
 
@@ -314,6 +361,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         if (!_isCaughtUp)
         {
             _isCaughtUp = true;
+            EndRetry();
             Replay(long.MaxValue);
             _actor.Tell(new TopicActorMessage.CaughtUp());
             Context.Parent.Tell(new TopicActorMessage.CaughtUp());
@@ -338,7 +386,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
     private void Next()
     {
-        while (!_isStopping && _page.TryDequeue(out var next))
+        while (!_isStopping && _page.TryPeek(out var next))
         {
             if (next.Position > _goal)
             {
@@ -346,11 +394,26 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             }
 
             Replay(next.Position);
+            if (next.Position == _retried)
+            {
+                // Later retries, also those of a later process, begin right before this entry.
+                _retried = null;
+                if (_savedAt != _last.Position && Save())
+                {
+                    (_isBusy, _isWaitingForSave) = (true, true);
+                    return;
+                }
+            }
+
+            _page.Dequeue();
             _last = new(next.Position, next.Entry.Id);
             if (!_progress.Skipped.Contains(next.Position))
             {
-                _isBusy = true;
-                _actor.Tell(new TopicActorMessage.Entry(next, _progress.SkippedMessages));
+                (_isBusy, _messages) = (true, next.Entry.PayloadCount);
+                _actor.Tell(new TopicActorMessage.Entry(next, _progress.SkippedMessages)
+                {
+                    Late = _planner.LateAt(next.Position),
+                });
                 return;
             }
 
@@ -364,19 +427,41 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     /// <summary>Replays the actor's own events from before the entry at this position.</summary>
     private void Replay(long position)
     {
-        while (_events.TryPeek(out var first) && (long)first.Position < position)
+        while (_events.TryPeek(out var next) && (long)next.Event.Position < position)
         {
-            _events.Dequeue();
+            var first = _events.Dequeue().Event;
             _actor.Tell(new TopicActorMessage.Event(new(
                 first.Data.Memory, [KeyValuePair.Create(MessageTypes.ContentType, first.Type)])));
         }
     }
 
-    private void Advance(long position)
+    private void Advance(TopicActorMessage.Taken taken)
     {
-        (_isBusy, _progress.Position) = (false, position);
+        _planner.Note(taken, _messages);
+        (_isBusy, _progress.Position) = (false, taken.Position);
+        if (!(taken.Position < _progress.Now.FailedAt))
+        {
+            EndRetry();
+        }
+
         SaveIfDue();
+        if (_hasState && _events.Count == 0 && _planner.TakeDue())
+        {
+            _actor.Tell(_last with { IsCheckpoint = true });
+        }
+
         Next();
+    }
+
+    /// <summary>Reports that a parked actor has passed the place at which it failed.</summary>
+    private void EndRetry()
+    {
+        if (_progress.Now.State == TopicActorState.Parked)
+        {
+            var (topic, name, _) = _progress.Registration;
+            _progress.Now = new(TopicActorState.Running, 0, null, null);
+            _node.Logger.ActorRecovered(name, topic.Value);
+        }
     }
 
     private void BeginFrom(FormerSnapshot former)
@@ -389,7 +474,8 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
         _last = new(former.Position, _past.Last ?? default);
         (_savedAt, _progress.Position) = (former.Position, former.Position);
-        _actor.Tell(new TopicActorMessage.Begin(former.State, former.Position) { IsFormer = true });
+        _actor.Tell(
+            new TopicActorMessage.Begin(null, former.Position, _last.Id) { Former = former.State });
     }
 
     /// <summary>
@@ -422,8 +508,9 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private void SaveIfDue()
     {
         if (_progress.Position == _last.Position
-            && Math.Max(_last.Position - _savedAt, LastSequenceNr - _savedEvents)
-                >= _node.Options.Sizes.ActorSnapshotEvery)
+            && (_planner.NeedsSnapshot
+                || Math.Max(_last.Position - _savedAt, LastSequenceNr - _savedEvents)
+                    >= _node.Options.Sizes.ActorSnapshotEvery))
         {
             Save();
         }
@@ -440,7 +527,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             return false;
         }
 
-        _saving = _last;
+        (_saving, _planner.NeedsSnapshot) = (_last, false);
         _actor.Tell(_last);
         return true;
     }
@@ -460,38 +547,31 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
     private void Keep(TopicActorMessage.Saved saved)
     {
-        _savedEvents = LastSequenceNr;
-        if (saved.State is not { } state)
-        {
-            if (!_isRunning)
-            {
-                throw new TopicActorFault(null, new InvalidOperationException(
-                    $"Its state cannot be saved: {saved.Refusal}"));
-            }
+        var checkpoint = saved.State is { } state
+            ? _planner.Keep(saved.Asked, state, LastSequenceNr, _past.History)
+            : null;
 
-            EndSave();
+        // The first snapshot must be durable, so it cannot stand in for the stored one.
+        _progress.Checkpoint = (_isRunning ? checkpoint : null) ?? _progress.Checkpoint;
+        if (saved.Asked.IsCheckpoint)
+        {
             return;
         }
 
-        SaveSnapshot(new ActorSnapshot
+        _savedEvents = LastSequenceNr;
+        if (checkpoint is not null)
         {
-            Version = SnapshotFormat.Version,
-            Position = (ulong)saved.Asked.Position,
-            Entry = ByteString.CopyFrom(saved.Asked.Id.Hash.ToArray()),
-            TakenBack = (ulong)_past.History.TakenBack,
-            Forgotten = (ulong)_past.History.Forgotten,
-            Skipped = { _progress.Skipped.Select(p => (ulong)p) },
-            SkippedMessages =
-            {
-                _progress.SkippedMessages.Select(message => new ActorMessagePlace
-                {
-                    Position = (ulong)message.Position,
-                    Index = (uint)message.Index,
-                }),
-            },
-            Shape = { saved.Shape.ToDictionary() },
-            State = UnsafeByteOperations.UnsafeWrap(state),
-        }.ToByteArray());
+            SaveSnapshot(_progress.WithSkips(checkpoint.ToSnapshot()).ToByteArray());
+        }
+        else if (_isRunning)
+        {
+            EndSave();
+        }
+        else
+        {
+            throw new TopicActorFault(null, new InvalidOperationException(
+                $"Its state cannot be saved: {saved.Refusal}"));
+        }
     }
 
     private void EndSave(SaveSnapshotSuccess saved)
@@ -500,10 +580,18 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         // See tests/upstream/akka-snapshots-before-the-first.sh.
         if (saved.Metadata.SequenceNr > 1)
         {
+            _deleting++;
             DeleteSnapshots(new(saved.Metadata.SequenceNr - 1));
         }
 
+        _planner.NoteSnapshot();
         EndSave();
+    }
+
+    private void EndDelete()
+    {
+        _deleting--;
+        Rest();
     }
 
     private void EndSave(SaveSnapshotFailure failure)
@@ -524,7 +612,12 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         _saving = null;
         _awaiting.ForEach(done => done.TrySetResult());
         _awaiting.Clear();
-        if (_isRunning)
+        if (_isWaitingForSave)
+        {
+            (_isBusy, _isWaitingForSave) = (false, false);
+            Next();
+        }
+        else if (_isRunning)
         {
             SaveIfDue();
             Rest();
@@ -570,19 +663,19 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
 
         var refusal = EventRefused(durable.Exception?.InnerException ?? new TimeoutException());
-        feed.Tell(new Status.Failure(refusal), ActorRefs.NoSender);
+        feed.Tell(new TopicActorMessage.Failed(refusal), ActorRefs.NoSender);
         done.TrySetException(refusal);
     }
 
     /// <summary>Stops the actor if asked to, after its current entry and a last snapshot.</summary>
     private void Rest()
     {
-        if (_isStopping && !_isBusy && _saving is null
+        if (_isStopping && !_isBusy && _saving is null && _deleting == 0
             && ((_savedAt, _savedEvents) == (_last.Position, LastSequenceNr) || !Save()))
         {
             Context.Stop(Self);
         }
     }
 
-    private sealed record Moved;
+    private sealed record Moved : TopicActorMessage;
 }

@@ -5,8 +5,7 @@ internal sealed record TopicActorParts(
     NodeContext Node,
     StoreAccess Storage,
     NodeOutputs Outputs,
-    CarriedTopics Topics,
-    Publisher Publisher,
+    ITopicActorHost Host,
     MessageTypes Messages,
     StoredActorNames Stored,
     ActorPersistence Persistence);

@@ -1,6 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
+using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
+using ActorMessagePlace = Gossip.Actors.Wire.Proto.ActorMessagePlace;
+using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
 
 namespace Gossip.Actors.Runtime;
 
@@ -9,13 +13,17 @@ namespace Gossip.Actors.Runtime;
 /// read from any thread.
 /// </summary>
 internal sealed class TopicActorProgress(
-    TopicActorRegistration registration, TopicId topic, string persistenceId)
+    TopicActorRegistration registration, TopicId topic, string persistenceId, Bookmark bookmark)
 {
+    private readonly Pulse _changed = new();
+    private volatile Condition _now = new(TopicActorState.Restarting, 0, null, null);
     private long _position;
 
     public TopicActorRegistration Registration => registration;
 
     public TopicId Topic => topic;
+
+    public Bookmark Bookmark => bookmark;
 
     /// <summary>Its supervisor, once that runs.</summary>
     public IActorRef Actor { get; set; } = ActorRefs.Nobody;
@@ -26,33 +34,92 @@ internal sealed class TopicActorProgress(
     /// </summary>
     public string PersistenceId => persistenceId;
 
+    /// <summary>The state from which the next instance starts, if it is in memory.</summary>
+    public ActorCheckpoint? Checkpoint { get; set; }
+
+    /// <summary>Whether the actor saves its position.</summary>
+    public bool HasSnapshots { get; set; }
+
+    /// <summary>Whether the log says that its state is not saved as JSON.</summary>
+    public bool HasReportedFormat { get; set; }
+
+    /// <summary>Completes at the next change of the position or the condition.</summary>
+    public Task Changed => _changed.Next;
+
     /// <summary>The last position that the actor has handled.</summary>
     public long Position
     {
         get => Interlocked.Read(ref _position);
-        set => Interlocked.Exchange(ref _position, value);
+        set
+        {
+            Interlocked.Exchange(ref _position, value);
+            _changed.Beat();
+        }
     }
 
-    /// <summary>Positions that a person chose to skip.</summary>
+    public Condition Now
+    {
+        get => _now;
+        set
+        {
+            _now = value;
+            _changed.Beat();
+        }
+    }
+
+    /// <summary>Positions that an operator or the failure policy chose to skip.</summary>
     public volatile ImmutableSortedSet<long> Skipped = [];
 
-    /// <summary>Single messages that a person chose to skip, of entries with several.</summary>
+    /// <summary>Single messages that are skipped, of entries with several.</summary>
     public volatile ImmutableHashSet<MessagePosition> SkippedMessages = [];
-
-    public volatile Condition Now = new(TopicActorState.Restarting, 0, null, null);
 
     /// <summary>Whether this entry, or with an index this message, is skipped.</summary>
     public bool Skips(long position, int? index) => index is { } message
         ? SkippedMessages.Contains(new(position, message))
         : Skipped.Contains(position);
 
+    public void RecallSkips(ActorSnapshot snapshot)
+    {
+        Skipped = [.. snapshot.Skipped.Select(position => (long)position)];
+        SkippedMessages =
+        [
+            .. snapshot.SkippedMessages
+                .Select(message => new MessagePosition((long)message.Position, (int)message.Index)),
+        ];
+    }
+
+    public void RecallSkip(ActorEvent skip)
+    {
+        if (skip.HasIndex)
+        {
+            SkippedMessages = SkippedMessages.Add(new((long)skip.Position, (int)skip.Index));
+        }
+        else
+        {
+            Skipped = Skipped.Add((long)skip.Position);
+        }
+    }
+
+    public ActorSnapshot WithSkips(ActorSnapshot snapshot)
+    {
+        snapshot.Skipped.Add(Skipped.Select(position => (ulong)position));
+        snapshot.SkippedMessages.Add(SkippedMessages.Select(message => new ActorMessagePlace
+        {
+            Position = (ulong)message.Position,
+            Index = (uint)message.Index,
+        }));
+        return snapshot;
+    }
+
     public TopicActorStatus Status(DeliveryWatermarks watermarks)
     {
         var now = Now;
         var (state, failures, failedAt, error) = now;
         var isParked = state == TopicActorState.Parked;
-        var position = Position;
-        var isPast = position >= failedAt;
+
+        // An automatic retry replays earlier entries, which is no progress and no setback.
+        var position = isParked ? now.Position : Position;
+        var isPast = !isParked && position >= failedAt;
         return new(
             registration.Topic, registration.Name, state, position,
             watermarks.CountBetween(topic, position, watermarks.Of(topic)), isPast ? 0 : failures,
@@ -61,6 +128,8 @@ internal sealed class TopicActorProgress(
             ParkedAtIndex = isParked ? now.FailedIndex : null,
             MessagesToSkip = isParked ? now.MessagesToSkip : null,
             SkippedMessages = [.. SkippedMessages.OrderBy(m => (m.Position, m.Index))],
+            Retries = isParked ? now.Retries : 0,
+            NextRetry = isParked ? now.NextRetry : null,
         };
     }
 
@@ -71,10 +140,25 @@ internal sealed class TopicActorProgress(
     public sealed record Condition(
         TopicActorState State, int Failures, long? FailedAt, string? Error)
     {
+        /// <summary>The exception that <see cref="Error"/> describes.</summary>
+        public Exception? Exception { get; init; }
+
+        /// <summary>The last position that was handled before the failure.</summary>
+        public long Position { get; init; }
+
         /// <inheritdoc cref="TopicActorFault.Index"/>
         public int? FailedIndex { get; init; }
 
         /// <inheritdoc cref="TopicActorFault.Messages"/>
         public int? MessagesToSkip { get; init; }
+
+        /// <inheritdoc cref="TopicActorStatus.Retries"/>
+        public int Retries { get; init; }
+
+        /// <inheritdoc cref="TopicActorStatus.NextRetry"/>
+        public DateTimeOffset? NextRetry { get; init; }
+
+        /// <summary>Whether the actor cannot start because its database has not answered.</summary>
+        public bool IsWaiting { get; init; }
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Akka.Event;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
@@ -100,12 +101,14 @@ internal sealed class TopicActorSource(
     /// </param>
     public sealed record Past(
         DeliveryHistory History, long Disturbances, EntryId? Last, string? Refusal,
-        FormerActor? Former);
+        FormerActor? Former)
+        : IDeadLetterSuppression;
 
     /// <param name="Entries">The next entries.</param>
     /// <param name="Moved">Completes when there may be more.</param>
     /// <param name="Disturbances">Number of disturbances, read before the entries.</param>
     /// <param name="TakenBack">The value in the history, read before the entries.</param>
     public sealed record Page(
-        ImmutableArray<DeliveredEntry> Entries, Task Moved, long Disturbances, long TakenBack);
+        ImmutableArray<DeliveredEntry> Entries, Task Moved, long Disturbances, long TakenBack)
+        : IDeadLetterSuppression;
 }

@@ -1,13 +1,15 @@
 using Akka.Actor;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Reaction = Gossip.Actors.Runtime.FailureSeries.Reaction;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// The parent of one topic actor, <c>/user/gossip/topics/TOPIC/NAME</c>, which users send messages
 /// to and watch. Forwards messages once the actor has received all existing entries, restarts it
-/// when it fails, and parks it when it fails repeatedly on one entry.
+/// when it fails, and applies its failure policy when it fails repeatedly on one message. A parked
+/// actor stays parked during an automatic retry, until it has passed that message.
 /// </summary>
 internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, IWithTimers
 {
@@ -20,21 +22,30 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     private readonly CancellationToken _stop;
     private readonly HashSet<IActorRef> _living = [];
     private readonly RestartBackoff _backoff = new();
-    private TopicActorBeginning _beginning;
+    private readonly FailureSeries _failures;
+    private TopicActorBeginning _beginning = new();
+    private TopicActorContext? _context;
     private IActorRef _feed = ActorRefs.Nobody;
     private IActorRef _actor = ActorRefs.Nobody;
     private Exception? _fault;
+
+    /// <summary>The failure whose message is being copied to the dead-letter topic.</summary>
+    private TopicActorFault? _moving;
+
+    /// <summary>What to do when both children have ended, if they were ended on purpose.</summary>
+    private Action? _afterEnd;
+
     private long _born;
     private bool _isOpen;
-    private bool _isOutdated;
     private bool _isStopping;
 
     public TopicActorSupervisor(
-        TopicActorProgress progress, TopicActorParts parts, TopicActorBeginning beginning,
-        Action<TopicActorProgress> detach, CancellationToken stop)
+        TopicActorProgress progress, TopicActorParts parts, Action<TopicActorProgress> detach,
+        CancellationToken stop)
     {
         (_progress, _parts, _node) = (progress, parts, parts.Node);
-        (_beginning, _detach, _stop) = (beginning, detach, stop);
+        (_detach, _stop) = (detach, stop);
+        _failures = new(Registration.Options, _node.Options.Sizes.ActorFailuresMax);
     }
 
     public IStash Stash { get; set; } = null!;
@@ -42,6 +53,8 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     public ITimerScheduler Timers { get; set; } = null!;
 
     private TopicActorRegistration Registration => _progress.Registration;
+
+    private bool IsParked => _progress.Now.State == TopicActorState.Parked;
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         maxNrOfRetries: -1,
@@ -53,7 +66,11 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         },
         loggingEnabled: false);
 
-    protected override void PreStart() => Begin();
+    protected override void PreStart()
+    {
+        Unpark();
+        Begin();
+    }
 
     /// <summary>Stops the children when the topic fails; Akka restarts this actor.</summary>
     protected override void PreRestart(Exception reason, object message)
@@ -63,9 +80,15 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
             Context.Unwatch(child);
             Context.Stop(child);
         }
+
+        _context?.ReleaseServices();
     }
 
-    protected override void PostStop() => _detach(_progress);
+    protected override void PostStop()
+    {
+        _context?.ReleaseServices();
+        _detach(_progress);
+    }
 
     protected override void OnReceive(object message)
     {
@@ -74,25 +97,27 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
             case Terminated ended when _living.Remove(ended.ActorRef):
                 End();
                 break;
-            case BeginDue:
+            case BeginDue when _living.Count == 0:
                 Begin();
                 break;
-            case TopicActorMessage.CaughtUp when _living.Count < 2:
-                break;
-            case TopicActorMessage.CaughtUp:
+            case TopicActorMessage.CaughtUp when _living.Count == 2 && _afterEnd is null:
                 _isOpen = true;
                 Stash.UnstashAll();
                 break;
-            case TopicActorMessage.Outdated(var forgotten, var reason):
-                (_isOutdated, _isOpen) = (true, false);
-                _beginning = new(IsAnew: true, forgotten) { Refusal = reason };
-                Context.Stop(_feed);
+            case TopicActorMessage.Outdated(var beginning):
+                Interrupt(() => BeginWith(beginning));
+                break;
+            case TopicActorMessage.SlowStart:
+                _afterEnd ??= WaitForDatabase;
                 break;
             case TopicActorMessage.SaveNow:
                 _feed.Forward(message);
                 break;
             case TopicActorMessage.Resume resume:
                 Resume(resume);
+                break;
+            case Moved moved when moved.Fault == _moving:
+                EndMove(moved);
                 break;
             case TopicActorMessage.Stop when _living.Count == 0:
                 Context.Stop(Self);
@@ -101,9 +126,11 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
                 _isStopping = true;
                 _feed.Tell(stop);
                 break;
-            case var _ when _progress.Now.State == TopicActorState.Parked:
-                Sender.Tell(new Status.Failure(new GossipException(
-                    "actor-parked", $"Topic actor '{Registration.Name}' is parked: resume it.")));
+            case TopicActorMessage:
+                // It belongs to an instance or a retry that has ended.
+                break;
+            case var _ when IsParked:
+                Sender.Tell(new Status.Failure(TopicActors.ParkedError(_progress)));
                 break;
             case var _ when _isOpen:
                 _actor.Forward(message);
@@ -114,46 +141,80 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         }
     }
 
+    private static string ErrorOf(Exception fault) => $"{fault.GetType().Name}: {fault.Message}";
+
     private void Begin()
     {
-        (_fault, _isOutdated, _progress.Position) = (null, false, 0);
+        Timers.Cancel(nameof(BeginDue));
+        (_fault, _afterEnd, _moving, _progress.Position) = (null, null, null, 0);
         _born = _node.Time.GetTimestamp();
-        _progress.Now = _progress.Now with { State = TopicActorState.Restarting };
+        if (!IsParked)
+        {
+            Unpark();
+        }
+
         var beginning = _beginning;
-        var source = new TopicActorSource(
-            _parts.Storage, _parts.Outputs.Watermarks, _parts.Outputs.Facts, _progress.Topic,
-            Registration.Name);
         _feed = Context.Watch(Context.ActorOf(
-            ActorProps.Of<TopicActorFeed>(
-                () => new(_node, source, _parts.Persistence, _progress, beginning)),
-            "feed"));
-        var context = new TopicActorContext(Registration, _parts, Self, _feed, _stop);
+            ActorProps.Of<TopicActorFeed>(() => new(_parts, _progress, beginning)), "feed"));
+        _context = new(_progress, _parts, Self, _feed, _stop);
         _actor = Context.Watch(Context.ActorOf(
-            Props.CreateBy(context).WithMailbox(Mailbox), "actor"));
+            Props.CreateBy(_context).WithMailbox(Mailbox), "actor"));
         _living.UnionWith([_feed, _actor]);
-        _feed.Tell(_actor);
+        _feed.Tell(new TopicActorMessage.Start(_actor));
+    }
+
+    private void BeginWith(TopicActorBeginning beginning)
+    {
+        _beginning = beginning;
+        _progress.Checkpoint = beginning.IsAnew ? null : _progress.Checkpoint;
+        Begin();
+    }
+
+    private void BeginAfter(TimeSpan wait) =>
+        Timers.StartSingleTimer(nameof(BeginDue), new BeginDue(), wait);
+
+    private void Unpark() =>
+        _progress.Now = _progress.Now with { State = TopicActorState.Restarting };
+
+    /// <summary>Ends the children, if they run, and then continues.</summary>
+    private void Interrupt(Action then)
+    {
+        if (_living.Count == 0)
+        {
+            then();
+            return;
+        }
+
+        // An operator's decision comes first; the new feed finds an outdated snapshot again.
+        (_afterEnd, _isOpen) = (_afterEnd ?? then, false);
+        Context.Stop(_feed);
     }
 
     /// <summary>Ends both children together, then restarts, parks or stops.</summary>
     private void End()
     {
         _isOpen = false;
-        if (_living.Count > 0)
+        if (_living.Contains(_feed))
         {
-            Context.Stop(_living.Single());
+            // The feed first takes what the actor has sent it, such as a checkpoint.
+            _feed.Tell(PoisonPill.Instance);
+            return;
         }
-        else if (_isStopping || _stop.IsCancellationRequested)
+
+        if (_living.Contains(_actor))
+        {
+            Context.Stop(_actor);
+            return;
+        }
+
+        _context?.ReleaseServices();
+        if (_isStopping || _stop.IsCancellationRequested)
         {
             Context.Stop(Self);
         }
-        else if (_isOutdated)
-        {
-            Begin();
-        }
         else
         {
-            _beginning = _beginning with { IsAnew = false };
-            Fail();
+            (_afterEnd ?? Fail)();
         }
     }
 
@@ -163,99 +224,191 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     /// </summary>
     private void Fail()
     {
-        var fault = _fault switch
+        _beginning = _beginning with { IsAnew = false, From = null };
+        if (TopicActorFault.Of(_fault) is not { } fault)
         {
-            // Akka wraps twice what a constructor throws.
-            ActorInitializationException { InnerException: { } made } =>
-                new(null, made is TypeLoadException { InnerException: { } thrown } ? thrown : made),
-            TopicActorFault known => known,
-            PastLostException lost => new(null, lost),
-            _ => (TopicActorFault?)null,
-        };
-        if (fault is null)
-        {
-            _fault ??= new GossipException(
-                "actor-database", "The database of its snapshots and events does not answer.");
-            _progress.Now = new(TopicActorState.Restarting, 0, null, ErrorOf(_fault));
-            var wait = _backoff.After(_node.Time.GetElapsedTime(_born));
-            if (wait == RestartBackoff.Min)
-            {
-                _node.Logger.TopicActorFailed(Registration.Name, _fault);
-            }
-
-            BeginAfter(wait);
+            RestartAfterAccident();
             return;
         }
 
-        var (_, before, failedAt, _) = _progress.Now;
-        var failures = before > 0 && failedAt == fault.Position ? before + 1 : 1;
-        var isParked = failures >= _node.Options.Sizes.ActorFailuresMax
-            || _fault is PastLostException;
-        _progress.Now = new(
-            isParked ? TopicActorState.Parked : TopicActorState.Restarting,
-            failures,
-            fault.Position,
-            ErrorOf(fault.InnerException!))
+        var reaction = _failures.After(fault, _progress.HasSnapshots, _node.Now.Elapsed);
+        if (reaction is Reaction.Park or Reaction.ParkAndRetry)
         {
-            FailedIndex = fault.Index,
-            MessagesToSkip = fault.Messages,
-        };
-        if (isParked)
+            Park(fault, reaction == Reaction.ParkAndRetry ? _failures.Delay : null);
+            return;
+        }
+
+        // While the dead-letter topic refuses its message, the actor stays parked.
+        _progress.Now = IsParked && reaction == Reaction.GiveUp
+            ? _progress.Now
+            : ConditionAfter(fault, TopicActorState.Restarting);
+        if (reaction == Reaction.Restart)
         {
-            Park(fault);
+            BeginAfter(RestartBackoff.Min * _failures.Failures);
+        }
+        else if (Registration.Options.OnFailure.DeadLetterTopic is { } target)
+        {
+            _moving = fault;
+            new DeadLetters(Registration, target, _parts.Host)
+                .PublishAsync(fault.Entry!, fault.Index, fault.InnerException!, _stop)
+                .PipeTo(
+                    Self,
+                    success: () => new Moved(fault, null),
+                    failure: reason => new Moved(fault, reason.GetBaseException()));
         }
         else
         {
-            BeginAfter(RestartBackoff.Min * failures);
+            GiveUp(fault);
         }
     }
 
-    private void Park(TopicActorFault fault)
+    private void RestartAfterAccident()
     {
-        var (topic, name) = (Registration.Topic, Registration.Name);
-        _node.Logger.TopicActorParked(name, topic.Value, fault.Position, fault);
-        _parts.Outputs.Events.Publish(
-            new NodeEvent.ActorParked(topic, name, fault.Position, fault.Message));
+        var fault = _fault ?? new GossipException(
+            "actor-database", "The database of its snapshots and events does not answer.");
+        if (!IsParked)
+        {
+            _progress.Now = new(TopicActorState.Restarting, 0, null, ErrorOf(fault))
+            {
+                Exception = fault,
+                IsWaiting = _fault is null,
+            };
+        }
+
+        var wait = _backoff.After(_node.Time.GetElapsedTime(_born));
+        if (wait == RestartBackoff.Min)
+        {
+            _node.Logger.TopicActorFailed(Registration.Name, fault);
+        }
+
+        BeginAfter(wait);
+    }
+
+    private void WaitForDatabase()
+    {
+        if (!_progress.Now.IsWaiting)
+        {
+            _node.Logger.ActorWaits(Registration.Name);
+        }
+
+        _progress.Now = _progress.Now with { IsWaiting = true };
+        BeginAfter(RestartBackoff.Min);
+    }
+
+    private TopicActorProgress.Condition ConditionAfter(
+        TopicActorFault fault, TopicActorState state) =>
+        new(state, _failures.Failures, fault.Position, ErrorOf(fault.InnerException!))
+        {
+            Exception = fault.InnerException,
+            Position = _progress.Position,
+            FailedIndex = fault.Index,
+            MessagesToSkip = fault.Messages,
+            Retries = _failures.Retries,
+        };
+
+    private void Park(TopicActorFault fault, TimeSpan? retryAfter)
+    {
+        var (topic, name, wasParked) = (Registration.Topic, Registration.Name, IsParked);
+        _progress.Now = ConditionAfter(fault, TopicActorState.Parked) with
+        {
+            NextRetry = _node.Time.GetUtcNow() + retryAfter,
+        };
+        if (retryAfter is { } wait)
+        {
+            BeginAfter(wait);
+        }
+
+        if (!wasParked)
+        {
+            Action<string, string, long?, Exception> log =
+                retryAfter is null ? _node.Logger.TopicActorParked : _node.Logger.ActorRetries;
+            log(name, topic.Value, fault.Position, fault.InnerException!);
+            _parts.Outputs.Events.Publish(
+                new NodeEvent.ActorParked(topic, name, fault.Position, fault.Message));
+        }
+        else if (retryAfter is null && !fault.IsPermanent)
+        {
+            _node.Logger.ActorRetriesEnded(name, topic.Value, _failures.Retries);
+        }
+
         Stash.UnstashAll();
     }
 
-    private void BeginAfter(TimeSpan wait) =>
-        Timers.StartSingleTimer(nameof(BeginDue), new BeginDue(), wait);
+    /// <summary>A message that has no copy is not skipped.</summary>
+    private void EndMove(Moved moved)
+    {
+        var (fault, refusal) = moved;
+        if (refusal is null)
+        {
+            GiveUp(fault);
+            return;
+        }
+
+        var reason = new InvalidOperationException(
+            $"The message could not be moved to the dead-letter topic: {refusal.Message} It had "
+            + $"failed with {ErrorOf(fault.InnerException!)}",
+            fault.InnerException);
+        Park(
+            new(fault.Position, reason) { Index = fault.Index, Messages = fault.Messages },
+            _failures.Delay);
+    }
+
+    private void GiveUp(TopicActorFault fault)
+    {
+        _node.Logger.ActorGivesUp(
+            Registration.Name, Registration.Topic.Value, fault.Messages, fault.Position,
+            Registration.Options.OnFailure.DeadLetterTopic?.Value ?? "none", fault.InnerException!);
+        _failures.Reset();
+        Unpark();
+        BeginWith(_beginning with { Skipped = (fault.Position!.Value, fault.Index, new()) });
+    }
 
     private void Resume(TopicActorMessage.Resume resume)
     {
-        var (state, _, failedAt, _) = _progress.Now;
-        if (state != TopicActorState.Parked)
+        var now = _progress.Now;
+        var beginning = _beginning with { IsAnew = false, From = null };
+        var next = !resume.Skip ? beginning
+            : now.FailedAt is { } position
+                ? beginning with { Skipped = (position, now.FailedIndex, resume.Done) }
+            : now.Exception is PastLostException ? new(IsAnew: true)
+            : now.Exception is SkippedMessagesLostException
+                ? beginning with { ForgetsSkipped = true }
+            : null;
+        if (now.State != TopicActorState.Parked)
         {
             resume.Done.SetException(new GossipException(
                 "actor-not-parked", $"Topic actor '{Registration.Name}' is not parked."));
             return;
         }
 
-        if (resume.Skip && failedAt is null && _fault is not PastLostException)
+        if (next is null)
         {
             resume.Done.SetException(new GossipException(
                 "actor-nothing-to-skip",
-                $"Topic actor '{Registration.Name}' fails when it is made, on no entry: mend it, "
-                + "and resume without skipping."));
+                $"Topic actor '{Registration.Name}' fails while it is created, so there is no "
+                + "entry to skip. Fix the cause, and resume it without skipping."));
             return;
         }
 
-        _progress.Now = _progress.Now with { Failures = 0 };
-        if (resume.Skip && failedAt is { } position)
+        _failures.Reset();
+        _progress.Bookmark.Pardon();
+        _progress.Now = now with { State = TopicActorState.Restarting, Failures = 0 };
+        _afterEnd = null;
+        Interrupt(() =>
         {
-            var index = _progress.Now.FailedIndex;
-            _beginning = _beginning with { Skipped = (position, index, resume.Done) };
-            Begin();
-            return;
-        }
+            Unpark();
+            BeginWith(next);
 
-        _beginning = resume.Skip ? new(IsAnew: true) : _beginning;
-        Begin();
-        resume.Done.SetResult(); // Only now does the caller no longer find it parked.
+            // The feed answers a skip when it has stored it.
+            if (next.Skipped?.Done != resume.Done)
+            {
+                resume.Done.SetResult();
+            }
+        });
     }
 
-    private static string ErrorOf(Exception fault) => $"{fault.GetType().Name}: {fault.Message}";
+    private sealed record BeginDue : TopicActorMessage;
 
-    private sealed record BeginDue;
+    /// <summary>The result of a copy to the dead-letter topic.</summary>
+    private sealed record Moved(TopicActorFault Fault, Exception? Refusal) : TopicActorMessage;
 }

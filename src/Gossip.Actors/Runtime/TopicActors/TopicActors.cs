@@ -6,10 +6,13 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The topic actors that this node runs.</summary>
-internal sealed class TopicActors(TopicActorParts parts, SignalRouter router) : IDisposable
+internal sealed class TopicActors(TopicActorParts parts) : IDisposable
 {
     private readonly ConcurrentDictionary<(TopicName, string), TopicActorProgress> _attached =
         new();
+
+    private readonly BookmarkFile _bookmarks =
+        new(parts.Node.Options.DataDirectory, parts.Node.Logger);
 
     private readonly CancellationTokenSource _stop = new();
 
@@ -22,19 +25,37 @@ internal sealed class TopicActors(TopicActorParts parts, SignalRouter router) : 
             .ThenBy(s => s.Name, StringComparer.Ordinal),
     ];
 
-    /// <exception cref="GossipException">actor-name, actor-exists, store-…, stopped.</exception>
+    /// <summary>Describes the actors that handle no messages at present; null if all do.</summary>
+    public string? Fault => string.Join(
+        " ", _attached.Values.Select(FaultOf).OfType<string>().Order(StringComparer.Ordinal))
+        is { Length: > 0 } faults
+        ? faults
+        : null;
+
+    public static GossipException ParkedError(TopicActorProgress actor) => new(
+        "actor-parked", FaultOf(actor) ?? $"Topic actor '{actor.Registration.Name}' was parked.");
+
+    /// <exception cref="GossipException">
+    /// actor-name, actor-exists, options-invalid, store-…, stopped.
+    /// </exception>
     public async Task<IActorRef> AttachAsync(
         TopicActorRegistration registration, CancellationToken stop)
     {
         var (topicName, name, _) = registration;
         TopicActorNames.Check(name);
-        var topic = parts.Topics.IdOf(topicName);
+        var topic = parts.Host.IdOf(topicName);
+        if (registration.Options.OnFailure.DeadLetterTopic is { } target)
+        {
+            await new DeadLetters(registration, target, parts.Host).PrepareAsync(stop)
+                .ConfigureAwait(false);
+        }
+
         var history = await parts.Storage.AskAsync(store => store.HistoryAsync(topic, stop))
             .ConfigureAwait(false);
         parts.Persistence.Prepare();
-        var beginning = new TopicActorBeginning();
-        var progress = new TopicActorProgress(
-            registration, topic, $"{topicName}/{name}/{history.Id}");
+        var id = $"{topicName}/{name}/{history.Id}";
+        var progress = new TopicActorProgress(registration, topic, id, _bookmarks.Open(id));
+        await VerifyAsync(progress, stop).ConfigureAwait(false);
         if (!_attached.TryAdd((topicName, name), progress))
         {
             throw new GossipException(
@@ -45,33 +66,62 @@ internal sealed class TopicActors(TopicActorParts parts, SignalRouter router) : 
 
         // The name is registered: from here on only the end of the node cancels.
         var stopping = _stop.Token;
-        return progress.Actor = await router.ActorOf(new MachineId.Topic(topic))
-            .Ask<IActorRef>(
-                new TopicReplicaActor.Attachment(
-                    ActorProps.Of<TopicActorSupervisor>(
-                        () => new(progress, parts, beginning, Detach, stopping)),
-                    name),
-                stopping)
-            .ConfigureAwait(false);
+        var props = ActorProps.Of<TopicActorSupervisor>(
+            () => new(progress, parts, Detach, stopping));
+        return progress.Actor =
+            await parts.Host.SpawnAsync(topic, props, name, stopping).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until an actor has handled a message, which any node has published.</summary>
+    /// <exception cref="GossipException">actor-unknown, actor-parked, store-…, stopped.</exception>
+    public async Task WaitAsync(string name, PublishReceipt receipt, CancellationToken stop)
+    {
+        var topic = TopicText.Parse(receipt.Topic).Name;
+        var entry = MessageOrigin.EntryOf(receipt.Id) ?? throw new ArgumentException(
+            $"'{receipt.Id}' is not the id of a message.", nameof(receipt));
+        for (var position = 0L; ;)
+        {
+            parts.Storage.ThrowIfStopping();
+            var actor = Find(topic, name);
+            var (changed, moved) = (actor.Changed, parts.Outputs.Watermarks.NextMove(actor.Topic));
+            if (position == 0)
+            {
+                var found = await parts.Storage
+                    .AskAsync(store => store.LocateAsync(entry, entry, 1, stop))
+                    .ConfigureAwait(false);
+                position = found.IsEmpty ? 0 : found[0].Position;
+            }
+
+            var isParked = actor.Now is { State: TopicActorState.Parked };
+            if (position > 0 && position <= (isParked ? actor.Now.Position : actor.Position))
+            {
+                return;
+            }
+
+            await (isParked ? throw ParkedError(actor)
+                    : position > 0 ? changed
+                    : Task.WhenAny(changed, moved))
+                .WaitAsync(stop).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Removes a topic actor that has ended.</summary>
-    public void Detach(TopicActorProgress progress) => _attached.TryRemove(
-        new((progress.Registration.Topic, progress.Registration.Name), progress));
+    public void Detach(TopicActorProgress progress)
+    {
+        _attached.TryRemove(
+            new((progress.Registration.Topic, progress.Registration.Name), progress));
+
+        // This wakes the calls that wait for the actor.
+        progress.Now = progress.Now with { NextRetry = null };
+    }
 
     /// <exception cref="GossipException">
     /// actor-unknown, actor-not-parked, actor-nothing-to-skip.
     /// </exception>
     public async Task ResumeAsync(TopicName topic, string name, bool skip, CancellationToken stop)
     {
-        if (!_attached.TryGetValue((topic, name), out var attached))
-        {
-            throw new GossipException(
-                "actor-unknown", $"This node runs no actor '{name}' on topic '{topic}'.");
-        }
-
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        attached.Actor.Tell(new TopicActorMessage.Resume(skip, done));
+        Find(topic, name).Actor.Tell(new TopicActorMessage.Resume(skip, done));
         await done.Task.WaitAsync(stop).ConfigureAwait(false);
     }
 
@@ -117,6 +167,34 @@ internal sealed class TopicActors(TopicActorParts parts, SignalRouter router) : 
     public void Dispose()
     {
         parts.Persistence.Dispose();
+        _bookmarks.Dispose();
         _stop.Dispose();
+    }
+
+    private static string? FaultOf(TopicActorProgress actor)
+    {
+        var (now, (topic, name, _)) = (actor.Now, actor.Registration);
+        var place = now.FailedAt is { } position ? $" at position {position}" : "";
+        var next = now.NextRetry is null ? "must be resumed" : "will try again";
+        return now.State == TopicActorState.Parked
+                ? $"Topic actor '{name}' of '{topic}' is parked{place} and {next}."
+            : now.IsWaiting ? $"Topic actor '{name}' of '{topic}' is waiting for its database."
+            : null;
+    }
+
+    private TopicActorProgress Find(TopicName topic, string name) =>
+        _attached.GetValueOrDefault((topic, name)) ?? throw new GossipException(
+            "actor-unknown", $"This node runs no actor '{name}' on topic '{topic}'.");
+
+    private async Task VerifyAsync(TopicActorProgress actor, CancellationToken stop)
+    {
+        if (actor.Bookmark.Handled is > 0 and var handled
+            && !_attached.ContainsKey((actor.Registration.Topic, actor.Registration.Name)))
+        {
+            var found = await parts.Storage
+                .AskAsync(store => store.ReadDeliveredAsync(actor.Topic, handled - 1, 1, 1, stop))
+                .ConfigureAwait(false);
+            actor.Bookmark.Verify(found.FirstOrDefault());
+        }
     }
 }

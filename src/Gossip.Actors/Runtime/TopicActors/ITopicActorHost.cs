@@ -1,0 +1,24 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>What topic actors need of a running node. A test can run them without one.</summary>
+internal interface ITopicActorHost
+{
+    /// <exception cref="GossipException">topic-unknown.</exception>
+    TopicId IdOf(TopicName topic);
+
+    /// <summary>Joins a public topic. A topic with an owner must have been joined.</summary>
+    Task JoinAsync(TopicName topic, CancellationToken stop);
+
+    TopicAudience AudienceOf(TopicName topic);
+
+    Task PublishAsync(
+        TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options,
+        CancellationToken stop);
+
+    /// <summary>Starts an actor as a child of a topic.</summary>
+    Task<IActorRef> SpawnAsync(TopicId topic, Props props, string name, CancellationToken stop);
+}

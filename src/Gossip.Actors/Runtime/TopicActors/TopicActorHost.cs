@@ -1,0 +1,38 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Connects topic actors to the topics of their node.</summary>
+internal sealed class TopicActorHost(
+    CarriedTopics topics, TopicAdministration administration, Publisher publisher,
+    TrustGatePolicies policies, SignalRouter router)
+    : ITopicActorHost
+{
+    public TopicId IdOf(TopicName topic) => topics.IdOf(topic);
+
+    public async Task JoinAsync(TopicName topic, CancellationToken stop)
+    {
+        if (topic.IsPublic && !topics.IsReady(topic) && !topics.IsOnlyLabel(topic))
+        {
+            await administration.JoinAsync(topic, null, stop).ConfigureAwait(false);
+        }
+
+        // This explains a label, or a topic with an owner that is not joined.
+        IdOf(topic);
+    }
+
+    public TopicAudience AudienceOf(TopicName topic) =>
+        new(topics.ScopeOf(IdOf(topic)), policies.Of(IdOf(topic)));
+
+    public Task PublishAsync(
+        TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options,
+        CancellationToken stop) =>
+        publisher.PublishAsync(new TopicRef(IdOf(topic), topic), payloads, options, stop);
+
+    public Task<IActorRef> SpawnAsync(
+        TopicId topic, Props props, string name, CancellationToken stop) =>
+        router.ActorOf(new MachineId.Topic(topic))
+            .Ask<IActorRef>(new TopicReplicaActor.Attachment(props, name), stop);
+}

@@ -1,0 +1,181 @@
+using System.Text;
+using System.Text.Json.Serialization;
+using Akka.Actor;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+using static Gossip.Tests.Nodes.OrderScript;
+using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
+
+namespace Gossip.Tests.Nodes;
+
+/// <summary>Messages that version 1 of an actor skipped are handled once version 2 runs.</summary>
+[Trait("Row", "G1")]
+public sealed class UnknownTypeTests
+{
+    private const long Day = 86_400_000;
+    private static readonly DeliveryHistory Whole = new("", 0, 0, 0);
+
+    [Fact]
+    public async Task Version_2_gets_skipped_messages_in_their_order_and_repeats_nothing()
+    {
+        await using var cluster = new Cluster(new());
+        var node = await cluster.StartAsync("a", null);
+        var script = new OrderScript { OutputTopic = "out" };
+        await PublishAsync(node, "+old");
+        await RunAsync(node, script, "old");
+        foreach (var entry in new[] { "+a", "+b -a", "+a", "-b" })
+        {
+            await PublishAsync(node, entry);
+        }
+
+        await RunAsync(node, script, "old a b a");
+        await cluster.StopAsync(node);
+        node = await cluster.StartAsync("a", null);
+
+        script.KnowsCancelled = true;
+        await RunAsync(node, script, "old a");
+        await RunAsync(node, script, "old a");
+
+        string[] once = ["+old", "+a", "+b", "+a", "-a", "-b"];
+        Assert.Equal(once, script.Effects);
+        Assert.Equal(["+a", "+b", "+a"], script.Replayed);
+        Assert.Equal(
+            once,
+            (await node.ReadAsync(new("out"), 0, 99, default)).SelectMany(entry => entry.Payloads)
+                .Select(payload => Encoding.UTF8.GetString(payload.Data.Span)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Retention_keeps_skipped_messages_up_to_a_limit_and_a_loss_parks_the_actor(
+        bool fits)
+    {
+        await using var cluster = new Cluster(new(), onDisk: false);
+        var node = await cluster.StartAsync("a", options => options with
+        {
+            Retention = new()
+            {
+                TopicBytesMax = 1,
+                Grace = TimeSpan.Zero,
+                SweepInterval = TimeSpan.FromMilliseconds(100),
+            },
+        });
+        var script = new OrderScript
+        {
+            Options = new() { KeepUnknownBytes = fits ? long.MaxValue : 1000 },
+        };
+        var book = await script.AttachAsync(node);
+        await PublishAsync(node, "+a +b");
+        await node.WaitForActorAsync("book", await PublishAsync(node, "-a"));
+
+        // The other topic shows that retention has had its turn.
+        foreach (var topic in new[] { Topic, "other" })
+        {
+            for (var i = 0; i < 1023; i++)
+            {
+                var receipt = await node.PublishAsync(topic, "filler");
+                if (topic == Topic && i == 1020)
+                {
+                    await node.WaitForActorAsync("book", receipt);
+                }
+            }
+
+            await node.PublishAsync(topic, "filler");
+        }
+
+        await TrimmedAsync(node, fits ? "other" : Topic);
+        await DetachAsync(book);
+        script.KnowsCancelled = true;
+        book = await script.AttachAsync(node);
+        if (!fits)
+        {
+            Assert.Contains("unknown types (cancelled)", (await ParkedAsync(node)).LastError);
+            await node.ResumeActorAsync(Cluster.Topic, "book", skip: true, default);
+        }
+
+        Assert.Equal(fits ? "b" : "a b", await OpenOrdersAsync(book));
+        await TrimmedAsync(node, Topic);
+        await DetachAsync(book);
+        await RunAsync(node, script, fits ? "b" : "a b");
+    }
+
+    [Fact]
+    public void Invented_types_cause_bounded_state_and_no_replay()
+    {
+        var unknown = Track(null, "placed");
+        for (var i = 0; i < 5000; i++)
+        {
+            var name = i % 7 == 0 ? new string('x', 9999) : $"invented-{i}";
+            unknown.Skip(name, () => new() { Position = (ulong)i }, i * Day / 200);
+            Assert.InRange(unknown.Stored.Points.Count, 1, 2);
+        }
+
+        unknown.Skip("cancelled", () => new(), (25 * Day) - 1);
+
+        Assert.InRange(unknown.Stored.CalculateSize(), 1, 4096);
+        Assert.Empty(Track(unknown, "placed").Learned);
+
+        // The real type was not listed, and is still found; once.
+        var next = Track(unknown, "placed", "cancelled");
+        var from = next.RewindPoint(Whole);
+        Assert.Equal(4600ul, from!.Position);
+        Assert.Empty(new UnknownTypes(
+            next.ForReplay(from, 5000), new HashSet<string> { "placed", "cancelled" }, default)
+            .Learned);
+    }
+
+    [Fact]
+    public void A_point_lasts_for_the_stated_time_and_needs_the_entries_after_it()
+    {
+        var unknown = Track(null);
+        unknown.Skip("first", () => new ActorSnapshot { Position = 7 }, 0);
+        unknown.Skip("cancelled", () => new(), Day - 1);
+
+        Assert.False(unknown.Expire((2 * Day) - 1));
+        Assert.Equal([(7, 2 * Day)], unknown.Holds);
+        Assert.NotNull(Track(unknown, "cancelled").RewindPoint(new("", 0, 7, 7)));
+        Assert.Null(Track(unknown, "cancelled").RewindPoint(new("", 0, 8, 8)));
+        Assert.True(unknown.Expire(2 * Day));
+        unknown.Skip("cancelled", () => new(), 3 * Day);
+        Assert.Empty(unknown.Holds);
+        Assert.Equal(["cancelled"], Track(unknown, "cancelled").Learned);
+    }
+
+    [Fact]
+    public void A_new_derived_type_under_a_known_name_is_unknown_but_damaged_content_is_not()
+    {
+        var types = new MessageTypes().Add<Shape>("shape").Add<OrderPlaced>("placed");
+
+        Assert.Equal(["shape", "shape/circle"], MessageKinds.ReadableAs(typeof(Circle), types));
+        Assert.Equal("shape/square", KindOf("""{"$type":"square"}"""));
+        Assert.All(["""{"$type":"circle","Radius":"x"}""", "[]", "{"], t => Assert.Null(KindOf(t)));
+
+        string? KindOf(string json) => MessageKinds.IfUnknown(
+            Write("shape", "") with { Data = Encoding.UTF8.GetBytes(json) }, types);
+    }
+
+    private static UnknownTypes Track(UnknownTypes? earlier, params string[] readable) =>
+        new(earlier?.Stored, readable.ToHashSet(), TimeSpan.FromDays(1));
+
+    private static Task TrimmedAsync(GossipNode node, string topic) => Cluster.UntilAsync(
+        () => node.HasForgottenAsync(new TopicName(topic), default), () => $"{topic} is whole");
+
+    private static async Task RunAsync(GossipNode node, OrderScript script, string expected)
+    {
+        var book = await script.AttachAsync(node);
+        Assert.Equal(expected, await OpenOrdersAsync(book));
+        await DetachAsync(book);
+    }
+
+    /// <summary>Stops the actor as the node does, with a last snapshot.</summary>
+    private static async Task DetachAsync(IActorRef book) =>
+        Assert.True(await book.GracefulStop(TimeSpan.FromMinutes(2), new TopicActorMessage.Stop()));
+
+    [JsonDerivedType(typeof(Circle), "circle")]
+    private abstract record Shape;
+
+    private sealed record Circle(double Radius) : Shape;
+}
