@@ -12,7 +12,7 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         new();
 
     private readonly BookmarkFile _bookmarks =
-        new(parts.Node.Options.DataDirectory, parts.Node.Logger);
+        new(parts.Node.Options.DataDirectory, parts.Storage.Store, parts.Node.Logger);
 
     private readonly CancellationTokenSource _stop = new();
 
@@ -105,6 +105,11 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         }
     }
 
+    /// <exception cref="GossipException">actor-unknown.</exception>
+    public TopicActorProgress Find(TopicName topic, string name) =>
+        _attached.GetValueOrDefault((topic, name)) ?? throw new GossipException(
+            "actor-unknown", $"This node runs no actor '{name}' on topic '{topic}'.");
+
     /// <summary>Removes a topic actor that has ended.</summary>
     public void Detach(TopicActorProgress progress)
     {
@@ -181,10 +186,6 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
             : now.IsWaiting ? $"Topic actor '{name}' of '{topic}' is waiting for its database."
             : null;
     }
-
-    private TopicActorProgress Find(TopicName topic, string name) =>
-        _attached.GetValueOrDefault((topic, name)) ?? throw new GossipException(
-            "actor-unknown", $"This node runs no actor '{name}' on topic '{topic}'.");
 
     private async Task VerifyAsync(TopicActorProgress actor, CancellationToken stop)
     {

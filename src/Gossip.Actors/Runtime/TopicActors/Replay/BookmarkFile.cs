@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Gossip.Actors.Storage;
 using Microsoft.Extensions.Logging;
 using Microsoft.Win32.SafeHandles;
 
@@ -11,15 +12,22 @@ namespace Gossip.Actors.Runtime;
 /// all that bookmarks need. If the file is lost or old, only their hints are lost. Thread-safe.
 /// </summary>
 /// <param name="directory">The data directory; null keeps the bookmarks in memory.</param>
+/// <param name="store">Bookmarks in memory last as long as this object and its entries.</param>
 /// <param name="logger">Gets a warning if the file cannot be used.</param>
-internal sealed class BookmarkFile(string? directory, ILogger logger) : IDisposable
+internal sealed class BookmarkFile(string? directory, IEntryStore store, ILogger logger)
+    : IDisposable
 {
     public const string FileName = "actors.progress";
 
     private static readonly int SlotBytes = Unsafe.SizeOf<Bookmark.Slot>();
 
+    private static readonly ConditionalWeakTable<IEntryStore, Dictionary<long, Bookmark>> InMemory =
+        [];
+
     private readonly Lock _gate = new();
-    private readonly Dictionary<long, Bookmark> _open = [];
+    private readonly Dictionary<long, Bookmark> _open =
+        directory is null ? InMemory.GetOrCreateValue(store) : [];
+
     private List<Bookmark.Slot>? _slots;
     private SafeFileHandle? _file;
     private bool _hasWarned;
