@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.TestKit.Contracts;
@@ -75,11 +76,23 @@ internal sealed class TestLog
     public TopicCommit Batch(params Entry[] entries) =>
         new() { Topic = Topic, Number = 0, Entries = [.. entries] };
 
+    /// <summary>Makes the next entry from these payloads, at a time in Unix milliseconds.</summary>
+    public Entry Add(ImmutableArray<Payload> payloads, long time)
+    {
+        _entries.Add(Make(_entries.Count + 1, payloads, time, fill: 7));
+        return _entries[^1];
+    }
+
     private Entry Make(long seq, int payloadBytes, byte fill)
     {
         var data = new byte[payloadBytes];
         Array.Fill(data, fill);
-        var payloads = EntryFormat.EncodePayloads([new Payload(data)]);
+        return Make(seq, [new Payload(data)], 1_000 + (seq * 10) + Id.Author.Key[1], fill);
+    }
+
+    private Entry Make(long seq, ImmutableArray<Payload> items, long time, byte fill)
+    {
+        var payloads = EntryFormat.EncodePayloads(items);
         var header = EntryFormat.Encode(new Header
         {
             Network = "test",
@@ -88,8 +101,8 @@ internal sealed class TestLog
             Seq = seq,
             Prev = seq == 1 ? EntryId.None : _entries[(int)seq - 2].Id,
             Clock = [],
-            Time = 1_000 + (seq * 10) + Id.Author.Key[1],
-            PayloadCount = 1,
+            Time = time,
+            PayloadCount = items.Length,
             PayloadBytes = payloads.Length,
             PayloadHash = Hash.OfBytes(payloads),
         });

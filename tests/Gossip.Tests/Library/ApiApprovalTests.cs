@@ -6,13 +6,13 @@ namespace Gossip.Tests.Library;
 /// </summary>
 public sealed class ApiApprovalTests
 {
-    private const string Approved = "tests/Gossip.Tests/Library/Gossip.Actors.api.txt";
-
-    [Fact]
-    public void The_public_surface_is_the_approved_one()
+    [Theory]
+    [InlineData("Gossip.Actors")]
+    [InlineData("Gossip.TestKit")]
+    public void The_public_surface_is_the_approved_one(string package)
     {
-        var surface = PublicSurface.Of(typeof(Gossip.Actors.GossipNode).Assembly);
-        var file = Path.Combine(SourceTree.Root, Approved);
+        var surface = PublicSurface.Of(System.Reflection.Assembly.Load(package));
+        var file = Path.Combine(SourceTree.Root, $"tests/Gossip.Tests/Library/{package}.api.txt");
         if (Environment.GetEnvironmentVariable("GOSSIP_APPROVE") == "1")
         {
             File.WriteAllText(file, surface);

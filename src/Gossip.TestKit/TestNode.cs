@@ -1,0 +1,196 @@
+using Akka.Actor;
+using Gossip.Actors;
+using Gossip.Actors.Keys;
+using Gossip.Actors.Storage;
+using Gossip.TestKit.Cluster;
+
+namespace Gossip.TestKit;
+
+/// <summary>
+/// One node of a <see cref="TestCluster"/>. It keeps its identity, its messages, its subscriptions
+/// and the state of its topic actors when it is stopped and started again.
+/// </summary>
+public sealed class TestNode : IGossipPublisher, IGossipSubscriber
+{
+    private readonly TestNetwork _network;
+    private readonly TestClusterOptions _options;
+    private readonly Deadline _deadline;
+    private readonly P256Signer _signer = P256Signer.Generate();
+    private readonly Dictionary<string, Attachment> _actors = [];
+    private MessageTypes _messages;
+    private volatile GossipNode? _node;
+
+    internal TestNode(
+        int index, TestNetwork network, Deadline deadline, MessageTypes messages,
+        TestClusterOptions options) =>
+        (Index, _network, _messages, _options, _deadline) =
+            (index, network, messages, options, deadline);
+
+    /// <summary>The index of this node in its cluster, from 0.</summary>
+    public int Index { get; }
+
+    /// <summary>Whether the node is running.</summary>
+    public bool IsRunning => _node is not null;
+
+    /// <summary>The running node. Each start creates a new object.</summary>
+    /// <exception cref="InvalidOperationException">The node is stopped.</exception>
+    public GossipNode Node => _node ?? throw new InvalidOperationException(
+        $"Node {Index} is stopped. Call StartAsync first.");
+
+    internal MemoryStore Store { get; } = new();
+
+    /// <inheritdoc/>
+    public Task<PublishReceipt> PublishAsync<T>(
+        string topic,
+        T message,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull =>
+        ((IGossipPublisher)Node).PublishAsync(topic, message, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<IReadOnlyList<PublishReceipt>> PublishManyAsync<T>(
+        string topic,
+        IEnumerable<T> messages,
+        PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull => Node.PublishManyAsync(topic, messages, options, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
+        string topic,
+        SubscribeOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull => Node.SubscribeAsync<T>(topic, options, cancellationToken);
+
+    /// <summary>
+    /// Runs a topic actor now and after every start. On a stopped node, it replaces the actor with
+    /// the same name, as the deployment of a new version does.
+    /// </summary>
+    /// <param name="topic">The topic whose messages the actor receives.</param>
+    /// <param name="name">The name of the actor, which must be unique on a test node.</param>
+    /// <param name="create">Creates an instance of the actor at each of its starts.</param>
+    /// <param name="options">What happens when the actor fails.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="InvalidOperationException">An actor with this name is running.</exception>
+    public async Task AttachAsync(
+        string topic,
+        string name,
+        Func<TopicActor> create,
+        TopicActorOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        var actor = new Attachment(topic, name, create, options ?? new());
+        if (_node is { } node)
+        {
+            if (_actors.ContainsKey(name))
+            {
+                throw new InvalidOperationException(
+                    $"Node {Index} already runs an actor named '{name}'. To replace the actor, "
+                    + "stop the node first.");
+            }
+
+            await actor.StartAsync(node, cancellationToken).ConfigureAwait(false);
+        }
+
+        _actors[name] = actor;
+    }
+
+    /// <summary>Returns a reference to a topic actor, valid until the node stops.</summary>
+    /// <param name="name">The name of the actor.</param>
+    /// <exception cref="ArgumentException">The node has no actor with this name.</exception>
+    public IActorRef GetActor(string name)
+    {
+        _ = Node;
+        return _actors.GetValueOrDefault(name)?.Reference ?? throw new ArgumentException(
+            $"Node {Index} has no actor named '{name}'. Call AttachAsync first.", nameof(name));
+    }
+
+    /// <summary>Sends a request to a topic actor, and returns its reply.</summary>
+    /// <param name="name">The name of the actor.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="TimeoutException">The actor did not reply.</exception>
+    public Task<TReply> AskAsync<TReply>(
+        string name, object request, CancellationToken cancellationToken = default) =>
+        _deadline.WaitAsync(
+            limit => GetActor(name).Ask<TReply>(request, Timeout.InfiniteTimeSpan, limit),
+            () => Task.FromResult(
+                $"There was no reply to {request.GetType().Name}. {Describe(name)}"),
+            cancellationToken);
+
+    /// <summary>Waits until a topic actor on this node has handled a message.</summary>
+    /// <param name="name">The name of the actor.</param>
+    /// <param name="receipt">The receipt of the message, from any node.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="TimeoutException">It says whether the node or the actor lags.</exception>
+    /// <exception cref="GossipException">The actor is unknown, or it is parked.</exception>
+    public Task WaitForActorAsync(
+        string name, PublishReceipt receipt, CancellationToken cancellationToken = default) =>
+        _deadline.WaitAsync(
+            limit => Node.WaitForActorAsync(name, receipt, limit),
+            async () => await Convergence.HasAsync(this, receipt).ConfigureAwait(false)
+                ? $"The message {receipt.Id} has arrived, but is not handled. {Describe(name)}"
+                : $"Node {Index} has not received the message {receipt.Id} of topic "
+                    + $"'{receipt.Topic}'.{_network.DescribePartition(Index)}",
+            cancellationToken);
+
+    /// <summary>Shuts the node down cleanly. It does nothing if the node is stopped.</summary>
+    public async Task StopAsync()
+    {
+        if (Interlocked.Exchange(ref _node, null) is { } node)
+        {
+            await node.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Starts a stopped node and its topic actors.</summary>
+    /// <param name="messages">The message types of a new version; null keeps them.</param>
+    /// <param name="cancellationToken">Cancels the start.</param>
+    /// <exception cref="InvalidOperationException">The node is running.</exception>
+    public async Task StartAsync(
+        MessageTypes? messages = null, CancellationToken cancellationToken = default)
+    {
+        if (IsRunning)
+        {
+            throw new InvalidOperationException($"Node {Index} is running. Call StopAsync first.");
+        }
+
+        var options = _options.ConfigureNode(Index, _network.OptionsOf(Index, _options));
+        var dependencies = new GossipDependencies
+        {
+            Store = Store,
+            Signer = _signer,
+            Transport = _network.TransportOf(Index, _signer.Self, options),
+            Messages = _messages = messages ?? _messages,
+            Akka = RetainedPersistence.Config,
+        };
+        var node = _node = await GossipNode.StartAsync(
+            options, dependencies, _options.LoggerFactory, TimeProvider.System, cancellationToken)
+            .ConfigureAwait(false);
+        foreach (var actor in _actors.Values)
+        {
+            await actor.StartAsync(node, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    internal async Task EndAsync()
+    {
+        await StopAsync().ConfigureAwait(false);
+        _signer.Dispose();
+    }
+
+    private string Describe(string name) =>
+        _node?.Actors().FirstOrDefault(actor => actor.Name == name) is { } status
+            ? Convergence.Describe(this, status)
+            : $"The actor '{name}' on node {Index} has stopped.";
+
+    private sealed class Attachment(
+        string topic, string name, Func<TopicActor> create, TopicActorOptions options)
+    {
+        public IActorRef? Reference { get; private set; }
+
+        public async Task StartAsync(GossipNode node, CancellationToken stop) => Reference =
+            await node.AttachAsync(topic, name, create, options, stop).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Akka.Actor;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+using Gossip.TestKit.Contracts;
+
+namespace Gossip.TestKit.Tester;
+
+/// <summary>
+/// Takes the place of a node's topics. Every topic exists, and has one unsigned log in a memory
+/// store, whose calls have all completed when they return.
+/// </summary>
+internal sealed class LocalTopics(
+    ActorSystem system, DeliveryWatermarks watermarks, TimeProvider time) : ITopicActorHost
+{
+    private const byte AuthorNumber = 1;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TopicName, TestLog> _logs = [];
+    private readonly ConcurrentDictionary<(TopicName, PublishKey?), bool> _keys = [];
+    private readonly ConcurrentQueue<(TopicName Topic, DeliveredEntry Entry)> _published = [];
+
+    public static Did Author => new TestLog(default, AuthorNumber).Id.Author;
+
+    public MemoryStore Store { get; } = new();
+
+    public TopicId IdOf(TopicName topic) => LogOf(topic).Topic;
+
+    public Task JoinAsync(TopicName topic, CancellationToken stop) => Task.CompletedTask;
+
+    public TopicAudience AudienceOf(TopicName topic) => default;
+
+    public Task<IActorRef> SpawnAsync(
+        TopicId topic, Props props, string name, CancellationToken stop) =>
+        Task.FromResult(system.ActorOf(props));
+
+    /// <summary>Publishes for the actor. A repeated key publishes nothing.</summary>
+    public async Task PublishAsync(
+        TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options,
+        CancellationToken stop)
+    {
+        if (options.Key is null || _keys.TryAdd((topic, options.Key), true))
+        {
+            _published.Enqueue((topic, await AppendAsync(topic, payloads).ConfigureAwait(false)));
+        }
+    }
+
+    public async Task<DeliveredEntry> AppendAsync(TopicName topic, ImmutableArray<Payload> payloads)
+    {
+        Entry entry;
+        Task commit;
+        lock (_gate)
+        {
+            var log = LogOf(topic);
+            entry = log.Add(payloads, time.GetUtcNow().ToUnixTimeMilliseconds());
+            var seq = entry.Header.Seq;
+            commit = Store.CommitAsync(log.Append(seq, seq, position: seq), 1, default);
+            watermarks.Advance(log.Topic, seq);
+        }
+
+        await commit.ConfigureAwait(false);
+        return new(entry.Header.Seq, entry);
+    }
+
+    /// <exception cref="GossipException">message-unreadable.</exception>
+    public List<Message<T>> ReadPublished<T>(string? topic, MessageTypes types)
+        where T : notnull
+    {
+        var reader = new MessageReader<T>(types);
+        var selected = _published.Where(entry => topic is null || entry.Topic.Value == topic);
+        List<Message<T>> messages = [];
+        foreach (var (name, entry) in selected)
+        {
+            for (var index = 0; index < entry.Entry.PayloadCount; index++)
+            {
+                if (reader.Read(name, entry, index, out var error) is { } message)
+                {
+                    messages.Add(message);
+                }
+                else if (error is { Code: "message-unreadable" })
+                {
+                    throw error;
+                }
+            }
+        }
+
+        return messages;
+    }
+
+    private TestLog LogOf(TopicName topic)
+    {
+        lock (_gate)
+        {
+            if (!_logs.TryGetValue(topic, out var log))
+            {
+                _logs[topic] = log = new(topic, AuthorNumber);
+                Store.JoinAsync(new(log.Topic, topic), null, default).GetAwaiter().GetResult();
+            }
+
+            return log;
+        }
+    }
+}

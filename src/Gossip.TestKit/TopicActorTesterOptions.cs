@@ -1,0 +1,32 @@
+using Akka.Actor;
+using Gossip.Actors;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gossip.TestKit;
+
+/// <summary>Settings of a <see cref="TopicActorTester"/>.</summary>
+public sealed record TopicActorTesterOptions
+{
+    /// <summary>The actor's own topic. The default is <c>test</c>.</summary>
+    public string Topic { get; init; } = "test";
+
+    /// <summary>
+    /// The actor's options. Its failure policy applies after the first failure instead of the
+    /// third, and <see cref="FailurePolicy.Retry"/> waits for
+    /// <see cref="TopicActorTester.ResumeAsync"/>.
+    /// </summary>
+    public TopicActorOptions ActorOptions { get; init; } = new();
+
+    /// <summary>
+    /// The actor system to run the actor in, such as <c>Sys</c> of Akka.TestKit. By default the
+    /// tester creates one and terminates it.
+    /// </summary>
+    public ActorSystem? System { get; init; }
+
+    /// <summary>The clock that gives messages their time.</summary>
+    public TimeProvider TimeProvider { get; init; } = TimeProvider.System;
+
+    /// <summary>Receives what a node would log. By default it is discarded.</summary>
+    public ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
+}
