@@ -41,7 +41,8 @@ internal sealed class EntityNode(
 
     /// <summary>Entries that retention has removed.</summary>
     public async Task<long> TrimmedAsync() =>
-        (await node.HistoryAsync((await node.TopicsAsync(default))[0].Name, default)).Forgotten;
+        (await node.EntityTopicOf((await node.TopicsAsync(default))[0].Name)
+            .HistoryAsync(default)).Forgotten;
 
     public ValueTask DisposeAsync() => node.DisposeAsync();
 

@@ -33,7 +33,8 @@ public static class ReplicatedEntities
         entity.Check();
         Check(node.Options.Retention, topic);
         await node.JoinByNameAsync(topic, stop).ConfigureAwait(false);
-        if (topic.IsPublic && await node.HasForgottenAsync(topic, stop).ConfigureAwait(false))
+        var log = node.EntityTopicOf(topic);
+        if (topic.IsPublic && await log.HasForgottenAsync(stop).ConfigureAwait(false))
         {
             throw new GossipException(
                 "entity-topic",
@@ -41,14 +42,14 @@ public static class ReplicatedEntities
                 + "another topic, or a node that still has them.");
         }
 
-        var history = await node.HistoryAsync(topic, stop).ConfigureAwait(false);
+        var history = await log.HistoryAsync(stop).ConfigureAwait(false);
         var host = new EntityHost(node, topic, entity.TypeName, history.Id);
         var actor = await node
             .AttachAsync(topic, host.Type, entity.ActorIn(host), stop)
             .ConfigureAwait(false);
         if (!topic.IsPublic && !entity.IsAttachedByReaders)
         {
-            await node.HoldAsync(topic, host.Type, position: 0).ConfigureAwait(false);
+            await log.HoldAsync(host.Type, position: 0).ConfigureAwait(false);
         }
 
         var entities = new ReplicatedEntities<T>(host, actor);

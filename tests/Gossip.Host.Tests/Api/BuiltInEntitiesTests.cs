@@ -29,7 +29,8 @@ public sealed class BuiltInEntitiesTests
             await node.PublishAsync(topic, new byte[1], default);
         }
 
-        await Cluster.UntilAsync(() => node.HasForgottenAsync(topic, default), () => "not trimmed");
+        await Cluster.UntilAsync(
+            () => node.EntityTopicOf(topic).HasForgottenAsync(default), () => "not trimmed");
         var set = await (await entities.GetAsync<KeySet>(topic, default))
             .AskAsync<ObservedRemoveSet<string>>("tags", new KeySet.Change(["new"], []), default);
         Assert.Equal(["new"], set.Elements);

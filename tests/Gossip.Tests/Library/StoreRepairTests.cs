@@ -69,7 +69,7 @@ public sealed class StoreRepairTests
         }
 
         Assert.Equal(0, GossipStoreFile.Repair(data, force: false, null, default).Missing);
-        Assert.Single((await nodes.StartAsync("node", null)).PolicyOf(topic)!.Members);
+        Assert.Single((await nodes.StartAsync("node", null)).EntityTopicOf(topic).Policy!.Members);
     }
 
     private static void Damage(string file, string how)

@@ -30,7 +30,7 @@ public sealed class EntityLifeTests
         await FillAsync(owner, topic);
         await FillAsync(owner, plain);
         await TrimmedAsync(owner, plain);
-        Assert.False(await owner.HasForgottenAsync(topic.Name, default));
+        Assert.False(await owner.EntityTopicOf(topic.Name).HasForgottenAsync(default));
         await Cluster.UntilAsync(
             () => Task.FromResult(warnings.With("entities/Notebook").Length == 1),
             () => "the hold is not reported once");
@@ -56,7 +56,8 @@ public sealed class EntityLifeTests
         var late = await nodes.StartAsync("late", o => o with { Topics = [topic] }, owner);
         await owner.Policies.InviteAsync(topic.Name, late.Did, new(), default);
         await Cluster.UntilAsync(
-            () => Task.FromResult(late.PolicyOf(topic.Name)?.MayWrite is true), () => "no member");
+            () => Task.FromResult(late.EntityTopicOf(topic.Name).Policy?.MayWrite is true),
+            () => "no member");
         written = await WriteAsync(await AttachAsync(late, topic), "c", written.Position);
         Assert.Equal("abc", ((Notes)written.Value).Order);
     }
@@ -149,7 +150,8 @@ public sealed class EntityLifeTests
         await FillAsync(owner, topic);
         await Cluster.UntilAsync(
             () => Task.FromResult(
-                member.PolicyOf(topic.Name)!.IsOverQuota && owner.IsCutOff(topic.Name)),
+                member.EntityTopicOf(topic.Name).Policy!.IsOverQuota
+                && owner.EntityTopicOf(topic.Name).IsCutOff),
             () => "it is still replicated");
         var refusal = await Assert.ThrowsAsync<GossipException>(() => WriteAsync(members, "b"));
         Assert.Matches("entity-incomplete .*Raise the quota", $"{refusal.Code} {refusal.Message}");
@@ -158,7 +160,7 @@ public sealed class EntityLifeTests
         await nodes.StopAsync(member);
         await owner.Policies.InviteAsync(
             topic.Name, member.Did, new() { Checkpoints = true }, default);
-        Assert.False(owner.PolicyOf(topic.Name)!.IsCheckpointer);
+        Assert.False(owner.EntityTopicOf(topic.Name).Policy!.IsCheckpointer);
         refusal = await Assert.ThrowsAsync<GossipException>(() => owner.Policies.InviteAsync(
             topic.Name, owner.Did, new() { Checkpoints = true }, default));
         Assert.Matches("Revoke it first", refusal.Message);
@@ -204,7 +206,8 @@ public sealed class EntityLifeTests
         await owner.Policies.InviteAsync(
             topic.Name, member.Did, new() { Checkpoints = true }, default);
         await Cluster.UntilAsync(
-            () => Task.FromResult(member.PolicyOf(topic.Name)!.MayWrite), () => "no member");
+            () => Task.FromResult(member.EntityTopicOf(topic.Name).Policy!.MayWrite),
+            () => "no member");
         await WriteAsync(await AttachAsync(member, topic), "a");
         await FillAsync(member, topic);
 
@@ -212,11 +215,11 @@ public sealed class EntityLifeTests
             async () => await member.CheckpointsAsync(topic.Name, default)
                 is [{ Missing: [var missing] }] && missing.Equals(heir.Did),
             () => "the owner has not acknowledged");
-        Assert.False(await member.HasForgottenAsync(topic.Name, default));
+        Assert.False(await member.EntityTopicOf(topic.Name).HasForgottenAsync(default));
 
         network.Heal("owner", "heir");
         await TrimmedAsync(member, topic);
-        Assert.False(await owner.HasForgottenAsync(topic.Name, default));
+        Assert.False(await owner.EntityTopicOf(topic.Name).HasForgottenAsync(default));
         var hold = Assert.Single(await owner.SubscriptionsAsync(topic.Name, default));
         Assert.Equal("entities/Notebook", hold.Name);
 
@@ -237,7 +240,8 @@ public sealed class EntityLifeTests
         await owner.Policies.InviteAsync(topic.Name, member.Did, new(), default);
         await Cluster.UntilAsync(
             () => Task.FromResult(
-                new[] { heir, member }.All(node => node.PolicyOf(topic.Name)!.Members.Length == 2)),
+                new[] { heir, member }.All(
+                    node => node.EntityTopicOf(topic.Name).Policy!.Members.Length == 2)),
             () => "the policy has not arrived");
 
         Array.ForEach(["heir", "member"], name => network.Cut("owner", name));
@@ -300,7 +304,8 @@ public sealed class EntityLifeTests
     }
 
     private static Task TrimmedAsync(GossipNode node, TopicRef topic) => Cluster.UntilAsync(
-        () => node.HasForgottenAsync(topic.Name, default), () => $"{topic.Name} is not trimmed");
+        () => node.EntityTopicOf(topic.Name).HasForgottenAsync(default),
+        () => $"{topic.Name} is not trimmed");
 
     private sealed class Mailing : Notebook
     {

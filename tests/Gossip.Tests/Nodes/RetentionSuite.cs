@@ -41,8 +41,8 @@ public abstract class RetentionSuite
             () => "the author keeps more than its quota");
 
         // Replicated entities would lose their past there.
-        Assert.True(await author.HasForgottenAsync(Cluster.Topic, Go));
-        Assert.False(await archive.HasForgottenAsync(Cluster.Topic, Go));
+        Assert.True(await author.EntityTopicOf(Cluster.Topic).HasForgottenAsync(Go));
+        Assert.False(await archive.EntityTopicOf(Cluster.Topic).HasForgottenAsync(Go));
 
         // A topic actor has saved its state before, and can begin anew.
         var ended = scribe.WatchAsync(Go);

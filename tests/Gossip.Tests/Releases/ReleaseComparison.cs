@@ -70,7 +70,7 @@ internal static class ReleaseComparison
 
     /// <summary>Checks that the migration made a tombstone of each erased entry.</summary>
     private static Task ExpectTombstonesAsync(ReleaseNode release, string[] report) =>
-        release.Node.ReadStoreAsync(ReleaseNode.News, async (store, topic) =>
+        release.Node.EntityTopicOf(ReleaseNode.News).ReadStoreAsync(async (store, topic) =>
         {
             var tombstones = new List<Entry>();
             foreach (var log in await store.ErasedLogsAsync(topic, default))

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using Akka.Event;
 using Gossip.Actors.Entities.Checkpoints;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Entities.Runtime;
 
@@ -26,8 +27,8 @@ internal sealed class CheckpointKeeper(GossipNode node)
 
             // A node that was rolled back would fork its policy log if it signed before it has
             // compared the topic with a peer.
-            foreach (var topic in node.OwnedTopics.Where(
-                topic => !stop.IsCancellationRequested && node.PositionIfCompared(topic) != null))
+            foreach (var topic in node.OwnedTopics.Where(topic => !stop.IsCancellationRequested
+                && node.EntityTopicOf(topic).PositionIfCompared != null))
             {
                 await TryKeepAsync(topic, stop).ConfigureAwait(false);
             }
@@ -61,7 +62,7 @@ internal sealed class CheckpointKeeper(GossipNode node)
         UseAsync<CheckpointStatus>(topic, async (catalog, view) =>
         {
             ThrowUnlessTrusted(topic, view);
-            GossipNode.CheckEntityType(type);
+            TopicActorNames.Check(type);
             await GrantAsync(topic, view, stop).ConfigureAwait(false);
             var now = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
             Checkpoint? manifest = null;
@@ -69,7 +70,7 @@ internal sealed class CheckpointKeeper(GossipNode node)
                 catalog.SkipMissingAsync(view, type, now, stop).ConfigureAwait(false))
             {
                 manifest ??= CheckpointPayload.Of(page[0])!.ReadManifest();
-                await node.RepublishAsync(topic, page, stop).ConfigureAwait(false);
+                await node.EntityTopicOf(topic).RepublishAsync(page, stop).ConfigureAwait(false);
             }
 
             return new(type, manifest!.Id, node.Did, manifest.Parts, CheckpointState.Current);
@@ -80,7 +81,7 @@ internal sealed class CheckpointKeeper(GossipNode node)
     {
         foreach (var topic in node.OwnedTopics)
         {
-            foreach (var hold in node.HoldsWithoutClass(topic)
+            foreach (var hold in node.EntityTopicOf(topic).HoldsWithoutClass
                 .Where(hold => _reportedHolds.Add((topic, hold))))
             {
                 node.System.Log.Warning(
@@ -141,7 +142,7 @@ internal sealed class CheckpointKeeper(GossipNode node)
             await catalog.DutiesAsync(view, node.Did, stop).ConfigureAwait(false);
         if (acknowledge is not null)
         {
-            await node.GovernAsync(topic, acknowledge, stop).ConfigureAwait(false);
+            await node.EntityTopicOf(topic).GovernAsync(acknowledge, stop).ConfigureAwait(false);
         }
 
         await CopyAsync(topic, catalog, copies, stop).ConfigureAwait(false);
@@ -156,7 +157,7 @@ internal sealed class CheckpointKeeper(GossipNode node)
         {
             await foreach (var page in catalog.ReadAsync(checkpoint, stop).ConfigureAwait(false))
             {
-                await node.RepublishAsync(topic, page, stop).ConfigureAwait(false);
+                await node.EntityTopicOf(topic).RepublishAsync(page, stop).ConfigureAwait(false);
             }
         }
     }
@@ -165,12 +166,12 @@ internal sealed class CheckpointKeeper(GossipNode node)
         TopicName topic, Func<CheckpointCatalog, CheckpointView, Task<T>> use,
         CancellationToken stop)
     {
-        _ = node.CheckpointViewOf(topic); // Refuses an unknown topic.
-        var kept = _topics.GetOrAdd(topic, _ => new(new(node.Store), new(1, 1)));
+        var log = node.EntityTopicOf(topic); // Refuses an unknown topic.
+        var kept = _topics.GetOrAdd(topic, _ => new(new(log.Store), new(1, 1)));
         await kept.Turn.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            return await node.AskStoreAsync(() => use(kept.Catalog, node.CheckpointViewOf(topic)))
+            return await log.AskStoreAsync(() => use(kept.Catalog, log.CheckpointView))
                 .ConfigureAwait(false);
         }
         finally

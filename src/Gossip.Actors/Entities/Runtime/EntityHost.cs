@@ -10,6 +10,9 @@ namespace Gossip.Actors.Entities.Runtime;
 /// <param name="Origin">Differs for each store that the topic is in.</param>
 internal sealed record EntityHost(GossipNode Node, TopicName Topic, string Type, string Origin)
 {
+    /// <summary>The topic as the log of the events.</summary>
+    public EntityTopic Log { get; } = Node.EntityTopicOf(Topic);
+
     /// <summary>State of each entity that is in memory, for readers on any thread.</summary>
     public ConcurrentDictionary<string, object> States { get; } = new(StringComparer.Ordinal);
 

@@ -28,15 +28,14 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     /// <summary>Applies the topic's policy and closed logs, if they have changed.</summary>
     private void FollowStanding()
     {
-        var (node, topic) = (_host.Node, _host.Topic);
-        if (topic.IsPublic
-            || _index.Checkpoints.Standing.IsOf(node.PolicyOf(topic), node.DeliveryOf(topic)))
+        var log = _host.Log;
+        if (_host.Topic.IsPublic || _index.Checkpoints.Standing.IsOf(log.Policy, log.Delivery))
         {
             return;
         }
 
         var settled = _replica.Settled;
-        _replica.Follow(node.CheckpointViewOf(topic).Standing);
+        _replica.Follow(log.CheckpointView.Standing);
         if (!ReferenceEquals(settled, _replica.Settled))
         {
             _live.Values.ToList().ForEach(Forget);
@@ -46,8 +45,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     /// <summary>Gives a new index the checkpoints that are no longer delivered.</summary>
     private async Task KeepWithdrawnAsync(CancellationToken stop)
     {
-        var view = _host.Node.CheckpointViewOf(_host.Topic);
-        await foreach (var (payload, entry) in new CheckpointCatalog(_host.Node.Store)
+        var view = _host.Log.CheckpointView;
+        await foreach (var (payload, entry) in new CheckpointCatalog(_host.Log.Store)
             .ReadWithdrawnAsync(view, _host.Type, stop).ConfigureAwait(true))
         {
             _index.Checkpoints.Add(payload, entry, isWithdrawn: true);
@@ -56,7 +55,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
 
     private void ThrowIfIncomplete()
     {
-        if (_host.Node.PolicyOf(_host.Topic) is { IsOverQuota: true, Problem: var problem })
+        if (_host.Log.Policy is { IsOverQuota: true, Problem: var problem })
         {
             throw new GossipException("entity-incomplete", $"'{_host.Topic}': {problem}");
         }
@@ -84,7 +83,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         var now = _host.Node.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var (released, due) = CheckpointCycle.Sweep(
             _index, now, _host.Node.Options.Retention.EntitySettle, _effects?.Position,
-            _host.Node.IsCutOff(_host.Topic));
+            _host.Log.IsCutOff);
         if (NeedsHold())
         {
             Hold();
@@ -92,7 +91,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
 
         Release(released);
         WarnOfDispute();
-        if (_host.Node.PolicyOf(_host.Topic) is { IsOverQuota: true, Problem: var problem })
+        if (_host.Log.Policy is { IsOverQuota: true, Problem: var problem })
         {
             Alarm($"'{_host.Topic}': {problem}");
             _live.Values.ToList().ForEach(Forget);
@@ -173,10 +172,10 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         if (!_host.Topic.IsPublic && (_heldAt != _index.Position || _holding.IsFaulted))
         {
             _heldAt = _index.Position;
-            _holding = _host.Node.HoldAsync(_host.Topic, _host.Type, _index.Position);
+            _holding = _host.Log.HoldAsync(_host.Type, _index.Position);
         }
     }
 
     private void Release(Frontier released) =>
-        _host.Node.Release(_host.Topic, _host.Type, log => released.HeadOf(EventId.LogOf(log)));
+        _host.Log.Release(_host.Type, log => released.HeadOf(EventId.LogOf(log)));
 }

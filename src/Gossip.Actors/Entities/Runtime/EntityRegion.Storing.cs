@@ -123,8 +123,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             : null;
         if (value is not null && (command.Acks.PeerCount == 0
             || (stored is not null && same.Any(known => known.Author.Equals(_host.Node.Did))
-                && await _host.Node.TryWaitForPeersAsync(
-                    _host.Topic, stored.Position, stored.Id.Payload, command.Acks, default)
+                && await _host.Log.TryWaitForPeersAsync(
+                    stored.Position, stored.Id.Payload, command.Acks, default)
                     .ConfigureAwait(false))))
         {
             return command.WithPosition ? new EntityReply(value, stored?.Id) : value;

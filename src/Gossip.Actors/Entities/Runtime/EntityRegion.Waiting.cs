@@ -46,7 +46,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
     /// <summary>Reads the next entry, since the position that was compared may be empty.</summary>
     private void CheckCatchUp()
     {
-        var goal = _comparedPosition ??= _host.Node.PositionIfCompared(_host.Topic);
+        var goal = _comparedPosition ??= _host.Log.PositionIfCompared;
         _host.Node.ReadAsync(_host.Topic, _index.Position, 1, _stopped.Token).PipeTo(
             Self,
             success: next => new EntityMessage.CatchUpChecked(

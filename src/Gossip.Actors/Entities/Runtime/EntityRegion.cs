@@ -47,8 +47,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         };
         _effects = entity.HasSideEffects ? new(entity, host, StableSelf) : null;
         var self = Self;
-        _erasures = host.Node.WatchErasures(
-            host.Topic, () => self.Tell(new EntityMessage.ErasuresDue(IsStart: false)));
+        _erasures = host.Log.WatchErasures(
+            () => self.Tell(new EntityMessage.ErasuresDue(IsStart: false)));
         Release(Frontier.Empty); // From now on the hold is not reported as one without a class.
         State(Save, Restore);
         ReceiveAsync<EntityMessage.ErasuresDue>(EraseAsync);
@@ -138,7 +138,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         }
 
         foreach (var erasure in Erasure.In(entry.Entry).Where(erasure =>
-            !(erasure.Dot.Seq >= _host.Node.DeliveryOf(_host.Topic)?.EndOf(erasure.Dot.Log))))
+            !(erasure.Dot.Seq >= _host.Log.Delivery?.EndOf(erasure.Dot.Log))))
         {
             // Anybody can write that an entry is erased: it is, if the topic has erased it.
             if (await _host.Node.FindAsync(erasure.Entry, stop).ConfigureAwait(true)
@@ -148,14 +148,14 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             }
         }
 
-        await _host.Node.PolicyReachesAsync(_host.Topic, entry.Position, stop).ConfigureAwait(true);
+        await _host.Log.PolicyReachesAsync(entry.Position, stop).ConfigureAwait(true);
         if (_index.Position == 0 && !_host.Topic.IsPublic)
         {
             await KeepWithdrawnAsync(stop).ConfigureAwait(true);
         }
 
-        if (_index.Checkpoints.FollowsGap(entry.Entry) && await _host.Node
-            .LacksNoEventsAsync(_host.Topic, _host.Type, stop).ConfigureAwait(true))
+        if (_index.Checkpoints.FollowsGap(entry.Entry) && await _host.Log
+            .LacksNoEventsAsync(_host.Type, stop).ConfigureAwait(true))
         {
             _index.Checkpoints.NoteEmptyBefore(entry.Entry);
         }
@@ -181,9 +181,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
         try
         {
             BeginIndex();
-            await _host.Node
-                .ReadStoreAsync(_host.Topic, (store, topic) => EntityErasures.ApplyAsync(
-                    store, topic, _host.Node.DeliveryOf(_host.Topic), due.IsStart ? null : changed,
+            await _host.Log
+                .ReadStoreAsync((store, topic) => EntityErasures.ApplyAsync(
+                    store, topic, _host.Log.Delivery, due.IsStart ? null : changed,
                     erasure => Update(_replica.Erase(erasure.Dot, erasure.Entry)), _stopped.Token))
                 .ConfigureAwait(true);
         }

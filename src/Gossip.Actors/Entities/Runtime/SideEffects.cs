@@ -58,7 +58,7 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
         await foreach (var (position, entry) in
             node.SubscribeAsync(topic, saved, stop).ConfigureAwait(false))
         {
-            var due = (node.HasWritten(topic, entry.Header.Log) ? entry.Payloads : []).Index()
+            var due = (host.Log.HasWritten(entry.Header.Log) ? entry.Payloads : []).Index()
                 .Where(p => EntityPayload.HeaderOf(p.Item, EntityPayload.Origin) == host.Origin)
                 .ToArray();
             foreach (var (index, payload) in due)
@@ -68,7 +68,7 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
 
             if (due.Length > 0 || position - saved >= UnsavedMax)
             {
-                await node.SavePositionAsync(topic, _name, saved = position).ConfigureAwait(false);
+                await host.Log.SavePositionAsync(_name, saved = position).ConfigureAwait(false);
             }
 
             Volatile.Write(ref _position, position);

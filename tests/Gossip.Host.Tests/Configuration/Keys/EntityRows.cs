@@ -106,7 +106,8 @@ internal static class EntityRows
         var marks = await node.AttachEntitiesAsync(topic, new Marks(step: 0), default);
         await marks.AskAsync<int>("a", new Mark(), default);
         await FillAsync(node, topic);
-        await Cluster.UntilAsync(() => node.HasForgottenAsync(topic, default), () => "not trimmed");
+        await Cluster.UntilAsync(
+            () => node.EntityTopicOf(topic).HasForgottenAsync(default), () => "not trimmed");
         return (await marks.InspectAsync("a", default)).Changes == 0 ? "forgotten" : "kept";
     }
 
