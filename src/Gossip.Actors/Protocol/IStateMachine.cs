@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
@@ -9,12 +10,14 @@ namespace Gossip.Actors.Protocol;
 public readonly record struct ClockReading(TimeSpan Elapsed, long UnixMilliseconds);
 
 /// <summary>A pure state machine. No clock, I/O, task or lock: same inputs, same effects.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStateMachine
 {
     void Handle(Signal signal, ClockReading now, Outbox outbox);
 }
 
 /// <summary>The effects of one step, in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Outbox
 {
     private readonly List<Effect> _effects = [];

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Wire;
@@ -6,6 +7,7 @@ namespace Gossip.Actors.Wire;
 /// Tokens that name topics on one link, made from both hellos' nonces. Only topics that this node
 /// carries have one, so their number is bounded.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TopicTokens(Nonce own, Nonce peer)
 {
     private readonly Dictionary<TopicId, TopicToken> _tokens = [];

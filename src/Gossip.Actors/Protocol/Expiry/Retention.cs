@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -8,6 +9,7 @@ namespace Gossip.Actors.Protocol;
 /// node's own quota. What arrives is never refused for it; but a topic of which entities need
 /// more than the quota is not replicated any more.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Retention(GossipOptions options) : IStateMachine
 {
     /// <summary>

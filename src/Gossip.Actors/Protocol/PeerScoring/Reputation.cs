@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -7,6 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// suspicion quarantines, only proof bans, scores decay, and the operator has the last word.
 /// Entries are accepted or refused by what they are, never by reputation.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Reputation : IStateMachine
 {
     private readonly PeerScores _peerScores;

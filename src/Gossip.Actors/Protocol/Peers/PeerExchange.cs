@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -8,6 +9,7 @@ namespace Gossip.Actors.Protocol;
 /// decides whom of them to dial. Source: iterative peer discovery, as in Malachite; the cursor and
 /// the slow refresh, which it lacks, find more than 100 peers, and those that come later.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerExchange(
     LocalNode self,
     ISigner signer,

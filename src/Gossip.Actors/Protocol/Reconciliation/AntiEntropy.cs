@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -7,6 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// peers, chosen by <see cref="PartnerSelection"/>; a new peer at once. With each peer at most one
 /// round of ours runs, and one of its own.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMachine
 {
     /// <summary>
