@@ -1,0 +1,204 @@
+using System.Reflection;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.TestKit;
+using Gossip.Actors;
+using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
+using Gossip.Actors.Transport;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Protocol;
+
+namespace Gossip.Tests.Runtime;
+
+/// <summary>
+/// Runs single actors of a node below the real <see cref="NodeSupervisor"/>. Probes stand in for
+/// the other actors, and time passes only when a test fires a timer.
+/// </summary>
+public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
+{
+    private protected static readonly TopicRef News = TopicRef.Public(new("news"));
+    private protected static readonly Did Peer = Some.Author(2);
+    private protected static readonly Link SomeLink = new(1);
+    private protected static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private readonly P256Signer _signer = P256Signer.Generate();
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TestProbe _timers;
+    private readonly ProbedTime _time;
+
+    private protected ActorTestKit(GossipOptions? options = null, string akka = "")
+        : base(ConfigurationFactory
+            .ParseString($"akka.test.single-expect-default = 60s\n{akka}")
+            .WithFallback(NodeSystem.RemotingOf(new())))
+    {
+        options ??= new();
+        _timers = CreateTestProbe();
+        _time = new(_timers);
+        var clock = new NodeClock(_time);
+        Node = new(new(_signer.Self, 1, "test", ""), options, clock, Warnings, _stopping.Token);
+        Outputs = new(options, new(_signer.Self, 0), _time);
+        Storage = new(Store);
+        var connections = new ConnectionTable(Node, Outputs.Facts);
+        var effects = new EffectRunner(Node, Store, Outputs, Topics, connections);
+        Machines = new(effects.Router);
+        Calls = new(effects.Router, Outputs.Calls, Storage);
+        Publisher = new(
+            effects.Router, Outputs, new(Node, Storage, Outputs, Topics, Calls), callsMax: 16);
+        var outside = new Outside(TestActor);
+        Parts = new()
+        {
+            Node = Node,
+            Effects = effects,
+            Outputs = Outputs,
+            Topics = Topics,
+            Store = Store,
+            Signer = _signer,
+            Connections = connections,
+            Dialer = new(
+                outside, null, new LocalGreeting(_signer.Self, "", 1),
+                new([], null, isOpen: false), options, clock),
+            KnownPeers = new(options.DataDirectory),
+            Queries = outside,
+            Trust = new(Node, Storage, Outputs, Topics, Publisher, null!, null),
+            Damaged = new(Warnings),
+            Discovered = () => [],
+            BeforeTrim = _ => Task.CompletedTask,
+        };
+    }
+
+    private protected NodeContext Node { get; }
+
+    private protected LoggedWarnings Warnings { get; } = new();
+
+    private protected IEntryStore Store { get; } =
+        DispatchProxy.Create<IEntryStore, ScriptedStore>();
+
+    private protected StoreAccess Storage { get; }
+
+    private protected NodeOutputs Outputs { get; }
+
+    private protected CarriedTopics Topics { get; } = new();
+
+    private protected SupervisedMachines Machines { get; }
+
+    private protected MachineCalls Calls { get; }
+
+    private protected Publisher Publisher { get; }
+
+    /// <summary>A test may replace a part before it starts the first actor.</summary>
+    private protected ActorParts Parts { get; set; }
+
+    private protected SignalRouter Router => Parts.Effects.Router;
+
+    private protected NodeActors NodeActors => field ??= new(Sys, Parts, Machines);
+
+    /// <summary>Starts the real actor of a state machine.</summary>
+    private protected Task StartAsync(MachineId id)
+    {
+        var machine = Machines.Add(id);
+        NodeActors.Supervisor.Tell(machine);
+        return machine.Started.Task.WaitAsync(Patience);
+    }
+
+    /// <summary>Lists the topic <see cref="News"/>, without starting its actor.</summary>
+    private protected async Task JoinAsync()
+    {
+        await Store.JoinAsync(News, null, default);
+        await Topics.AddAsync(News, () => Task.CompletedTask);
+        Topics.Note(new(News.Id, News.Name));
+    }
+
+    /// <summary>Returns a probe that gets the signals for a state machine.</summary>
+    private protected TestProbe ProbeAs(MachineId id)
+    {
+        var probe = CreateTestProbe();
+        Router.Add(id, probe, new(1, Sys.EventStream));
+        return probe;
+    }
+
+    /// <summary>Adds a session with <see cref="Peer"/>, without starting its actor.</summary>
+    private protected NewSession Connect(IActorRef remote)
+    {
+        var connection = new Association(
+            Parts.Dialer, 1, new SilentConnection(), RemoteAddress.Of(Peer, "", 2), isMember: false)
+        {
+            Allowance = Parts.Dialer.Counts.Enter(Peer, false, out _)!,
+            IsAccepted = false,
+        };
+        return Parts.Connections.AddDialed(connection, "peer:1", remote);
+    }
+
+    /// <summary>Waits for the first message of a type, and drops those before it.</summary>
+    private protected static T Next<T>(TestProbe probe, Func<T, bool>? matches = null) =>
+        (T)probe.FishForMessage(m => m is T found && (matches?.Invoke(found) ?? true));
+
+    /// <summary>Waits until an actor sets a timer.</summary>
+    private protected ProbedTime.Timer ExpectTimer(TimeSpan? delay = null) =>
+        Next<ProbedTime.Timer>(_timers, timer => delay is null || timer.Delay == delay);
+
+    /// <summary>Makes a state machine fail, and waits until its next generation runs.</summary>
+    private protected Task RestartAsync(MachineId id) => ExpectRestartAsync(() =>
+        Router.TellOne(id, new Signal.ForeignFrame(SomeLink))); // Only a session expects this.
+
+    /// <summary>Waits until an action has caused a restart, and the new generation runs.</summary>
+    private protected async Task ExpectRestartAsync(Action fail)
+    {
+        var witness = ProbeAs(new MachineId.Session(new(long.MaxValue)));
+        fail();
+        Next<Signal.ResendState>(witness);
+        await AwaitAssertAsync(() => Assert.Empty(Machines.Faults));
+    }
+
+    /// <summary>Replaces the next call of one of the store's methods.</summary>
+    private protected void OnNextCall(string method, Func<Func<object?>, object?> replacement) =>
+        ((ScriptedStore)Store).Script[method] = replacement;
+
+    protected override void AfterAll()
+    {
+        _stopping.Cancel();
+        base.AfterAll();
+    }
+
+    /// <summary>The test actor gets this when the node dials.</summary>
+    private protected sealed record Dialed(string Address);
+
+    private sealed class SilentConnection : IConnection
+    {
+        public Did Peer => ActorTestKit.Peer;
+
+        public string RemoteAddress => "peer:1";
+
+        public ValueTask<ReadOnlyMemory<byte>?> ReceiveAsync(CancellationToken stop) => default;
+
+        public ValueTask SendAsync(IReadOnlyList<OutboundFrame> frames, CancellationToken stop) =>
+            default;
+
+        public ValueTask DisposeAsync() => default;
+    }
+
+    /// <summary>Tells the test actor what the actors ask of the network and the tracer.</summary>
+    private sealed class Outside(IActorRef test) : ITransport, IEntryQueries
+    {
+        public Task<IListener> ListenAsync(string address, CancellationToken stop) =>
+            throw new NotSupportedException();
+
+        public Task<IConnection> DialAsync(string address, CancellationToken stop)
+        {
+            test.Tell(new Dialed(address));
+            throw new TransportException("nobody is there");
+        }
+
+        public Task AnswerAsync(Link link, GossipMessage.EntryQuery query)
+        {
+            test.Tell(query);
+            return Task.CompletedTask;
+        }
+
+        public void Take(Link link, long request, EntryTrace trace) => test.Tell(trace);
+    }
+}

@@ -1,0 +1,54 @@
+using Akka.Actor;
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Tests.Runtime;
+
+[Row("G9")]
+public sealed class NodeSupervisorTests : ActorTestKit
+{
+    [Fact]
+    public async Task Each_path_is_served_by_its_actor_class()
+    {
+        await JoinAsync();
+        await NodeActors.StartAsync(() => NodeActors.StartTopicAsync(News.Id));
+        NodeActors.Supervisor.Tell(new NodeSupervisor.NodeStarted());
+
+        (string Path, Type Class)[] children =
+        [
+            ("sessions", typeof(SessionSupervisor)),
+            ("topics/news", typeof(TopicReplicaActor)),
+            ("vector-clocks", typeof(VectorClockActor)),
+            ("anti-entropy", typeof(AntiEntropyActor)),
+            ("peers", typeof(PeerBookActor)),
+            ("peer-exchange", typeof(PeerExchangeActor)),
+            ("scores", typeof(ReputationActor)),
+            ("retention", typeof(RetentionActor)),
+            ("read-repair", typeof(ReadRepairActor)),
+            ("trust-graph", typeof(TrustGraphActor)),
+            ("trust-gates", typeof(TrustGateActor)),
+            ("dead-letters", typeof(DeadLetterListener)),
+        ];
+        await AwaitAssertAsync(() => Assert.All(children, child =>
+        {
+            Sys.ActorSelection($"/user/gossip/{child.Path}").Tell(new Identify(0), TestActor);
+            var actor = Assert.IsAssignableFrom<ActorRefWithCell>(
+                ExpectMsg<ActorIdentity>().Subject);
+            Assert.Equal(child.Class, actor.Underlying.Props.Type);
+        }));
+    }
+
+    [Fact]
+    public async Task Topics_start_after_the_scores_and_before_the_node_dials()
+    {
+        string[] before = [];
+
+        await NodeActors.StartAsync(() =>
+        {
+            before = [.. Machines.All.Select(actor => actor.Path)];
+            return Task.CompletedTask;
+        });
+
+        Assert.Contains("/user/gossip/scores", before);
+        Assert.Equal(["/user/gossip/peers"], Machines.All.Select(a => a.Path).Except(before));
+    }
+}

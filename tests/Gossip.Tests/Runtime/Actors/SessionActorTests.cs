@@ -1,0 +1,122 @@
+using Akka.Actor;
+using Akka.TestKit;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Tests.Runtime;
+
+[Row("G9")]
+public sealed class SessionActorTests : ActorTestKit
+{
+    /// <summary>Stands in for the session actor at the other end.</summary>
+    private readonly TestProbe _remote;
+
+    public SessionActorTests()
+        : base(new GossipOptions { Times = new() { WriteTimeout = TimeSpan.FromSeconds(0.1) } }) =>
+        _remote = CreateTestProbe();
+
+    [Fact]
+    public void It_begins_with_a_hello_and_ends_when_its_link_is_closed()
+    {
+        var session = Connect(_remote);
+        NodeActors.Supervisor.Tell(session);
+        Assert.Equal(nameof(GossipMessage.Hello), _remote.ExpectMsg<SessionMessage>().Name);
+        var actor = Watch(_remote.LastSender);
+
+        session.Link.Hangup("a test");
+
+        Next<SessionMessage>(_remote, message => message.Name == SessionMessage.End);
+        ExpectTerminated(actor);
+        Assert.Empty(Parts.Connections.All);
+    }
+
+    [Fact]
+    public async Task Its_state_machine_is_told_the_topics_of_the_node()
+    {
+        await JoinAsync();
+
+        Start((signal, _) => TestActor.Tell(signal));
+
+        ExpectMsg<Signal.Started>();
+        Assert.Equal(News.Id, ExpectMsg<Signal.TopicCarried>().Topic);
+    }
+
+    [Fact]
+    public void A_message_that_did_not_come_by_its_connection_is_refused()
+    {
+        var actor = Start((signal, _) => TestActor.Tell(signal));
+        ExpectMsg<Signal.Started>();
+
+        actor.Tell(new SessionMessage("Hello", new byte[] { 1 }), _remote);
+        actor.Tell(new Signal.Stopping());
+
+        ExpectMsg<Signal.Stopping>();
+        Assert.Equal(1, Outputs.Status.Counters["refused.identity-wrong"]);
+    }
+
+    [Fact]
+    public void Questions_about_entries_and_their_answers_go_to_the_tracer()
+    {
+        var (query, trace) = (
+            new GossipMessage.EntryQuery(News.Id, 1, null, null, null),
+            new EntryTrace(EntryState.Unknown));
+
+        Start((_, outbox) =>
+        {
+            outbox.Add(new Effect.AnswerQuery(SomeLink, query));
+            outbox.Add(new Effect.TakeTrace(SomeLink, 1, trace));
+        });
+
+        ExpectMsg(query);
+        ExpectMsg(trace);
+    }
+
+    [Fact]
+    public void Its_timer_ends_it_when_the_peer_grants_no_room_for_waiting_messages()
+    {
+        var actor = Watch(Start((signal, outbox) =>
+        {
+            if (signal is Signal.Stopping)
+            {
+                // The first message uses up the window, and the second one waits.
+                var frame = new byte[Actors.Wire.WireLimits.FrameBytesMin];
+                outbox.Add(new Effect.Transmit(SomeLink, frame, SendPriority.Own, "First"));
+                outbox.Add(new Effect.Transmit(SomeLink, frame, SendPriority.Own, "Second"));
+            }
+        }));
+
+        actor.Tell(new Signal.Stopping());
+
+        Assert.Equal("First", _remote.ExpectMsg<SessionMessage>().Name);
+        Assert.Equal(SessionMessage.End, _remote.ExpectMsg<SessionMessage>().Name);
+        ExpectTerminated(actor);
+    }
+
+    [Fact]
+    public void After_a_fault_it_is_not_restarted_and_the_others_learn_that_the_peer_is_gone()
+    {
+        var book = ProbeAs(new MachineId.PeerBook());
+        var actor = Watch(Start((signal, _) => Assert.IsNotType<Signal.Stopping>(signal)));
+
+        actor.Tell(new Signal.Stopping());
+
+        ExpectTerminated(actor);
+        Assert.Equal(SomeLink, book.ExpectMsg<Signal.PeerDown>().Link);
+    }
+
+    private IActorRef Start(Action<Signal, Outbox> handle)
+    {
+        var link = new PeerLink(SomeLink, Peer, "peer:1", _remote, Node.Options.Sizes);
+        NodeActors.Supervisor.Tell(new NewSession(link, new Scripted(handle)));
+        AwaitAssert(() => Assert.Contains(Router.All, actor => actor.Id is MachineId.Session));
+        return Router.ActorOf(new MachineId.Session(SomeLink));
+    }
+
+    private sealed class Scripted(Action<Signal, Outbox> handle) : IStateMachine
+    {
+        public void Handle(Signal signal, ClockReading now, Outbox outbox) =>
+            handle(signal, outbox);
+    }
+}
