@@ -4,14 +4,25 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Tests;
 
 /// <summary>
-/// Compares the table in docs/architecture.md with what the folders of the library use. Constants
-/// leave no trace in compiled code, so they do not count.
+/// Checks the compiled library against the layers and the exceptions in docs/architecture.md. To
+/// add a folder, add its name to the picture of the layers there. Constants leave no trace in
+/// compiled code, so they do not count.
 /// </summary>
 public sealed partial class LayerTests
 {
     private const string Page = "docs/architecture.md";
     private const string Library = "src/Gossip.Actors/";
     private const string Namespace = "Gossip.Actors";
+    private const string Root = "(root)";
+    private const string AnyFolder = "Any folder";
+
+    /// <summary>The line of the picture in which each folder stands; 0 is the top.</summary>
+    private static readonly Dictionary<string, int> Layers = Picture()
+        .Match(SourceTree.Read(Page)).Groups[1].Value.Split('\n')
+        .SelectMany((line, layer) => line.Split('│') is [_, var folders, ..]
+            ? folders.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(f => (f, layer))
+            : [])
+        .ToDictionary();
 
     /// <summary>By full name, the folder of each type that the library's sources declare.</summary>
     private static readonly Dictionary<string, string> Folders = SourceTree.CSharp
@@ -21,57 +32,89 @@ public sealed partial class LayerTests
         .DistinctBy(t => t.Type)
         .ToDictionary(t => t.Type, t => t.Folder);
 
+    private static readonly (Place From, Place To)[] Uses =
+    [
+        .. References.Of(typeof(IStateMachine).Assembly, Namespace)
+            .Select(reference => reference.Split(" -> "))
+            .Where(ends => ends[1].StartsWith(Namespace + ".", StringComparison.Ordinal))
+            .Select(ends => (PlaceOf(ends[0]), PlaceOf(ends[1])))
+            .Distinct(),
+    ];
+
     [Fact]
-    public void Folders_use_each_other_as_the_page_says()
+    public void The_picture_shows_every_folder() => Assert.Equal(
+        Folders.Values.Distinct().Order(StringComparer.Ordinal),
+        Layers.Keys.Order(StringComparer.Ordinal));
+
+    [Fact]
+    public void A_folder_uses_only_lower_layers_and_the_listed_exceptions()
     {
-        var drawn = Row().Matches(SourceTree.Read(Page))
-            .SelectMany(row => Name().Matches(row.Groups["uses"].Value)
-                .Select(used => (From: row.Groups["folder"].Value, To: used.Groups[1].Value)))
-            .ToHashSet();
-        var found = References.Of(typeof(IStateMachine).Assembly, Namespace)
-            .Select(reference => (Reference: reference, Ends: reference.Split(" -> ")))
-            .Select(r => (r.Reference, Use: (From: FolderOf(r.Ends[0]), To: FolderOf(r.Ends[1]))))
-            .Where(r => r.Use.To.Length > 0 && r.Use.From != r.Use.To)
-            .ToLookup(r => r.Use, r => r.Reference);
+        (string From, string To)[] exceptions =
+        [
+            .. from row in ExceptionRow().Matches(SourceTree.Read(Page))
+               from used in Name().Matches(row.Groups["uses"].Value)
+               select (row.Groups["folder"].Value.Trim('`'), used.Groups[1].Value),
+        ];
+        var upward = Uses
+            .Where(use => use.From.Folder != use.To.Folder
+                && Layers.GetValueOrDefault(use.From.Folder)
+                    >= Layers.GetValueOrDefault(use.To.Folder, int.MaxValue))
+            .ToArray();
 
         string[] differences =
         [
-            .. found.Where(use => !drawn.Contains(use.Key)).Select(use =>
-                $"{use.Key.From} uses {use.Key.To}, which {Page} does not allow: {use.First()}"),
-            .. drawn.Where(use => !found.Contains(use)).Select(use =>
-                $"{use.From} does not use {use.To}, although {Page} says so"),
+            .. upward.Where(use => !exceptions.Any(e => Allows(e, use))).Select(use =>
+                $"{use.From} uses {use.To}, which is not in a lower layer of {Page}"),
+            .. exceptions.Where(e => !upward.Any(use => Allows(e, use))).Select(e =>
+                $"{e.From} does not need the exception for {e.To}: remove it from {Page}"),
         ];
         Assert.True(differences.Length == 0, string.Join('\n', differences));
+
+        static bool Allows((string From, string To) exception, (Place From, Place To) use) =>
+            (exception.From == AnyFolder || exception.From == use.From.Folder)
+            && (exception.To == use.To.Type || exception.To == use.To.Folder + "/");
     }
+
+    [Fact]
+    public void NodeCore_is_no_service_locator() => Assert.Equal(
+        ["GossipNode", "NodeCore"],
+        Uses.Where(use => use.To.Type == "NodeCore").Select(use => use.From.Type)
+            .Order(StringComparer.Ordinal));
 
     /// <summary>What status commands show may change without changing what the node does.</summary>
     [Fact]
     public void Only_reports_read_what_people_see() => Assert.Equal(
-        [
-            "AccessWarnings", "EntryInquiry", "EntrySearch", "GossipNode", "KeyRotationProcess",
-            "LimitReport", "MissingEntrySearch", "NodeCore", "NodeReadModel", "PeerAdministration",
-        ],
+        ["GossipNode", "KeyRotationProcess", "NodeReadModel", "PeerAdministration"],
         References.Of(typeof(IStateMachine).Assembly, Namespace)
-            .Select(reference => ReaderOfStatus().Match(reference).Groups[1].Value)
-            .Where(reader => reader.Length > 0)
+            .Where(reference => ReadOfStatus().IsMatch(reference))
+            .Select(reference => PlaceOf(reference.Split(" -> ")[0]))
+            .Where(reader => reader.Folder is not ("Runtime/Status" or "Runtime/Tracing"))
+            .Select(reader => reader.Type)
             .Distinct()
             .Order(StringComparer.Ordinal));
 
-    /// <summary>Empty for what is not the library's own.</summary>
-    private static string FolderOf(string member)
+    /// <summary>The outermost type of a member or a type of the library.</summary>
+    private static Place PlaceOf(string member)
     {
         var names = member.Split('.', '+', '`');
-        return member.StartsWith(Namespace + ".", StringComparison.Ordinal)
-            ? Folders.GetValueOrDefault(string.Join('.', names.Take(4)))
-                ?? Folders.GetValueOrDefault(string.Join('.', names.Take(3)))
-                ?? names[2] // Made by the compiler of gossip.proto.
-            : "";
+        for (var count = names.Length; count > 2; count--)
+        {
+            if (Folders.TryGetValue(string.Join('.', names.Take(count)), out var folder))
+            {
+                return new(folder, names[count - 1]);
+            }
+        }
+
+        return new(names[2], names[^1]); // Made by the compiler of gossip.proto.
     }
 
-    private static string FolderOfFile(string file) =>
-        file[Library.Length..].Split('/') is [var folder, _, ..] ? folder
-        : Settings().IsMatch(file) ? "Options"
-        : Namespace;
+    /// <summary>A subfolder counts as its parent, unless that is Runtime.</summary>
+    private static string FolderOfFile(string file) => file[Library.Length..].Split('/') switch
+    {
+        ["Runtime", var folder, _, ..] => $"Runtime/{folder}",
+        [var folder, _, ..] => folder,
+        _ => Root,
+    };
 
     private static IEnumerable<string> TypesIn(string file)
     {
@@ -80,19 +123,25 @@ public sealed partial class LayerTests
         return SourceTree.TypesIn(text).Select(type => $"{ns}.{type}");
     }
 
-    [GeneratedRegex(@"^\| `(?<folder>[\w.]+)` \|[^|]*\|(?<uses>.*)\|$", RegexOptions.Multiline)]
-    private static partial Regex Row();
+    [GeneratedRegex(@"^## Layers of the library$.*?^```\n(.*?)^```",
+        RegexOptions.Multiline | RegexOptions.Singleline)]
+    private static partial Regex Picture();
 
-    [GeneratedRegex(@"^Gossip\.Actors\.(?:Runtime\.)?(\w+).*> .*\.NodeReadModel\.(get_|Latest)")]
-    private static partial Regex ReaderOfStatus();
+    [GeneratedRegex(@"^\| (?<folder>`[\w/()]+`|Any folder) \| may use (?<uses>[^|]*)\|",
+        RegexOptions.Multiline)]
+    private static partial Regex ExceptionRow();
 
-    [GeneratedRegex(@"`([\w.]+)`")]
+    [GeneratedRegex(@"> .*\.NodeReadModel\.(get_|Latest)")]
+    private static partial Regex ReadOfStatus();
+
+    [GeneratedRegex(@"`([\w/]+)`")]
     private static partial Regex Name();
-
-    /// <summary>They lie beside GossipNode, but every folder may need them.</summary>
-    [GeneratedRegex(@"/(Gossip\w*Options|Compression|GossipException|LimitStatus)\.cs$")]
-    private static partial Regex Settings();
 
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex NamespaceLine();
+
+    private sealed record Place(string Folder, string Type)
+    {
+        public override string ToString() => $"{Type} in {Folder}";
+    }
 }
