@@ -4,6 +4,7 @@ using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
@@ -15,6 +16,9 @@ internal sealed class NodeClient : IDisposable
 {
     private readonly HttpClient _http;
 
+    /// <summary>The API's URL with its path prefix, and without a trailing slash.</summary>
+    private readonly string _root;
+
     public NodeClient(string address)
         : this(new ApiEndpoint(address))
     {
@@ -24,12 +28,14 @@ internal sealed class NodeClient : IDisposable
     {
         Address = door.Uri;
 
+        // People also copy the address of the dashboard from their browser.
+        var prefix = Address.AbsolutePath.EndsWith(DashboardPage.Path, StringComparison.Ordinal)
+            ? Address.AbsolutePath[..^DashboardPage.Path.Length]
+            : Address.AbsolutePath.TrimEnd('/');
+        _root = Address.GetLeftPart(UriPartial.Authority) + prefix;
+
         // No overall timeout: a stream lasts, and a publish waits for room. Connecting has its own.
-        _http = new(door.Handler())
-        {
-            BaseAddress = Address,
-            Timeout = Timeout.InfiniteTimeSpan,
-        };
+        _http = new(door.Handler()) { Timeout = Timeout.InfiniteTimeSpan };
         if (door.Token is { } token)
         {
             // Not validated here: the exception for a malformed token would show it.
@@ -127,6 +133,7 @@ internal sealed class NodeClient : IDisposable
     public async Task<HttpResponseMessage> OpenAsync(
         HttpRequestMessage request, CancellationToken stop)
     {
+        request.RequestUri = new(_root + request.RequestUri!.OriginalString);
         try
         {
             var response = await _http.SendAsync(
@@ -150,7 +157,7 @@ internal sealed class NodeClient : IDisposable
     public CommandException Unreachable(Exception e) =>
         e.InnerException is AuthenticationException doubt ? Doubtful(doubt) : new(
         ExitCode.Unreachable, "unreachable",
-        $"No answer from a node at {Address.GetLeftPart(UriPartial.Authority)} ({e.Message}); "
+        $"No answer from a node at {_root} ({e.Message}); "
         + "start one with: gossip seed, or name its API with --api, --data or GOSSIP_API.",
         e);
 
@@ -180,8 +187,13 @@ internal sealed class NodeClient : IDisposable
             // Not the answer of a gossip node: only its status can be reported.
         }
 
-        return new(ExitCode.Refused, "refused",
-            $"HTTP status {status} without a reason; is this address a gossip node's API?");
+        // An application that embeds a node answers these itself, often with a sign-in redirect.
+        return new(ExitCode.Refused, "refused", status is 401 or 403 or (>= 300 and < 400)
+            ? $"The server refused or redirected the request (HTTP status {status}). Check the "
+                + "URL, and pass a bearer token that the application accepts with --token-file or "
+                + "GOSSIP_TOKEN."
+            : $"The server answered with HTTP status {status}, but not as a Gossip node. Check the "
+                + "URL. For a node in an application, include the prefix of MapGossip.");
     }
 
     public static T Parse<T>(byte[] body) => Parse(body, ApiJson.Of<T>());

@@ -19,12 +19,9 @@ internal sealed class ApiServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly ApiRefusals _refusals = new();
-    private readonly ApiAuthorization _authorization;
-    private readonly RequestBodyBudget _bodies;
+    private readonly NodeApi _api;
     private readonly IDisposable _watch;
     private readonly CancellationTokenSource _stopping = new();
-    private HistogramListener? _histograms;
-    private volatile RequestDelegate? _routes;
 
     /// <summary>Builds a server that does not listen yet.</summary>
     /// <exception cref="CommandException">Tokens or TLS cannot be used.</exception>
@@ -41,15 +38,13 @@ internal sealed class ApiServer : IAsyncDisposable
                 + $"with: gossip token create{ShellCommand.Option("--tokens", http.Tokens!)}");
         }
 
-        _authorization = new(tokens, new(http, _refusals, time), _refusals);
-        _bodies = new(http, _refusals);
+        var authorization = new ApiAuthorization(tokens, new(http, _refusals, time), _refusals);
+        var bodies = new RequestBodyBudget(http, _refusals);
         _app = Build(settings, certificates, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
         var hosts = new HostHeaderFilter(http, certificates.FirstOrDefault(), _refusals);
-        _app.Use(next => context => SecurityHeaders.Guard(context, next));
-        _app.Use(next => context => ApiErrors.Guard(context, next, _refusals, logger));
-        _app.Use(next => context => hosts.Guard(context, next));
-        _app.Run(context => (_routes ?? NodeRoutes.AnswerStarting)(context));
+        _api = new(_refusals, logger, hosts.Guard, authorization.Guard, bodies.Guard);
+        _app.Run(_api.AnswerAsync);
     }
 
     /// <summary>
@@ -69,8 +64,7 @@ internal sealed class ApiServer : IAsyncDisposable
         }
     }
 
-    public IReadOnlyList<Endpoint> Endpoints =>
-        _app.Services.GetRequiredService<EndpointDataSource>().Endpoints;
+    public IReadOnlyList<Endpoint> Endpoints => _api.Endpoints;
 
     /// <exception cref="IOException">The address is taken.</exception>
     /// <exception cref="CommandException">Tokens or TLS cannot be used.</exception>
@@ -108,45 +102,13 @@ internal sealed class ApiServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _watch.Dispose();
-        _histograms?.Dispose();
         await _app.DisposeAsync();
+        _api.Dispose();
         _stopping.Dispose();
     }
 
-    public void Serve(GossipNode node, GossipOptions options, TimeProvider time)
-    {
-        var histograms = _histograms = new(node);
-        var pump = new ServerSentEventWriter(time, _stopping.Token);
-        var entities = new BuiltInEntities(node);
-        _ = Task.Run(() => entities.KeepResumingAsync(options, time, _stopping.Token));
-        var app = new ApplicationBuilder(_app.Services);
-        app.UseRouting();
-        app.Use(next => context => _authorization.Guard(context, next));
-        app.Use(next => context => RouteInput.Guard(context, next));
-        app.Use(next => context => _bodies.Guard(context, next));
-        var warning = new TopicWarning(node);
-        app.Use(next => context => warning.Guard(context, next));
-        app.UseEndpoints(routes =>
-        {
-            new TopicRoutes(node, options, IsStopping).Map(routes);
-            new PolicyRoutes(node).Map(routes);
-            new CheckpointRoutes(node).Map(routes);
-            new StreamRoute(node, pump, time).Map(routes);
-            new EventRoute(node, pump, time).Map(routes);
-            new VerifyRoute(node, pump).Map(routes);
-            new TraceRoutes(node).Map(routes);
-            new SubscriptionRoutes(node).Map(routes);
-            new ActorRoutes(node).Map(routes);
-            new EntityRoutes(node, entities, options, pump).Map(routes);
-            new TrustRoutes(node, options).Map(routes);
-            new PeerRoutes(node).Map(routes);
-            new NodeRoutes(node, options, _refusals, histograms, IsStopping).Map(routes);
-            new DashboardRoutes(node, pump, time).Map(routes);
-        });
-        _routes = app.Build();
-
-        bool IsStopping() => _stopping.IsCancellationRequested;
-    }
+    public void Serve(GossipNode node, GossipOptions options, TimeProvider time) =>
+        _api.Serve(node, options, time, entitiesAfter: TimeSpan.Zero, _stopping.Token);
 
     private WebApplication Build(
         Settings settings, X509Certificate2Collection certificates, ILoggerFactory logs,

@@ -1,7 +1,10 @@
+using Gossip.Actors.Hosting;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
+using Gossip.Host.Tests.Embedded;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -129,6 +132,43 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
             await page.GetByLabel("Token").FillAsync(token);
             await ClickAsync(page, "Look");
         }
+    }
+
+    [BrowserFact]
+    [Row("G8")]
+    public async Task The_page_works_below_the_prefix_of_an_application_with_its_cookie()
+    {
+        await using var app = await Application.StartAsync(
+            services =>
+            {
+                services.AddGossip(Application.Options);
+                Application.AddSignIn(services);
+            },
+            web =>
+            {
+                Application.MapSignIn(web);
+                web.MapGossip("/ops/gossip").RequireAuthorization(Application.Operators);
+            });
+        var page = await browser.OpenAsync($"{app.Address}/sign-in?role=operator");
+        var problems = Watch(page, $"{app.Address}/ops/gossip");
+        foreach (var path in new[] { "/ops/gossip", "/ops/gossip/" })
+        {
+            await page.GotoAsync(app.Address + path);
+            await SaysAsync(page, "This node is alone.");
+            await page.GetByPlaceholder("Say something").FillAsync($"from {path}.");
+            await ClickAsync(page, "Publish");
+            await Expect(page.Locator("#entries ol")).ToContainTextAsync($"from {path}.");
+        }
+
+        Assert.Empty(problems);
+
+        // The page's requests go without the cookie, as they do when it has expired.
+        await page.AddInitScriptAsync(
+            "const send = fetch; "
+            + "fetch = (url, options) => send(url, { ...options, credentials: 'omit' });");
+        await page.ReloadAsync();
+        await SaysAsync(page, "You are signed out.");
+        await Expect(page.GetByLabel("Token")).ToBeHiddenAsync();
     }
 
     private static Task SaysAsync(IPage page, string sentence) =>

@@ -9,6 +9,7 @@ internal sealed class AttachedEntities : IExtension
 {
     private readonly ConcurrentDictionary<Type, object> _classes = new();
     private readonly ConcurrentDictionary<(TopicName, string), IActorRef> _actors = new();
+    private readonly ConcurrentDictionary<(TopicName, Type), object> _byTopic = new();
 
     /// <summary>Topics in which a class of keys has events, with one such class.</summary>
     public ConcurrentDictionary<TopicName, string> WithKeys { get; } = new();
@@ -22,7 +23,13 @@ internal sealed class AttachedEntities : IExtension
     {
         _classes.TryAdd(typeof(T), entities);
         _actors[(host.Topic, host.Type)] = entities.Actor;
+        _byTopic[(host.Topic, typeof(T))] = entities;
     }
+
+    /// <summary>The entities of a class in a topic; null when they were not attached.</summary>
+    public IReplicatedEntities<T>? Find<T>(TopicName topic)
+        where T : ReplicatedEntity =>
+        (IReplicatedEntities<T>?)_byTopic.GetValueOrDefault((topic, typeof(T)));
 
     /// <summary>The actor of a class in a topic; null when none runs.</summary>
     public IActorRef? Find(TopicName topic, string type) =>

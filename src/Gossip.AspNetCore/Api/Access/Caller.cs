@@ -11,6 +11,11 @@ internal sealed class Caller(Func<Scope> scopes)
 {
     public const Scope Everything = Scope.Read | Scope.Publish | Scope.Admin;
 
+    /// <summary>
+    /// Whether the request has credentials that a browser adds by itself, such as a cookie.
+    /// </summary>
+    public bool HasAmbientCredentials { get; init; }
+
     private Scope Scopes => scopes();
 
     /// <summary>Whether the caller may see details in the answer of an open route.</summary>

@@ -12,13 +12,37 @@ internal static class RequestOrigin
     /// </summary>
     public static void RefuseEmbedded(HttpRequest request)
     {
-        if (request.Headers.Origin.Count == 0
-            && (string?)request.Headers["Sec-Fetch-Site"] is "same-site" or "cross-site")
+        if (request.Headers.Origin.Count > 0)
+        {
+            return;
+        }
+
+        var site = SiteOf(request);
+        if (site is "same-site" or "cross-site")
         {
             throw new ApiException(StatusCodes.Status403Forbidden, "origin-refused",
                 "Pages of other origins may not open a named subscription.");
         }
+
+        // Over plain HTTP, browsers do not name the site. No image, frame or link asks for events.
+        if (site is null
+            && request.HttpContext.Features.Get<Caller>() is { HasAmbientCredentials: true }
+            && request.Headers.Accept != "text/event-stream")
+        {
+            throw new ApiException(StatusCodes.Status403Forbidden, "origin-refused",
+                "This request could come from a page of another origin. To open a named "
+                + "subscription, send the header Accept: text/event-stream.");
+        }
     }
+
+    /// <summary>
+    /// Whether a browser says that a page of another origin caused the request. Sec-Fetch-Site
+    /// decides if it is present, because it stays correct when a proxy replaces the Host header.
+    /// </summary>
+    public static bool IsCrossOrigin(HttpRequest request) => SiteOf(request) is { } site
+        ? site is not ("same-origin" or "none")
+        : request.Headers.Origin.Any(origin =>
+            WebOrigin.Parse(origin) is not { } page || !IsSameOrigin(request, page));
 
     /// <summary>
     /// Whether a page came from the host and port that the request is addressed to. An HTTPS page
@@ -33,4 +57,6 @@ internal static class RequestOrigin
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback
         : IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address) ? address
         : null;
+
+    private static string? SiteOf(HttpRequest request) => request.Headers["Sec-Fetch-Site"];
 }

@@ -3,15 +3,14 @@ namespace Gossip.AspNetCore.Api;
 /// <summary>Adds headers that keep browsers from running, framing or caching an answer.</summary>
 internal static class SecurityHeaders
 {
-    public static Task Guard(HttpContext context, RequestDelegate next)
+    public static void AddTo(HttpResponse response)
     {
-        var headers = context.Response.Headers;
+        var headers = response.Headers;
         headers.XContentTypeOptions = "nosniff";
         headers.ContentSecurityPolicy = "default-src 'none'; frame-ancestors 'none'";
         headers.XFrameOptions = "DENY";
         headers.CacheControl = "no-store";
         headers["Referrer-Policy"] = "no-referrer";
         headers["Cross-Origin-Resource-Policy"] = "same-origin";
-        return next(context);
     }
 }

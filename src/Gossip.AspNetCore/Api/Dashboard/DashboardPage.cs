@@ -24,9 +24,17 @@ internal static class DashboardPage
     /// </summary>
     public static Task RedirectAsync(HttpContext context)
     {
-        context.Response.Redirect(Path[1..]);
+        // Without a trailing slash, a relative address replaces the last segment of the prefix.
+        var prefix = context.Request.PathBase.ToUriComponent();
+        context.Response.Redirect(context.Request.Path.HasValue
+            ? Path[1..]
+            : $"./{prefix[(prefix.LastIndexOf('/') + 1)..]}{Path}");
         return Task.CompletedTask;
     }
+
+    /// <summary>Whether a path is that of the page, or one that redirects to it.</summary>
+    public static bool IsEntrance(PathString path) =>
+        path.Value is null or "" or "/" or "/dashboard" or Path;
 
     /// <summary>Sends the file that the path names; status 404 when there is none.</summary>
     public static async Task SendAsync(HttpContext context)

@@ -27,7 +27,8 @@ internal static class HalfOpen
             rate.MinDataRate = null;
         }
 
-        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
+        if (context.Features.Get<IConnectionSocketFeature>()?.Socket
+            is not { AddressFamily: not AddressFamily.Unix } socket)
         {
             return null;
         }

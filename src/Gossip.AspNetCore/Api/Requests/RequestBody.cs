@@ -12,12 +12,17 @@ namespace Gossip.AspNetCore.Api;
 /// </summary>
 internal static class RequestBody
 {
+    /// <summary>Bytes of a body by default: the largest entry with every byte escaped.</summary>
+    public const int BytesMaxDefault = 6 * 1024 * 1024;
+
     /// <summary>Bytes of a body with one JSON object: many times what any of them needs.</summary>
     private const int JsonBytesMax = 16 * 1024;
 
     /// <summary>Bytes that the body of a request may have.</summary>
-    public static long Limit(HttpRequest request) => request.HttpContext.Features
-        .Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize ?? JsonBytesMax;
+    public static long Limit(HttpRequest request) => Math.Min(
+        request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize
+            ?? BytesMaxDefault,
+        Array.MaxLength);
 
     public static bool IsExpected(HttpContext context) =>
         context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true;

@@ -44,7 +44,9 @@ internal static class RequestParameters
     public static string LastSegment(HttpContext context)
     {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var path = target.Split('?')[0];
+
+        // ASP.NET Core's TestServer has no raw URL.
+        var path = target is null or "" ? context.Request.Path.Value! : target.Split('?')[0];
         return Uri.UnescapeDataString(path[(path.LastIndexOf('/') + 1)..]);
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.AspNetCore.Api;
 
@@ -25,6 +26,7 @@ internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken
             context.RequestAborted, stopping);
         context.Response.ContentType = "text/event-stream; charset=utf-8";
         context.Response.Headers.CacheControl = "no-store";
+        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         try
         {
             await PumpAsync(context, comment, source(ended.Token), write, ended.Token);

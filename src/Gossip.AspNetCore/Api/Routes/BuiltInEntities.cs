@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
+using Gossip.Actors.Entities.Runtime;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.AspNetCore.Api;
@@ -62,8 +63,9 @@ internal sealed class BuiltInEntities(GossipNode node)
     /// <summary>Repeats <see cref="ResumeAsync"/>, since events from peers create holds too.
     /// </summary>
     public async Task KeepResumingAsync(
-        GossipOptions options, TimeProvider time, CancellationToken stop)
+        GossipOptions options, TimeSpan firstAfter, TimeProvider time, CancellationToken stop)
     {
+        await Task.Delay(firstAfter, time, stop);
         var settle = options.Retention.EntitySettle;
         while (true)
         {
@@ -72,11 +74,18 @@ internal sealed class BuiltInEntities(GossipNode node)
         }
     }
 
-    /// <summary>Starts a class once, and again after a failure.</summary>
+    /// <summary>
+    /// Starts a class once, and again after a failure. One that the application runs is used as is.
+    /// </summary>
     private async Task<IReplicatedEntities<T>> AttachAsync<T>(
         TopicName topic, CancellationToken stop)
         where T : ReplicatedEntity, new()
     {
+        if (AttachedEntities.In(node.System).Find<T>(topic) is { } running)
+        {
+            return running;
+        }
+
         var started = _started.GetOrAdd(
             (topic, typeof(T)),
             _ => new(() => node.AttachEntitiesAsync(topic, new T(), CancellationToken.None)));

@@ -88,14 +88,15 @@ function lost() {
 /** What was shown before is hidden too: it was for who had a token. */
 function refused({ error, message }) {
   document.body.className = 'refused';
-  $('#access').hidden = false;
+  const isSignedOut = error === 'signed-out';
+  $('#access').hidden = isSignedOut;
   const asks = {
     'token-needed': 'This node asks for a token.',
     'token-unknown': 'It does not know this token.',
   }[error];
   headline({
     state: 'away',
-    title: asks ?? 'This token may not look.',
+    title: asks ?? (isSignedOut ? 'You are signed out.' : 'This token may not look.'),
     detail: asks ? 'Whoever runs the node makes one: gossip token create --scope view' : message,
   });
 }

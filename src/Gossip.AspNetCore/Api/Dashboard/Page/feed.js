@@ -13,6 +13,17 @@ const headers = () => {
   return token ? { Authorization: `Bearer ${token}` } : {};
 };
 
+const SIGNED_OUT = { error: 'signed-out', message: 'Reload the page to sign in again.' };
+
+/** An application that embeds the node refuses in its own way, often with a sign-in redirect. */
+const isRefused = (answer) =>
+  answer.type === 'opaqueredirect' || [401, 403].includes(answer.status);
+
+async function refusalOf(answer) {
+  const said = await answer.json().catch(() => null);
+  return said?.error && said.message ? said : SIGNED_OUT;
+}
+
 let tokenGiven = () => {};
 
 export function useToken(token) {
@@ -52,9 +63,9 @@ async function read(on) {
   let silence = setTimeout(end, SILENCE);
   document.addEventListener('visibilitychange', hide);
   try {
-    const options = { headers: headers(), signal: ended.signal };
+    const options = { headers: headers(), signal: ended.signal, redirect: 'manual' };
     const answer = await fetch(new URL('dashboard/stream', API), options);
-    if ([401, 403].includes(answer.status)) return { refusal: await answer.json() };
+    if (isRefused(answer)) return { refusal: await refusalOf(answer) };
     if (!answer.ok) return {};
     let isFirst = true;
     let rest = '';
@@ -97,8 +108,10 @@ export const get = (path) => ask('GET', path);
 export const post = (path, body) => ask('POST', path, body);
 
 async function ask(method, path, body) {
-  const answer = await fetch(new URL(path, API), { method, headers: headers(), body })
+  const options = { method, headers: headers(), body, redirect: 'manual' };
+  const answer = await fetch(new URL(path, API), options)
     .catch(() => { throw new Error('The node does not answer.'); });
+  if (isRefused(answer)) throw new Error((await refusalOf(answer)).message);
   const said = await answer.json();
   if (!answer.ok) throw new Error(said.message);
   return said;
