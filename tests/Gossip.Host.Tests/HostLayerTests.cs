@@ -1,0 +1,96 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Gossip.AspNetCore.Api;
+using Gossip.Host.Commands;
+using Gossip.Tests;
+
+namespace Gossip.Host.Tests;
+
+/// <summary>
+/// Checks the direction of the folders of the command and of Gossip.AspNetCore. A folder may use
+/// only those in later layers. Constants leave no trace in compiled code, so they do not count.
+/// </summary>
+public sealed partial class HostLayerTests
+{
+    /// <summary>The folders of one layer are separated by spaces; "." is the root.</summary>
+    private static readonly string[] Command =
+    [
+        ".",
+        "Commands",
+        "Commands/Messaging Commands/Topics Commands/Operating Commands/Diagnosing Commands/Local",
+        "Commands/Common",
+        "Demo Doctor Node",
+        "Server Client",
+        "Server/Listening Server/Access",
+        "Configuration",
+        "Configuration/Hocon",
+        "Output",
+        "Contracts",
+    ];
+
+    private static readonly string[] Package =
+    [
+        ".",
+        "Embedding",
+        "Api",
+        "Api/Dashboard",
+        "Api/Routes",
+        "Api/Metrics Api/Access",
+        "Api/Requests",
+        "Contracts",
+    ];
+
+    [Fact]
+    public void The_folders_of_the_command_use_only_lower_ones() =>
+        AssertNone(UpwardUses(typeof(GossipCommand).Assembly, "Gossip.Host", Command));
+
+    [Fact]
+    public void The_folders_of_the_package_use_only_lower_ones() =>
+        AssertNone(UpwardUses(typeof(NodeApi).Assembly, "Gossip.AspNetCore", Package));
+
+    [Fact]
+    public void An_upward_use_is_found() => Assert.Contains(
+        UpwardUses(typeof(NodeApi).Assembly, "Gossip.AspNetCore", [.. Enumerable.Reverse(Package)]),
+        use => use.StartsWith("Api/Routes uses Contracts: ", StringComparison.Ordinal));
+
+    private static void AssertNone(string[] uses) =>
+        Assert.True(uses.Length == 0, string.Join('\n', uses));
+
+    private static string[] UpwardUses(Assembly assembly, string project, string[] layers)
+    {
+        var root = $"src/{project}/";
+        var ranks = layers
+            .SelectMany((layer, rank) => layer.Split(' ').Select(folder => (folder, rank)))
+            .ToDictionary();
+        var folders = (
+            from file in SourceTree.CSharp
+            where file.StartsWith(root, StringComparison.Ordinal)
+            let text = SourceTree.Read(file)
+            let folder = Path.GetDirectoryName(file[root.Length..])!.Replace('\\', '/')
+            from type in SourceTree.TypesIn(text)
+            select ($"{NamespaceLine().Match(text).Groups[1].Value}.{type}",
+                folder is "" ? "." : folder)).Distinct().ToDictionary();
+        Assert.Empty(folders.Values.Except(ranks.Keys));
+
+        return
+        [
+            .. from reference in References.Of(assembly, project)
+               let ends = Array.ConvertAll(reference.Split(" -> "), FolderOf)
+               where ends is [not null, not null] && ends[0] != ends[1]
+                   && ranks[ends[1]!] <= ranks[ends[0]!]
+               group reference by $"{ends[0]} uses {ends[1]}" into uses
+               select $"{uses.Key}: {uses.First()}",
+        ];
+
+        string? FolderOf(string member)
+        {
+            var names = member.Split('.', '+', '`');
+            return Enumerable.Range(1, names.Length)
+                .Select(count => folders.GetValueOrDefault(string.Join('.', names[..count])))
+                .FirstOrDefault(folder => folder is not null);
+        }
+    }
+
+    [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
+    private static partial Regex NamespaceLine();
+}
