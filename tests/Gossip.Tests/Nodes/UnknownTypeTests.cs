@@ -161,7 +161,8 @@ public sealed class UnknownTypeTests
         new(earlier?.Stored, readable.ToHashSet(), TimeSpan.FromDays(1));
 
     private static Task TrimmedAsync(GossipNode node, string topic) => Cluster.UntilAsync(
-        () => node.HasForgottenAsync(new TopicName(topic), default), () => $"{topic} is whole");
+        () => node.EntityTopicOf(new(topic)).HasForgottenAsync(default),
+        () => $"{topic} is whole");
 
     private static async Task RunAsync(GossipNode node, OrderScript script, string expected)
     {
