@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Contracts;
 

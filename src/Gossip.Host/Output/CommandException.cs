@@ -1,5 +1,3 @@
-using Gossip.Host.Contracts;
-
 namespace Gossip.Host.Output;
 
 /// <summary>

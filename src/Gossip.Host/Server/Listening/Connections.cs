@@ -1,6 +1,5 @@
 using System.Net;
 using Gossip.AspNetCore.Api;
-using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Configuration;
 
 namespace Gossip.Host.Server;
