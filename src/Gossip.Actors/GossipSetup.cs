@@ -145,8 +145,9 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
     /// <exception cref="GossipException">system-unfit: it was started without one.</exception>
     internal static GossipSetup Get(ActorSystem system) => Of(system) ?? throw Unfit(
-        system, "was not started with a GossipSetup: with Akka.Hosting call WithGossip, otherwise "
-            + "see GossipSetup.");
+        system,
+        "was not started with a GossipSetup. With Akka.Hosting, call WithGossip. Otherwise, see "
+        + "GossipSetup.");
 
     /// <summary>
     /// Adds the transport to those that the application enabled. Called when Akka has read all
@@ -182,7 +183,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
 
         return Interlocked.Exchange(ref setup._isTaken, 1) == 0
             ? setup
-            : throw Unfit(system, "has a node already, or had one: start another system.");
+            : throw Unfit(system, "already has a node, or had one. Start another actor system.");
     }
 
     internal void Complete(GossipNode node) => _node.TrySetResult(node);

@@ -46,7 +46,7 @@ internal static class SettingTypes
 
     public static readonly SettingType FileName = NotEmpty("a file");
 
-    public static readonly SettingType Database = NotEmpty("a connection string of PostgreSQL");
+    public static readonly SettingType Database = NotEmpty("a PostgreSQL connection string");
 
     public static readonly SettingType Identity = Of<Did>(
         "a key, did:key:z…",

@@ -40,7 +40,7 @@ internal static class Units
         var ticks = Amount(text, "ms", Durations, "time: ns, us, ms, s, m, h or d");
         return ticks <= TimeSpan.MaxValue.Ticks
             ? TimeSpan.FromTicks((long)ticks)
-            : throw new FormatException($"'{text}' is longer than all time");
+            : throw new FormatException($"'{text}' is too long");
     }
 
     /// <summary>Parses a size. A number without a unit is bytes.</summary>
@@ -50,7 +50,7 @@ internal static class Units
         var bytes = Amount(text, "B", Sizes, "size: B, KiB, MiB, GiB, kB, MB or GB");
         return bytes <= long.MaxValue && bytes == decimal.Truncate(bytes)
             ? (long)bytes
-            : throw new FormatException($"'{text}' is no number of whole bytes");
+            : throw new FormatException($"'{text}' is not a whole number of bytes");
     }
 
     /// <summary>
@@ -113,7 +113,7 @@ internal static class Units
             unit.Names.Split(' ').Contains(name.Length > 0 ? name : unitIfNone));
         if (names is null)
         {
-            throw new FormatException($"'{name}' is no unit of {known}");
+            throw new FormatException($"'{name}' is not a unit of {known}");
         }
 
         // The cap is far beyond every limit, and keeps the product from overflowing.

@@ -27,7 +27,7 @@ internal static partial class Log
         "Peer discovery through {source} failed and will be retried: {reason}")]
     public static partial void PeerSourceFailed(this ILogger logger, string source, string reason);
 
-    [LoggerMessage(LogLevel.Information, "stopped: {reason}")]
+    [LoggerMessage(LogLevel.Information, "The node stopped {reason}.")]
     public static partial void NodeStopped(this ILogger logger, string reason);
 
     [LoggerMessage(LogLevel.Warning,

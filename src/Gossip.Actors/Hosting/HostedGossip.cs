@@ -19,7 +19,7 @@ public sealed class HostedGossip
         ? _node.Value.GetAwaiter().GetResult()
         : throw new GossipException(
             "not-started",
-            "The node starts with the host: await HostedGossip.NodeAsync, or start the host.");
+            "The node has not started yet. Start the host, or await HostedGossip.NodeAsync.");
 
     /// <summary>Returns the node, once it runs.</summary>
     /// <exception cref="GossipException">Why it could not start.</exception>

@@ -46,14 +46,14 @@ public sealed record GossipAntiEntropyOptions
     internal IEnumerable<string> Refusals() =>
         (from method in TopicMethods.Select(topic => topic.Method).Prepend(Method)
          where !MethodNames.Contains(method)
-         select $"anti-entropy: a method is one of {string.Join(", ", MethodNames)}, "
-             + $"not '{method}'")
+         select $"anti-entropy: a method must be one of {string.Join(", ", MethodNames)}, not "
+             + $"'{method}'")
         .Concat(PartnerNames.Contains(Partners)
             ? []
-            : [$"partners: one of {string.Join(", ", PartnerNames)}, not '{Partners}'"])
+            : [$"partners: must be one of {string.Join(", ", PartnerNames)}, not '{Partners}'"])
         .Concat(Fanout is >= AdaptiveFanout and <= FanoutMost
             ? []
-            : [$"fanout: 1 to {FanoutMost}, or 0: adaptive; not {Fanout}"]);
+            : [$"fanout: must be from 1 to {FanoutMost}, or 0 for adaptive, not {Fanout}"]);
 }
 
 /// <summary>A topic, by name, and the method by which its logs are compared.</summary>

@@ -162,12 +162,12 @@ public sealed record GossipLimitOptions
         params (string Name, long Value, long Min, long Max)[] values) =>
         from value in values
         where value.Value < value.Min || value.Value > value.Max
-        select $"{value.Name}: {value.Min} to {value.Max}, not {value.Value}";
+        select $"{value.Name}: must be from {value.Min} to {value.Max}, not {value.Value}";
 
     /// <summary>As above, for times; <c>Range</c> is their range in words.</summary>
     internal static IEnumerable<string> OutOfRange(
         params (string Name, TimeSpan Value, TimeSpan Min, TimeSpan Max, string Range)[] values) =>
         from value in values
         where value.Value < value.Min || value.Value > value.Max
-        select $"{value.Name}: {value.Range}, not {value.Value}";
+        select $"{value.Name}: must be from {value.Range}, not {value.Value}";
 }

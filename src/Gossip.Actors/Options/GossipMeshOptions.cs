@@ -72,7 +72,7 @@ public sealed record GossipMeshOptions
             OutboundMin <= DegreeMin && DegreeMin <= Degree && Degree <= DegreeMax
                 ? []
                 : [
-                    "mesh: outbound-min, degree-min, degree and degree-max must not fall, not "
-                    + $"{OutboundMin}, {DegreeMin}, {Degree}, {DegreeMax}",
+                    "mesh: outbound-min, degree-min, degree and degree-max must each be at least "
+                    + $"the one before, not {OutboundMin}, {DegreeMin}, {Degree}, {DegreeMax}",
                 ]);
 }

@@ -11,7 +11,7 @@ namespace Gossip.Actors;
 public sealed record GossipOptions
 {
     private const string NoMembers =
-        "nobody is a member; set gossip.members or gossip.member-secret-file";
+        "there are no cluster members; set gossip.members or gossip.member-secret-file";
 
     // GossipRetentionOptions, which every instance creates, registers the list of topics.
     static GossipOptions()
@@ -155,21 +155,21 @@ public sealed record GossipOptions
         var refusals = new List<string>();
         var networkBytes = System.Text.Encoding.UTF8.GetByteCount(Network);
         Check(networkBytes is >= 1 and <= ProtocolLimits.NetworkBytesMax,
-            $"network: 1 to {ProtocolLimits.NetworkBytesMax} bytes, not {networkBytes}");
+            $"network: must have 1 to {ProtocolLimits.NetworkBytesMax} bytes, not {networkBytes}");
         foreach (var address in Bootstrap.Append(Listen).Append(Advertise).OfType<string>())
         {
             Check(
                 Address.TryParse(address) is not null,
-                $"address '{address}': expected host:port, port 0 to 65535");
+                $"address '{address}': expected host:port with a port from 0 to 65535");
         }
 
         Check(Region is null || System.Text.Encoding.UTF8.GetByteCount(Region)
                 is >= 1 and <= ProtocolLimits.RegionBytesMax,
-            $"region: 1 to {ProtocolLimits.RegionBytesMax} bytes");
+            $"region: must have 1 to {ProtocolLimits.RegionBytesMax} bytes");
         foreach (var topic in TopicScopes)
         {
             var refusal = topic.Topic.Contains('@', StringComparison.Ordinal)
-                ? "its policy says its scope: gossip topic terms"
+                ? "the scope of an owned topic is set in its policy; use gossip topic terms"
                 : RefusalOf(topic.Scope);
             Check(refusal is null, $"topic-scopes: {topic}: {refusal}");
         }
@@ -181,15 +181,15 @@ public sealed record GossipOptions
         CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");
         Check(!MembersOnly || HasMembers, $"members-only: {NoMembers}");
         Check(Transport is TransportKind.Tcp or TransportKind.WebSocket,
-            "transport: QUIC is not supported on this platform: this build has no carrier for it, "
-            + "which would need libmsquic. Use tcp or websocket");
+            "transport: QUIC is not supported on this platform, because this build does not "
+            + "include libmsquic. Use tcp or websocket");
         Check(Times.IdleTimeout > Times.PingInterval,
-            $"idle-timeout: longer than ping-interval ({Times.PingInterval}), "
-            + $"not {Times.IdleTimeout}");
+            $"idle-timeout: must be longer than ping-interval ({Times.PingInterval}), not "
+            + $"{Times.IdleTimeout}");
         Check(Advertise is null || System.Text.Encoding.UTF8.GetByteCount(Advertise)
                 <= ProtocolLimits.AddressBytesMax,
-            $"advertise: at most {ProtocolLimits.AddressBytesMax} bytes "
-            + "(a name of 253, a colon and a port)");
+            $"advertise: must have at most {ProtocolLimits.AddressBytesMax} bytes (a host name of "
+            + "253, a colon and a port)");
         refusals.AddRange(Database is null ? [] : RefusalsOf("database", Database));
         refusals.AddRange(ActorDatabase is null ? [] : RefusalsOf("actor-database", ActorDatabase));
         refusals.AddRange(Times.Refusals());
@@ -236,7 +236,7 @@ public sealed record GossipOptions
     internal string? RefusalOf(TopicScope scope) => scope switch
     {
         TopicScope.Region when Region is null =>
-            "this node is in no region; set gossip.region",
+            "this node has no region; set gossip.region",
         TopicScope.Cluster when !HasMembers => NoMembers,
         _ => Enum.IsDefined(scope) ? null : "the scope must be global, region or cluster",
     };
@@ -249,15 +249,16 @@ public sealed record GossipOptions
             return new NpgsqlConnectionStringBuilder(database) switch
             {
                 { Password: not null } =>
-                    [$"{key}: no password here; put it into a file and name it, Passfile=…"],
-                { Host: null or "" } => [$"{key}: name its server, Host=…"],
+                    [$"{key}: must not contain a password; put it in a file and add Passfile=…"],
+                { Host: null or "" } => [$"{key}: must specify the server with Host=…"],
                 _ => [],
             };
         }
         catch (ArgumentException)
         {
             // The driver's message quotes the text, which may hold a password.
-            return [$"{key}: no connection string of PostgreSQL, Host=…;Database=…;Username=…"];
+            return [$"{key}: must be a PostgreSQL connection string, such as "
+                + "Host=…;Database=…;Username=…"];
         }
     }
 }
@@ -390,5 +391,5 @@ public sealed record GossipTimeoutOptions
             ("stop-timeout", StopTimeout),
         }
         where time.Value < Shortest || time.Value > Longest
-        select $"{time.Name}: 1 ms to 1 h, not {time.Value}";
+        select $"{time.Name}: must be from 1 ms to 1 h, not {time.Value}";
 }

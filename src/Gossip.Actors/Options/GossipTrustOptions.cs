@@ -59,6 +59,6 @@ public sealed record GossipTrustOptions
             from threshold in thresholds
             where !(threshold.Value >= threshold.Least && threshold.Value <= 1)
             select FormattableString.Invariant(
-                $"{threshold.Name}: {threshold.Of} to 1, not {threshold.Value}");
+                $"{threshold.Name}: must be from {threshold.Of} to 1, not {threshold.Value}");
     }
 }

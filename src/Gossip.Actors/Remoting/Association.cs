@@ -134,7 +134,7 @@ internal sealed class Association : AssociationHandle
     public bool IsPassedOver { get; set; }
 
 #pragma warning disable CS0672 // Akka's base class calls it from the method that replaces it.
-    public override void Disassociate() => _ = CloseAsync("Akka.Remote ended it");
+    public override void Disassociate() => _ = CloseAsync("Akka.Remote closed the connection");
 #pragma warning restore CS0672
 
     /// <summary>Makes a session end with the connection; false when that is closed.</summary>
@@ -161,7 +161,7 @@ internal sealed class Association : AssociationHandle
 
         if (link.IsSilent)
         {
-            _ = CloseAsync("the peer is silent");
+            _ = CloseAsync("the peer is not responding");
         }
         else
         {
@@ -237,21 +237,22 @@ internal sealed class Association : AssociationHandle
         {
             if (e is TransportException { IsFrameTooLarge: true })
             {
-                _connections.Exceeded(LimitKind.FrameBytes, $"{Peer.Tail} went");
+                _connections.Exceeded(LimitKind.FrameBytes, $"{Peer.Tail} was disconnected");
             }
 
             return e.Message;
         }
         catch (OperationCanceledException)
         {
-            return "this side ended";
+            return "this node closed the connection";
         }
     }
 
     private async ValueTask ReceiveBodyAsync(RemotePdu pdu, bool isAllowed)
     {
         var body = await _connection.ReceiveAsync(_stop.Token).ConfigureAwait(false)
-            ?? throw new TransportException("The peer ended before the body of a message.");
+            ?? throw new TransportException(
+                "The peer closed the connection before it sent the body of a message.");
         if (!isAllowed)
         {
             return;
@@ -259,7 +260,8 @@ internal sealed class Association : AssociationHandle
 
         if (pdu.Message.Length != SessionMessageSerializer.PlaceholderBytes)
         {
-            throw new FormatException("A message of a session has no room for its body's number.");
+            throw new FormatException(
+                "A session message is too short to contain the number of its body.");
         }
 
         var cost = Signal.Frame.CostOf(body);
@@ -312,7 +314,7 @@ internal sealed class Association : AssociationHandle
     }
 
     private void OnSlowed(LimitKind limit) =>
-        _connections.Exceeded(limit, $"{Peer.Tail} is read slower");
+        _connections.Exceeded(limit, $"{Peer.Tail} is being throttled");
 
     /// <exception cref="TransportException">Akka.Remote would drop the message.</exception>
     private void RefuseUnread(RemotePdu pdu)
@@ -323,7 +325,7 @@ internal sealed class Association : AssociationHandle
         }
         else if (pdu.Kind == RemotePduKind.Envelope && IsPassedOver)
         {
-            throw new TransportException("the peer has two connections, and uses the wrong one");
+            throw new TransportException("the peer has two connections and used the wrong one");
         }
     }
 
@@ -342,7 +344,7 @@ internal sealed class Association : AssociationHandle
     {
         await Task.Delay(_connections.HandshakeTimeout, _connections.Time, _stop.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        CloseIfUnused("no session began");
+        CloseIfUnused("no session was started");
     }
 
     private async Task OnReadEndedAsync(IHandleEventListener listener, string reason)

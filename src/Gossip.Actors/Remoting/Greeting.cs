@@ -57,7 +57,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         if (!greeting.Refusal.IsEmpty)
         {
             throw new TransportException(
-                $"{connection.RemoteAddress} does not take it: {Show(greeting.Refusal)}");
+                $"{connection.RemoteAddress} refused the connection: {Show(greeting.Refusal)}");
         }
 
         if (readsFirst)
@@ -132,13 +132,14 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     {
         var frame = await connection.ReceiveAsync(stop).ConfigureAwait(false)
             ?? throw new TransportException(
-                $"{connection.RemoteAddress} ended the connection before it greeted: it takes no "
-                + "more for now, or is no Gossip node of this version.");
+                $"{connection.RemoteAddress} closed the connection before its greeting. It is not "
+                + "accepting more connections, or is not a Gossip node of this version.");
         try
         {
             return frame.Length <= FrameBytesMax
                 ? parser.ParseFrom(frame.Span)
-                : throw new FormatException($"{frame.Length} bytes; at most {FrameBytesMax}.");
+                : throw new FormatException(
+                    $"The greeting has {frame.Length} bytes, but the limit is {FrameBytesMax}.");
         }
         catch (Exception e) when (e is InvalidProtocolBufferException or FormatException)
         {
@@ -154,7 +155,8 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             return address.All(IsOfAddress)
                 ? RemoteAddress.Of(
                     connection.Peer, address, (int)Math.Clamp(greeting.Process, 1, ushort.MaxValue))
-                : throw new TransportException("its address has characters that no host has.");
+                : throw new TransportException(
+                    "The peer's address contains characters that are not valid in a host name.");
         }
         catch (TransportException e)
         {
@@ -168,7 +170,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         char.IsLetterOrDigit(c) || c is '.' or '-' or '_' or ':' or '[' or ']' or '%';
 
     private static TransportException NoGreeting(IConnection connection, Exception why) => new(
-        $"{connection.RemoteAddress} does not greet as a Gossip node of this version: "
+        $"{connection.RemoteAddress} did not send the greeting of a Gossip node of this version: "
         + why.Message,
         why);
 }

@@ -62,12 +62,13 @@ internal sealed class PeerConnectionCounts(GossipOptions options, NodeClock cloc
             var known = _known.GetValueOrDefault(identity);
             full =
                 isAccepted && Accepted >= acceptedMax
-                    ? (LimitKind.ConnectionsAccepted, $"{acceptedMax} accepted connections")
+                    ? (LimitKind.ConnectionsAccepted,
+                        $"the limit of {acceptedMax} inbound connections")
                 : All >= sizes.ConnectionsMax
-                    ? (LimitKind.Connections, $"{sizes.ConnectionsMax} connections")
+                    ? (LimitKind.Connections, $"the limit of {sizes.ConnectionsMax} connections")
                 : known?.Links >= sizes.ConnectionsPerIdentityMax
                     ? (LimitKind.ConnectionsPerIdentity,
-                        $"{sizes.ConnectionsPerIdentityMax} connections with one key")
+                        $"the limit of {sizes.ConnectionsPerIdentityMax} connections per node key")
                 : default;
             if (full.Reason is not null)
             {

@@ -106,14 +106,15 @@ internal sealed class PeerConnections(
         var remote = dialed.RemoteAddress;
         if (remote.Equals(Self))
         {
-            await dialed.CloseAsync("it leads to this node itself").ConfigureAwait(false);
+            await dialed.CloseAsync(
+                "the address belongs to this node itself").ConfigureAwait(false);
             throw new TransportException($"{address} is this node itself.") { IsSelf = true };
         }
 
         if (_associations.Values.Any(a => a.IsOpen && a.RemoteAddress.Equals(remote))
             || !_unclaimed.TryAdd(remote, dialed))
         {
-            await dialed.CloseAsync("there is another connection").ConfigureAwait(false);
+            await dialed.CloseAsync("another connection already exists").ConfigureAwait(false);
         }
         else
         {
@@ -130,13 +131,14 @@ internal sealed class PeerConnections(
         if (!_unclaimed.TryRemove(address, out var dialed))
         {
             var target = RemoteAddress.ListenAddressOf(address) ?? throw new TransportException(
-                $"{address} listens nowhere: it has to connect to this node.");
+                $"{address} does not listen for connections, so it has to connect to this node.");
             dialed = await OpenAsync(target, stop).ConfigureAwait(false);
             if (!dialed.RemoteAddress.Equals(address))
             {
-                await dialed.CloseAsync("it leads to another node").ConfigureAwait(false);
+                await dialed.CloseAsync(
+                    "the address belongs to another node").ConfigureAwait(false);
                 throw new TransportException(
-                    $"At {target} is {dialed.RemoteAddress}, not {address}.");
+                    $"The node at {target} is {dialed.RemoteAddress}, not {address}.");
             }
         }
 
@@ -191,7 +193,7 @@ internal sealed class PeerConnections(
     }
 
     public Task CloseAsync() => Task.WhenAll(_associations.Values.Concat(_unclaimed.Values)
-        .Select(association => association.CloseAsync("this node stops")));
+        .Select(association => association.CloseAsync("this node is shutting down")));
 
     private async Task<Association> OpenAsync(string address, CancellationToken stop) =>
         await GreetAsync(
@@ -213,7 +215,7 @@ internal sealed class PeerConnections(
         {
             if (allowance is null)
             {
-                var refusal = $"{full.Reason}, no more are taken";
+                var refusal = $"{full.Reason} is reached";
                 Exceeded(full.Limit, $"{connection.RemoteAddress}: {refusal}");
                 if (!readsFirst)
                 {
@@ -255,7 +257,7 @@ internal sealed class PeerConnections(
             if (e is OperationCanceledException && !stop.IsCancellationRequested)
             {
                 throw new TransportException(
-                    $"{connection.RemoteAddress} did not greet within "
+                    $"{connection.RemoteAddress} did not send its greeting within "
                     + $"{options.Times.HandshakeTimeout}.",
                     e);
             }
@@ -270,7 +272,7 @@ internal sealed class PeerConnections(
         await Task.Delay(options.Times.HandshakeTimeout, clock.Time).ConfigureAwait(false);
         if (_unclaimed.TryRemove(KeyValuePair.Create(dialed.RemoteAddress, dialed)))
         {
-            await dialed.CloseAsync("no session began").ConfigureAwait(false);
+            await dialed.CloseAsync("no session was started").ConfigureAwait(false);
         }
     }
 }

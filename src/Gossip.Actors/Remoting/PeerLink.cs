@@ -79,7 +79,7 @@ internal sealed class PeerLink(
         {
             if (!origin.Bind(this))
             {
-                OnConnectionLost("its connection was just ending");
+                OnConnectionLost("the connection was already closing");
                 return false;
             }
 

@@ -52,7 +52,7 @@ public sealed class ConfigCommandTests : IDisposable
             F:3:21: ':' inside a value needs quotes: write the value as "…".
             F:4:28: gossip.times.round-interval: expected a duration from 1 ms to 1 h; found 2h.
             F:4:45: gossip.times.pull-grace: expected a duration from 1 ms to 1 h; 'parsecs' is \
-            no unit of time: ns, us, ms, s, m, h or d.
+            not a unit of time: ns, us, ms, s, m, h or d.
             F:5:16: gossip.bootstrap: expected a list, [ …, … ]; each element an address \
             "HOST:PORT", port 0 to 65535; found 'a:1 b:2'.
             F:6:15: '{"${MY_ADDRESS}"}' is set nowhere: neither in the files nor in the \

@@ -25,7 +25,7 @@ public sealed class VerifyCommandTests
 
         (code, _, error) = await InProcess.RunAsync("verify", "olds", "--api", api);
         Assert.Equal(ExitCode.Refused, code);
-        Assert.Contains("does not carry topic 'olds'", error, StringComparison.Ordinal);
+        Assert.Contains("has not joined topic 'olds'", error, StringComparison.Ordinal);
     }
 
     [Fact]

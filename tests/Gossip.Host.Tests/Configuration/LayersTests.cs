@@ -114,9 +114,9 @@ public sealed class LayersTests : IDisposable
     [InlineData("gossip.sizes.mailbox-max = 1",
         "expected a whole number from 64 to 1048576; found")]
     [InlineData("gossip.sizes.mailbox-max = 1 KiB", "expected a whole number")]
-    [InlineData("gossip.sizes.credit-bytes = 4 MB/s", "'MB/s' is no unit of size")]
+    [InlineData("gossip.sizes.credit-bytes = 4 MB/s", "'MB/s' is not a unit of size")]
     [InlineData("gossip.sizes.credit-bytes = 99 GiB", "a size from 1 MiB to 1 GiB; found 99 GiB.")]
-    [InlineData("gossip.sizes.credit-bytes = 2.5", "no number of whole bytes")]
+    [InlineData("gossip.sizes.credit-bytes = 2.5", "not a whole number of bytes")]
     [InlineData("gossip.push = maybe",
         "F:1:15: gossip.push: expected true or false; found 'maybe'")]
     [InlineData("gossip.bootstrap = a", "gossip.bootstrap: expected a list, [ …, … ]")]
@@ -137,7 +137,7 @@ public sealed class LayersTests : IDisposable
     [InlineData("gossip.times.ping-interval = 1 m",
         "F:1:30: gossip.times.ping-interval = 1 m does not go with gossip.times.idle-timeout")]
     [InlineData("gossip.times.idle-timeout = 1 s",
-        "F:1:29: gossip.times.idle-timeout: longer than ping-interval")]
+        "F:1:29: gossip.times.idle-timeout: must be longer than ping-interval")]
     [InlineData("gossip.sizes.frame-bytes-max = 16 MiB",
         "F:1:32: gossip.sizes.frame-bytes-max = 16 MiB does not go with gossip.sizes.credit-bytes")]
     [InlineData("gossip.times = null\ngossip.times.pull-grace = 5 s", "")]

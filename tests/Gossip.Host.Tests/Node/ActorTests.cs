@@ -166,7 +166,7 @@ public sealed class ActorTests : IDisposable
     [InlineData("news={1}:Gossip.Host.Tests.Node.NeedyActor", "no public constructor without")]
     [InlineData("news={1}:Gossip.Host.Tests.Node.AbstractActor", "is abstract or generic")]
     [InlineData("news={2}:B", "is no .NET assembly")]
-    [InlineData("news={0}:Gossip.Samples.Actors.Taster@a/b", "topic actor's name is 1 to 64")]
+    [InlineData("news={0}:Gossip.Samples.Actors.Taster@a/b", "actor's name must have 1 to 64")]
     public async Task What_cannot_be_an_actor_is_refused_before_the_node_runs(
         string source, string expected)
     {

@@ -25,7 +25,7 @@ public sealed class KeyRotationTests : IDisposable
             next = said.RootElement.GetProperty("new").GetString()!;
             var refused = await GossipProcess.RunAsync(
                 "x\n", ["publish", "news", "--data", data]);
-            Assert.Contains("restart", refused.Error, StringComparison.Ordinal);
+            Assert.Contains("Restart", refused.Error, StringComparison.Ordinal);
             await node.TerminateAsync();
         }
 

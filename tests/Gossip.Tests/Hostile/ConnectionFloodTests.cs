@@ -149,7 +149,7 @@ public sealed class ConnectionFloodTests
         }
         catch (TransportException e)
         {
-            return e.Message.Contains("no more are taken", StringComparison.Ordinal);
+            return e.Message.Contains("connections is reached", StringComparison.Ordinal);
         }
     }
 

@@ -84,7 +84,7 @@ public sealed class LostPastTests
         await Cluster.PublishAsync(node, "two");
         await Cluster.PublishAsync(node, "three");
         await ParkedAsync(node);
-        Assert.Contains("Entries were forgotten", node.Actors()[0].LastError);
+        Assert.Contains("Retention deleted entries", node.Actors()[0].LastError);
         Assert.Equal(1, given);
     }
 

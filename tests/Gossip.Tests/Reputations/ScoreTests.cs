@@ -189,6 +189,6 @@ public sealed class ScoreTests
             },
         }.Refusals();
         Assert.Equal(10, refusals.Count);
-        Assert.Contains("half-life: 1 s to 365 d, not 00:00:00", refusals);
+        Assert.Contains("half-life: must be from 1 s to 365 d, not 00:00:00", refusals);
     }
 }

@@ -98,8 +98,8 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
         return IsIncomplete(id, changes)
             ? throw new GossipException(
                 "entity-incomplete",
-                $"{_type}/{id} was deleted and forgotten, and a node that had been away changed "
-                + "it. Take another id.")
+                $"{_type}/{id} was deleted and left out of a checkpoint, and a node that had been "
+                + "offline then changed it. Use another id.")
             : (new(Rules, changes, index.FindErased, Settled, CheckpointOf(id)), 0);
     }
 
@@ -194,7 +194,8 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
             while ((ids = index.EntitiesAfter(ids[^1], PageEntities)).Length > 0)
             {
                 yield return (last.Id, erasures) != (index.Checkpoints.Current.Id, _erasures)
-                    ? throw Unfit("events were erased meanwhile, or another checkpoint came")
+                    ? throw Unfit(
+                        "Events were erased in the meantime, or another checkpoint arrived.")
                     : [
                         .. from id in ids
                            let part = WritePart(id, next, position, bytesMax)
@@ -211,13 +212,14 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
         var fold = FoldUpTo(id, next.Frontier);
         if (fold.Failed is not null || !fold.UnknownIn.IsEmpty)
         {
-            throw Unfit($"'{id}' has an event that fails or is unknown here: mend or upgrade the "
-                + "class, or erase the event");
+            throw Unfit(
+                $"'{id}' has an event that fails or is unknown on this node. Fix or upgrade the "
+                + "class, or erase the event.");
         }
 
         if (EntityJson.TryWrite(fold.State) is not { } state || !EntityJson.IsStable<TState>(state))
         {
-            throw Unfit($"the state of '{id}' is not written as JSON and read again");
+            throw Unfit($"The state of '{id}' does not survive a round trip through JSON.");
         }
 
         var part = EntityJson.Write(new CheckpointPart(
@@ -227,7 +229,8 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
         });
         return IsLeftOut(id, fold, next, position) ? null
             : part.Length <= bytesMax ? part
-            : throw Unfit($"'{id}' takes {part.Length} bytes, more than sizes.payload-bytes-max");
+            : throw Unfit(
+                $"'{id}' takes {part.Length} bytes, which is more than sizes.payload-bytes-max.");
     }
 
     /// <summary>

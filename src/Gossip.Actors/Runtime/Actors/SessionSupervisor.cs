@@ -65,7 +65,7 @@ internal sealed class SessionSupervisor : ReceiveActor
         {
             message.Discard();
             var goodbye = new GossipMessage.Goodbye(
-                GoodbyeCode.Full, "this connection has its sessions already");
+                GoodbyeCode.Full, "this connection already has the maximum number of sessions");
             Sender.Tell(SessionMessage.Of(goodbye));
             Sender.Tell(new SessionMessage(SessionMessage.End, default));
         }

@@ -103,12 +103,12 @@ internal sealed class TopicVerifier(
         var (seq, before) = (entry.Header.Seq, last?.Header.Seq ?? 0);
         if (entry.Header.Log != log || seq <= before)
         {
-            AddDamage(new(log, new(seq, seq), $"in its place is {entry.Dot}"));
+            AddDamage(new(log, new(seq, seq), $"its slot contains {entry.Dot} instead"));
         }
         else if (last is not null && seq == before + 1 && entry.Header.Prev != last.Id
             && seq < EndOf(log))
         {
-            AddDamage(new(log, new(seq, seq), "it does not follow the entry before"));
+            AddDamage(new(log, new(seq, seq), "it does not follow the previous entry"));
         }
     }
 
@@ -127,8 +127,8 @@ internal sealed class TopicVerifier(
         {
             var reason = _validator.RefusalOf(entry) switch
             {
-                (RefusalCode.PayloadMismatch, _) => "its payloads are not those that were signed",
-                var (code, _) => $"no node accepts it: {NodeReadModel.Kebab(code)}",
+                (RefusalCode.PayloadMismatch, _) => "its messages do not match the signature",
+                var (code, _) => $"it is invalid: {NodeReadModel.Kebab(code)}",
                 null => _validator.IsSigned(entry) ? null : "its signature is wrong",
             };
             if (reason is not null)
@@ -162,7 +162,7 @@ internal sealed class TopicVerifier(
                 segment.Log,
                 new(
                     Math.Max(1, segment.Number * Header.FullClockEvery), segment.FloorAbove - 1),
-                $"{missing} of {segment.Entries} entries are not there"));
+                $"{missing} of {segment.Entries} entries are missing"));
         }
     }
 

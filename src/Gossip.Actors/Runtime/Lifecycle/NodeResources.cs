@@ -78,10 +78,10 @@ internal sealed class NodeResources : IAsyncDisposable
         {
             throw new GossipException(
                 "key-uncertified",
-                $"There is {parts.Signer?.GetType().Name ?? "no key"} for "
-                + $"{parts.Transport?.GetType().Name ?? "the usual transport"}. Peers ban a node "
-                + "that signs with another key than its transport proves: bring an EcKeys, or "
-                + "both, with the same key.");
+                $"The signer ({parts.Signer?.GetType().Name ?? "no key"}) does not match the "
+                + $"transport ({parts.Transport?.GetType().Name ?? "the default"}). Peers ban a "
+                + "node that signs with a key other than the one its transport authenticates with. "
+                + "Supply a P256Signer, or both a signer and a transport with the same key.");
         }
 
         var directory = options.DataDirectory is { } path ? DataDirectory.Open(path) : null;
@@ -205,9 +205,9 @@ internal sealed class NodeResources : IAsyncDisposable
                     .ConfigureAwait(false)
                 : throw new GossipException(
                     "directory-unusable",
-                    $"{directory} holds entries in {SqliteStore.FileName}, which would not be read "
-                    + "beside a database. See that a peer has them all (gossip sync), then move "
-                    + "the file away: peers send them again.");
+                    $"{directory} has entries in {SqliteStore.FileName}, which is not read when a "
+                    + "database is set. Make sure that a peer has them all (gossip sync), and then "
+                    + "move the file away. The node fetches the entries from its peers.");
         }
 
         if (directory is null)
@@ -219,18 +219,19 @@ internal sealed class NodeResources : IAsyncDisposable
         {
             throw new GossipException(
                 "directory-unusable",
-                $"The node of {directory} keeps its entries in PostgreSQL, and gossip.database is "
-                + $"not set. To begin anew in SQLite, delete {PostgresStore.EpochFileName} there.");
+                $"The node in {directory} keeps its entries in PostgreSQL, but gossip.database is "
+                + $"not set. Set it, or delete {PostgresStore.EpochFileName} in that directory to "
+                + "start over with SQLite.");
         }
 
         if (File.Exists(Path.Combine(directory, FormerJournal)))
         {
             throw new GossipException(
                 "directory-unusable",
-                $"{directory} holds the entries of a node that kept them in Akka's journal "
-                + $"({FormerJournal}), which this version does not read. Start with an empty "
-                + $"directory, with a copy of {KeyFile.Name} if the node shall stay who it is: its "
-                + "peers send it the entries.");
+                $"{directory} has entries in Akka's journal ({FormerJournal}), which this version "
+                + "cannot read. Start with an empty directory, and the node fetches the entries "
+                + $"from its peers. To keep the node's identity, copy {KeyFile.Name} into that "
+                + "directory.");
         }
 
         return await SqliteStore.OpenAsync(directory, hasRunBefore, stop).ConfigureAwait(false);

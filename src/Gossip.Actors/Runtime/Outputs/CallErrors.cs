@@ -7,15 +7,15 @@ namespace Gossip.Actors.Runtime;
 internal static class CallErrors
 {
     public static GossipException Busy => new(
-        "topic-busy", "A part of the node restarts after a fault: try again.");
+        "topic-busy", "A part of the node is restarting after an error. Try again.");
 
     public static GossipException Stopped => new("stopped", "The node is stopped.");
 
     public static GossipException KeyRotated(Did next) => new(
         "key-rotated",
-        $"This node's key is rotated: restart it, and it publishes as {next}.");
+        $"This node's key was rotated. Restart the node to publish as {next}.");
 
     public static GossipException Of(Exception fault) => fault is StoreException store
         ? new($"store-{NodeReadModel.Kebab(store.Fault)}", store.Message, store)
-        : new("topic-failed", $"The topic failed and restarts: {fault.Message}", fault);
+        : new("topic-failed", $"The topic failed and is restarting: {fault.Message}", fault);
 }

@@ -62,7 +62,7 @@ internal sealed class CarriedTopics
             "topic-unknown",
             name == default ? "The topic name has no value."
                 : Labels.IsLabel(name) ? Labels.Advice(name)
-                : $"This node does not carry topic '{name}'. Join it first (JoinAsync, --topic, or "
+                : $"This node has not joined topic '{name}'. Join it first (JoinAsync, --topic, or "
                     + $"POST /topics/{Uri.EscapeDataString(name.Value)}/join): "
                     + ShellCommand.Format(
                         "gossip topics join", [name.IsPublic ? name.Value : $"{name}/ID"]));

@@ -111,7 +111,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     public void CountDropped(PeerLink link, SendPriority priority, int messages) => Exceed(
         LimitKind.SendQueue,
         messages,
-        $"{link.Peer.Tail} at {link.RemoteAddress} takes too little, and "
+        $"{link.Peer.Tail} at {link.RemoteAddress} reads too slowly and "
         + (priority == SendPriority.Control ? "is disconnected" : "has to pull what it misses"));
 
     /// <summary>Logs and publishes an event; wakes readers if entries were removed.</summary>

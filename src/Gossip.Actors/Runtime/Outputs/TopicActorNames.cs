@@ -16,8 +16,8 @@ internal static class TopicActorNames
         {
             throw new GossipException(
                 "actor-name",
-                $"A topic actor's name is 1 to {LengthMax} of a-z, A-Z, 0-9, '-', '_', '.', "
-                + $"not '{name}'.");
+                $"A topic actor's name must have 1 to {LengthMax} characters from a-z, A-Z, 0-9, "
+                + $"'-', '_' and '.', not '{name}'.");
         }
     }
 }

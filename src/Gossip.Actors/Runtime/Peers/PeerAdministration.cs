@@ -82,19 +82,22 @@ internal sealed class PeerAdministration(
         if (address == node.Self.ListenAddress)
         {
             throw new GossipException(
-                "peer-self", $"{address} is this node itself: to leave the cluster, stop it.");
+                "peer-self",
+                $"{address} is this node itself. To leave the cluster, stop the node.");
         }
 
         if (!Peers.Any(p => p.Address == address))
         {
             throw new GossipException(
-                "peer-unknown", $"Nobody is known at {address}: gossip peers lists every address.");
+                "peer-unknown",
+                $"No peer is known at {address}. Run gossip peers to list all addresses.");
         }
 
         if (IsConnected(address))
         {
             throw new GossipException(
-                "peer-alive", $"{address} is connected: stop that node, and it leaves by itself.");
+                "peer-alive",
+                $"{address} is still connected. Stop that node, and it leaves automatically.");
         }
 
         _discovered.Keys.Where(found => found.Address == address).ToList()
@@ -115,14 +118,15 @@ internal sealed class PeerAdministration(
         if (did.Equals(node.Self.Did))
         {
             throw new GossipException(
-                "peer-self", $"{did} is this node itself: to leave a network, stop the node.");
+                "peer-self", $"{did} is this node itself. To leave a network, stop the node.");
         }
 
         if (reason.Length > ReasonCharactersMax)
         {
             throw new GossipException(
                 "block-reason",
-                $"A reason of {reason.Length} characters: at most {ReasonCharactersMax} are kept.");
+                $"The reason has {reason.Length} characters, but the limit is "
+                + $"{ReasonCharactersMax}.");
         }
 
         var block = new DenylistEntry(

@@ -29,8 +29,9 @@ internal sealed class KeyRotationProcess(
     {
         var files = next ?? throw new GossipException(
             "key-given",
-            "This node's key was given to it, or lives in memory: it is not this node's to "
-            + "replace. A node with a data directory and no key of its own rotates.");
+            "This node's key cannot be rotated, because the application supplied it or it exists "
+            + "only in memory. Only a key that the node keeps in its data directory can be "
+            + "rotated.");
         await _one.WaitAsync(stop).ConfigureAwait(false);
         try
         {
@@ -47,7 +48,7 @@ internal sealed class KeyRotationProcess(
     {
         using var successor = files.LoadOrCreate();
         var (old, follows) = (node.Self.Did, successor.Self);
-        NotReady = "a rotation of this node's key is unfinished: run gossip key rotate";
+        NotReady = "the rotation of this node's key is unfinished; run gossip key rotate";
         publisher.Close(CallErrors.KeyRotated(follows));
         var topics = ImmutableArray.CreateBuilder<TopicRotation>();
         foreach (var (topic, name) in carried.All.ToArray())
@@ -61,7 +62,7 @@ internal sealed class KeyRotationProcess(
         watched.Remove(files.KeyPath);
         files.TakeOver();
         watched.Add(files.WatchKey(follows));
-        NotReady = $"this node's key was rotated: restart it, and it is {follows}";
+        NotReady = $"this node's key was rotated; restart the node to run as {follows}";
         reports.Raise(new NodeEvent.KeyReplaced(old, follows));
         return new(old, follows, topics.DrainToImmutable(), shown.PeersConnected);
     }

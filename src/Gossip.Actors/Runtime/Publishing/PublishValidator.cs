@@ -12,7 +12,7 @@ internal static class PublishValidator
     {
         if (payloads.IsEmpty)
         {
-            throw new GossipException("payloads-none", "Publish at least one payload.");
+            throw new GossipException("payloads-none", "Publish at least one message.");
         }
 
         CheckEach(payloads, sizes);
@@ -29,16 +29,18 @@ internal static class PublishValidator
             {
                 throw new GossipException(
                     "payload-header-invalid",
-                    $"Payload {i}: a header's name and value are Unicode text; half a surrogate "
-                    + "pair is none. Cut text between characters, or put bytes into the payload.");
+                    $"A header of message {i} is not valid Unicode, because it contains half of a "
+                    + "surrogate pair. Truncate text only between characters, or put binary data "
+                    + "in the message body.");
             }
 
             if (payloads[i].Data.Length > sizes.PayloadBytesMax)
             {
                 throw new GossipException(
                     "payload-too-large",
-                    $"Payload {i} has {payloads[i].Data.Length} bytes; at most "
-                    + $"{sizes.PayloadBytesMax} (payload-bytes-max). Publish a reference instead.");
+                    $"Message {i} has {payloads[i].Data.Length} bytes, but the limit is "
+                    + $"{sizes.PayloadBytesMax} (payload-bytes-max). Store the content elsewhere "
+                    + "and publish a reference to it.");
             }
         }
     }
@@ -50,9 +52,10 @@ internal static class PublishValidator
         {
             throw new GossipException(
                 "payloads-too-many",
-                "The payloads of one call share one entry: at most "
-                + $"{ProtocolLimits.PayloadsPerEntryMax} and {ProtocolLimits.PayloadListBytesMax} "
-                + "bytes with their headers. Use several calls.");
+                "The messages of one call share one entry, which holds at most "
+                + $"{ProtocolLimits.PayloadsPerEntryMax} messages and "
+                + $"{ProtocolLimits.PayloadListBytesMax} bytes including headers. Use several "
+                + "calls.");
         }
     }
 
@@ -63,8 +66,7 @@ internal static class PublishValidator
         {
             throw new GossipException(
                 "topic-reserved",
-                $"'{topic}' holds attestations and nothing else: use AttestAsync, or gossip trust "
-                + "add.");
+                $"'{topic}' is reserved for attestations. Use AttestAsync or gossip trust add.");
         }
     }
 
@@ -76,8 +78,8 @@ internal static class PublishValidator
         {
             throw new GossipException(
                 "acks-timeout-invalid",
-                $"acks-timeout: {GossipTimeoutOptions.Shortest} to {GossipTimeoutOptions.Longest}, "
-                + $"not {timeout}.");
+                $"acks-timeout must be from {GossipTimeoutOptions.Shortest} to "
+                + $"{GossipTimeoutOptions.Longest}, not {timeout}.");
         }
     }
 }

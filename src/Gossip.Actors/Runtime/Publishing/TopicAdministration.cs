@@ -40,7 +40,7 @@ internal sealed class TopicAdministration(
         if (topics.Find(name) is not null)
         {
             throw new GossipException(
-                "topic-exists", $"This node already owns a topic '{label}': take another label.");
+                "topic-exists", $"This node already owns a topic '{label}'. Choose another label.");
         }
 
         var (topic, first) = TopicCreation.Of(
@@ -96,8 +96,8 @@ internal sealed class TopicAdministration(
         {
             throw new GossipException(
                 "topics-too-many",
-                $"This node carries {WireLimits.TopicsMax} topics, which is the most that two "
-                + $"nodes can compare: '{topic.Name}' is not joined. Run a second node for more.");
+                $"'{topic.Name}' cannot be joined, because this node already replicates the "
+                + $"maximum of {WireLimits.TopicsMax} topics. Run a second node for more topics.");
         }
 
         await storage.DoAsync(store => store.JoinAsync(topic, first, stop)).ConfigureAwait(false);

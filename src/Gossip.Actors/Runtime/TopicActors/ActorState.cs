@@ -97,8 +97,8 @@ internal sealed class ActorState(
             if (part.GetType().GetProperties().Any(p => IsOwnComparer(p, part)))
             {
                 throw new NotSupportedException(
-                    $"A {part.GetType().Name} has a comparer, which is not kept: save a copy "
-                    + "without it, and set it again in restore.");
+                    $"A {part.GetType().Name} has a comparer, which cannot be saved. Save a copy "
+                    + "without it, and set the comparer again in restore.");
             }
         }
     }

@@ -135,7 +135,8 @@ internal sealed class TopicActorContext(
             var bytes = saved.Bytes.Length;
             feed.Tell(bytes <= most
                 ? new TopicActorMessage.Saved(asked, saved)
-                : Refused($"{bytes} bytes, at most {most} (actor-snapshot-bytes-max)"));
+                : Refused(
+                    $"it has {bytes} bytes, but the limit is {most} (actor-snapshot-bytes-max)"));
         }
 #pragma warning disable CA1031 // Not swallowed: a snapshot only spares a replay.
         catch (Exception e)

@@ -62,7 +62,8 @@ internal sealed class TopicActorSource(
             && (await HistoryAsync().ConfigureAwait(false)).ForgottenTo
                 > Math.Max(position, past.History.ForgottenTo))
         {
-            throw new PastLostException("Entries were forgotten before it was given them.");
+            throw new PastLostException(
+                "Retention deleted entries before the actor received them.");
         }
 
         return new(entries, moved, disturbances, takenBack);
@@ -76,9 +77,9 @@ internal sealed class TopicActorSource(
             ? id.Hash.ToArray().AsSpan().SequenceEqual(snapshot.Entry.Span)
             : position == 0 || (isForgetting && !IsLost(position));
         return (long)snapshot.TakenBack != history.TakenBack || !isThere
-                ? "entries that it saw do not count any more"
+                ? "entries that it had received no longer count"
             : isForgetting && history.ForgottenTo > position
-                ? "entries that came after it are forgotten"
+                ? "retention has deleted entries that came after it"
             : null;
     }
 

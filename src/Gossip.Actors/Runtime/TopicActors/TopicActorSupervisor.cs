@@ -265,7 +265,7 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     private void RestartAfterAccident()
     {
         var fault = _fault ?? new GossipException(
-            "actor-database", "The database of its snapshots and events does not answer.");
+            "actor-database", "The database for the actor's snapshots and events does not answer.");
         if (!IsParked)
         {
             _progress.Now = new(TopicActorState.Restarting, 0, null, ErrorOf(fault))

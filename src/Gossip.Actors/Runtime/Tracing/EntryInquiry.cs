@@ -28,7 +28,7 @@ internal sealed class EntryInquiry(
         }
 
         return route ?? throw new GossipException(
-            "topic-unknown", "This node carries no topic in which the entry could be.");
+            "topic-unknown", "This node has not joined any topic that could contain the entry.");
     }
 
     /// <summary>Why a node lacks an entry.</summary>

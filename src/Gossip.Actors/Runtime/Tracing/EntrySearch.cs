@@ -44,8 +44,8 @@ internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, Nod
         {
             throw new GossipException(
                 "entry-invalid",
-                $"'{text}' names no entry: give its id, or the beginning of it, in lower-case "
-                + "hexadecimal digits; or its slot, LOG#SEQ.");
+                $"'{text}' does not identify an entry. Specify its id or a prefix of it in "
+                + "lower-case hexadecimal digits, or its slot as LOG#SEQ.");
         }
 
         var found = await storage
@@ -56,8 +56,8 @@ internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, Nod
             [] when first == last => (Where(topic, []), first, null),
             [] => throw new GossipException(
                 "entry-unknown",
-                $"This node holds no entry whose id begins with '{digits}'. Peers are asked for a "
-                + "whole id only."),
+                $"This node has no entry whose id begins with '{digits}'. Specify the full id to "
+                + "also search the peers."),
             [var one] => (Where(null, [.. topics.All.Where(t => t.Id == one.Topic)]), one.Id,
                 one.Dot),
             _ => throw Ambiguous(digits, found),
@@ -70,8 +70,8 @@ internal sealed class EntrySearch(StoreAccess storage, CarriedTopics topics, Nod
         : topics.Count <= TopicsMax ? [.. topics.All]
         : throw new GossipException(
             "topic-missing",
-            $"This node does not hold the entry, and carries {topics.Count} topics: name "
-            + "the one in which to ask for it.");
+            $"This node does not have the entry and replicates {topics.Count} topics. Specify the "
+            + "topic in which to search for it.");
 
     private bool Knows(TopicId topic, LogId log) =>
         shown.Latest<StatusView.Topic>(topic)?.Rows.ContainsKey(log) == true;

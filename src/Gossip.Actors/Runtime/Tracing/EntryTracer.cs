@@ -103,7 +103,7 @@ internal sealed class EntryTracer(
             if (Interlocked.Increment(ref _answering) > AnswersMax
                 || (other is not null && !MayPassOn()))
             {
-                reports.Refuse(RefusalCode.QueueFull, $"{link}: too many questions");
+                reports.Refuse(RefusalCode.QueueFull, $"{link}: too many queries");
                 return;
             }
 

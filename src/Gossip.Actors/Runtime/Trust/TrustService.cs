@@ -47,8 +47,8 @@ internal sealed class TrustService(
             ThrowIfOff();
             return _feed ?? throw new GossipException(
                 "trust-not-carried",
-                $"This node does not carry '{SystemTopic.Trust}', so it knows of nobody's trust: "
-                + $"gossip topics join {SystemTopic.Trust}, or trust.enabled = true.");
+                $"This node has no trust data because it has not joined '{SystemTopic.Trust}'. Run "
+                + $"gossip topics join {SystemTopic.Trust}, or set trust.enabled = true.");
         }
     }
 
@@ -89,8 +89,8 @@ internal sealed class TrustService(
             {
                 throw new GossipException(
                     "attestation-unknown",
-                    $"This node does not trust {subject}, so there is nothing to withdraw; see: "
-                    + "gossip trust show.");
+                    $"This node has no attestation of {subject} to withdraw. To list its "
+                    + "attestations, run gossip trust show.");
             }
 
             return before?.Weight == weight && before.Note == note
@@ -185,15 +185,15 @@ internal sealed class TrustService(
         {
             throw new GossipException(
                 "attestation-of-self",
-                "A word about oneself counts for nothing: name another node's DID.");
+                "A node cannot attest to itself. Specify another node's DID.");
         }
 
         if (!Attestation.IsNote(note))
         {
             throw new GossipException(
                 "attestation-note",
-                $"A note is Unicode text of at most {Attestation.NoteBytesMax} bytes in UTF-8; "
-                + $"this one has {note.Length} characters.");
+                $"A note must be valid Unicode text of at most {Attestation.NoteBytesMax} bytes in "
+                + $"UTF-8. This one has {note.Length} characters.");
         }
     }
 
@@ -202,7 +202,7 @@ internal sealed class TrustService(
         if (Mode == TrustMode.Off)
         {
             throw new GossipException(
-                "trust-off", "This node keeps out of trust: set trust.enabled = auto, or true.");
+                "trust-off", "Trust is disabled on this node. Set trust.enabled to auto or true.");
         }
     }
 }
