@@ -19,8 +19,7 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
     {
         try
         {
-            IGossipPublisher node =
-                await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
+            var node = await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
             return await node.PublishAsync(topic, message, options, cancellationToken)
                 .ConfigureAwait(false);
         }
@@ -37,8 +36,7 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
     {
         try
         {
-            IGossipPublisher node =
-                await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
+            var node = await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
             return await node.PublishManyAsync(topic, messages, options, cancellationToken)
                 .ConfigureAwait(false);
         }
@@ -55,7 +53,7 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
     {
         var node = await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
         using var reader = _drain.Enter(node, cancellationToken);
-        var messages = ((IGossipSubscriber)node).SubscribeAsync<T>(topic, options, reader.Token)
+        var messages = node.SubscribeAsync<T>(topic, options, reader.Token)
             .GetAsyncEnumerator(reader.Token);
         await using (messages.ConfigureAwait(false))
         {

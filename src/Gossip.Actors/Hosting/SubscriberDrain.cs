@@ -12,8 +12,10 @@ namespace Gossip.Actors.Hosting;
 internal sealed class SubscriberDrain
 #pragma warning restore CA1001
 {
-    /// <summary>Less than the 5 seconds after which Akka logs that the phase timed out.</summary>
-    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(4);
+    private const string Phase = CoordinatedShutdown.PhaseServiceRequestsDone;
+
+    /// <summary>The share of the phase's timeout to wait, so that Akka logs no warning.</summary>
+    private const double WaitShare = 0.8;
 
     private readonly CancellationTokenSource _begun = new();
     private readonly Lock _gate = new();
@@ -29,10 +31,9 @@ internal sealed class SubscriberDrain
         {
             if (!_isRegistered && !GossipSetup.Get(node.System).IsOwn)
             {
-                CoordinatedShutdown.Get(node.System).AddTask(
-                    CoordinatedShutdown.PhaseServiceRequestsDone,
-                    "gossip-subscribers",
-                    () => DrainAsync(node.Time));
+                var shutdown = CoordinatedShutdown.Get(node.System);
+                var waitMax = shutdown.Timeout(Phase) * WaitShare;
+                shutdown.AddTask(Phase, "gossip-subscribers", () => DrainAsync(waitMax, node.Time));
             }
 
             _isRegistered = true;
@@ -42,7 +43,7 @@ internal sealed class SubscriberDrain
         }
     }
 
-    private async Task<Done> DrainAsync(TimeProvider time)
+    private async Task<Done> DrainAsync(TimeSpan waitMax, TimeProvider time)
     {
         await _begun.CancelAsync().ConfigureAwait(false);
         Task ended;
@@ -51,7 +52,7 @@ internal sealed class SubscriberDrain
             ended = Task.WhenAll(_readers.Select(reader => reader.Ended));
         }
 
-        await ended.WaitAsync(WaitMax, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ended.WaitAsync(waitMax, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Done.Instance;
     }
 

@@ -68,21 +68,42 @@ public sealed class HostedServicesTests : IDisposable
     [Fact]
     public async Task The_node_waits_for_a_subscriber_to_acknowledge_its_current_message()
     {
-        AddAkka(akka => akka.WithGossip(Section));
+        AddAkka(akka => akka.WithGossip(Section).AddHocon(
+            "akka.coordinated-shutdown.phases.service-requests-done.timeout = 2 m",
+            HoconAddMode.Prepend));
         using var host = _builder.Build();
         await host.StartAsync();
-        await host.Services.GetRequiredService<IGossipPublisher>().PublishAsync("orders", "one");
+        var publisher = host.Services.GetRequiredService<IGossipPublisher>();
+        await publisher.PublishAsync("orders", "one");
         var subscriber = host.Services.GetRequiredService<IGossipSubscriber>();
         var busy = subscriber.SubscribeAsync<string>("orders", new() { Name = "billing" })
             .GetAsyncEnumerator();
         Assert.True(await busy.MoveNextAsync());
         var idle = subscriber.SubscribeAsync<string>("other").CountAsync().AsTask();
+        var hasGoneOn = false;
+        CoordinatedShutdown.Get(host.Services.GetRequiredService<ActorSystem>()).AddTask(
+            CoordinatedShutdown.PhaseServiceStop,
+            "next-phase",
+            () =>
+            {
+                Volatile.Write(ref hasGoneOn, true);
+                return Task.FromResult(Akka.Done.Instance);
+            });
 
         var stopping = host.StopAsync();
         Assert.Equal(0, await idle.WaitAsync(Deadline));
+
+        // This much work outlasts a shutdown that does not wait.
+        for (var i = 0; i < 100; i++)
+        {
+            await publisher.PublishAsync("invoices", $"{i}");
+        }
+
         await busy.Current.AcknowledgeAsync();
+        Assert.False(Volatile.Read(ref hasGoneOn));
         Assert.False(await busy.MoveNextAsync());
         await stopping;
+        Assert.True(hasGoneOn);
     }
 
     [Fact]
