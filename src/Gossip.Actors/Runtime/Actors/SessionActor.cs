@@ -59,8 +59,8 @@ internal sealed class SessionActor : MachineActor
             case Stalled(var due) when _link.IsStalled
                 && !LocalHealth.WasHeldUp(due, Node.Now.Elapsed):
                 Effects.Reports.Refuse(
-                    RefusalCode.QueueFull, $"{_link.RemoteAddress} takes nothing");
-                _link.Hangup($"the peer took nothing for {_writeTimeout}");
+                    RefusalCode.QueueFull, $"{_link.RemoteAddress} is not reading what it is sent");
+                _link.Hangup($"the peer read nothing for {_writeTimeout}");
                 break;
             case Stalled:
                 break;
@@ -99,7 +99,7 @@ internal sealed class SessionActor : MachineActor
         if (!_isOver)
         {
             // The session failed, or the node stops without closing it.
-            Effects.Router.Tell(new Signal.PeerDown(_link.Id, "a fault on this side"));
+            Effects.Router.Tell(new Signal.PeerDown(_link.Id, "an error occurred on this node"));
         }
 
         _link.Close(_isEndedByPeer);
@@ -150,7 +150,7 @@ internal sealed class SessionActor : MachineActor
         if (priority == SendPriority.Control)
         {
             // After a dropped control message the two sides would disagree about their state.
-            _link.Hangup("it does not take what it is sent");
+            _link.Hangup("the peer is not reading what it is sent");
         }
     }
 
@@ -160,7 +160,8 @@ internal sealed class SessionActor : MachineActor
         {
             message.Discard();
             Effects.Reports.Refuse(
-                RefusalCode.IdentityWrong, $"{_link.Id}: {message.Name} of another session");
+                RefusalCode.IdentityWrong,
+                $"{_link.Id}: {message.Name} belongs to another session");
             return;
         }
 
