@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -9,9 +10,6 @@ namespace Gossip.Actors;
 /// <summary>Operations that read a topic.</summary>
 public sealed partial class GossipNode : IGossipSubscriber
 {
-    /// <summary>Most bytes of one page read for a user; its first entry may be larger.</summary>
-    private const int PageBytes = 1024 * 1024;
-
     internal MessageTypes Messages => _node.Messages;
 
     internal ILogger Logger => _node.Context.Logger;
@@ -37,11 +35,9 @@ public sealed partial class GossipNode : IGossipSubscriber
     public async Task<ImmutableArray<DeliveredEntry>> ReadAsync(
         TopicName topic, long after, int entriesMax, CancellationToken stop)
     {
-        var id = IdOf(topic);
-        await CheckAsync(topic, after, stop).ConfigureAwait(false);
-        return await _node.Storage
-            .AskAsync(store => store.ReadDeliveredAsync(id, after, entriesMax, PageBytes, stop))
-            .ConfigureAwait(false);
+        var reader = ReaderOf(topic);
+        await reader.CheckAsync(topic, after, stop).ConfigureAwait(false);
+        return await reader.ReadAsync(after, entriesMax, stop).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -55,27 +51,11 @@ public sealed partial class GossipNode : IGossipSubscriber
     public async IAsyncEnumerable<DeliveredEntry> SubscribeAsync(
         TopicName topic, long after, [EnumeratorCancellation] CancellationToken stop)
     {
-        var id = IdOf(topic);
-        await CheckAsync(topic, after, stop).ConfigureAwait(false);
-        while (true)
+        // An iterator, so that an unknown topic is reported by the first read like other errors.
+        await foreach (var entry in
+            ReaderOf(topic).FollowAsync(topic, after, stop).ConfigureAwait(false))
         {
-            // Positions of entries that a closed log lost stay empty: new entries have later ones.
-            var newest = _node.Outputs.Watermarks.Of(id);
-            var page = newest > after
-                ? await ReadAsync(topic, after, 1024, stop).ConfigureAwait(false)
-                : [];
-            foreach (var delivered in page)
-            {
-                yield return delivered;
-                after = delivered.Position;
-            }
-
-            if (page.IsEmpty)
-            {
-                await _node.Outputs.Watermarks
-                    .WaitBeyondAsync(id, Math.Max(after, newest), stop)
-                    .ConfigureAwait(false);
-            }
+            yield return entry;
         }
     }
 
@@ -118,38 +98,19 @@ public sealed partial class GossipNode : IGossipSubscriber
     {
         var (position, index) = message;
         ArgumentOutOfRangeException.ThrowIfNegative(index);
-        var count = await ReadAsync(topic, position - 1, 1, stop).ConfigureAwait(false)
-            is [var next] && next.Position == position
-            ? next.Entry.PayloadCount
-            : 0;
+        await CheckAsync(topic, position - 1, stop).ConfigureAwait(false);
+        var entry = await ReaderOf(topic).FindAsync(position, stop).ConfigureAwait(false);
+        var count = entry?.PayloadCount ?? 0;
         return count == 0 || index < count ? count : throw new GossipException(
             "position-ahead",
             $"The entry at position {position} has the payloads 0 to {count - 1}, not {index}.");
     }
 
-    /// <summary>
-    /// Refuses a position that this store has not reached, or has lost in a restore. Reading on
-    /// from there would skip entries.
-    /// </summary>
-    internal async Task CheckAsync(TopicName topic, long position, CancellationToken stop)
-    {
-        var id = IdOf(topic);
-        if (_node.Outputs.Watermarks.LastBeforeLoss(id, position) is { } valid)
-        {
-            throw new GossipException(
-                "position-ahead",
-                $"Position {position} in '{topic}' is not valid: this node's store was restored or "
-                + $"lost recent writes. Resume after position {valid}, or after 0 if the store was "
-                + "restored more than once since you last read. Entries may be delivered again.");
-        }
+    /// <inheritdoc cref="TopicReader.CheckAsync"/>
+    internal Task CheckAsync(TopicName topic, long position, CancellationToken stop) =>
+        ReaderOf(topic).CheckAsync(topic, position, stop);
 
-        var newest = _node.Outputs.Watermarks.Of(id);
-        if (position < 0 || (position > newest && await _node.Storage
-            .AskAsync(store => store.CountAfterAsync(id, position, stop))
-            .ConfigureAwait(false) < 0))
-        {
-            throw new GossipException(
-                "position-ahead", $"A position in '{topic}' is 0 to {newest}, not {position}.");
-        }
-    }
+    /// <exception cref="GossipException">topic-unknown.</exception>
+    internal TopicReader ReaderOf(TopicName topic) =>
+        new(_node.Storage, _node.Outputs.Watermarks, IdOf(topic));
 }

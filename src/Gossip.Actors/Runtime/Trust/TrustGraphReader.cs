@@ -15,8 +15,8 @@ internal sealed class TrustGraphReader(
     NodeContext node, StoreAccess storage, NodeOutputs outputs, TopicId topic)
     : ITrustSource
 {
-    private const int PageEntries = 256;
-    private const int PageBytes = 1024 * 1024;
+    private readonly TopicReader _reader =
+        new(storage, outputs.Watermarks, topic) { PageEntries = 256 };
 
     private readonly Lock _gate = new();
     private readonly Pulse _changed = new();
@@ -102,32 +102,27 @@ internal sealed class TrustGraphReader(
     /// <summary>Reads from the first entry on; returns when the graph must be rebuilt.</summary>
     private async Task FollowAsync(TrustGraph graph, CancellationToken stop)
     {
-        var takenBack = await TakenBackAsync(stop).ConfigureAwait(false);
+        long? takenBack = null;
         for (var position = 0L; ;)
         {
-            var (moved, asked) = (outputs.Watermarks.NextMove(topic), _asked.Next);
-            var newest = outputs.Watermarks.Of(topic);
-            if (await TakenBackAsync(stop).ConfigureAwait(false) != takenBack)
+            var asked = _asked.Next;
+            var page = await _reader.ReadPageAsync(position, null, stop).ConfigureAwait(false);
+            if (page.History!.TakenBack != (takenBack ??= page.History.TakenBack))
             {
                 return;
             }
 
-            var after = position;
-            var page = await storage
-                .AskAsync(store => store.ReadDeliveredAsync(
-                    topic, after, PageEntries, PageBytes, stop))
-                .ConfigureAwait(false);
-            var changed = Take(graph, page);
-            position = page.IsEmpty ? Math.Max(position, newest) : page[^1].Position;
-            if (page.IsEmpty && !Show(graph, position))
+            var changed = Take(graph, page.Entries);
+            position = page.Through;
+            if (page.Entries.IsEmpty && !Show(graph, position))
             {
                 return;
             }
 
             Tell(changed);
-            if (page.IsEmpty)
+            if (page.Entries.IsEmpty)
             {
-                await Task.WhenAny(moved, asked).WaitAsync(stop).ConfigureAwait(false);
+                await Task.WhenAny(page.Changed, asked).WaitAsync(stop).ConfigureAwait(false);
             }
         }
     }
