@@ -20,6 +20,7 @@ public sealed class CaseTests
     [InlineData("idle", "memory_bytes_per_node cpu_percent_per_node idle_bytes_per_second")]
     [InlineData(
         "compare --count 50 --against pubsub,baseline", "system payloads_per_second p50_ms ratio")]
+    [InlineData("typed-reading --count 200", "typed_cpu_ns by_hand_cpu_ns ratio")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]
     [InlineData(

@@ -19,6 +19,7 @@ internal static class BenchmarkCommand
         ["many-logs"] = () => new ManyLogs(),
         ["idle"] = () => new Idle(),
         ["micro"] = () => new Micro(),
+        ["typed-reading"] = () => new TypedReading(),
         ["reconcile"] = () => new Reconcile(),
         ["verify"] = () => new Verify(),
         ["entities"] = () => new Entities(),

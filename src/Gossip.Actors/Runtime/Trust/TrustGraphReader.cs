@@ -231,11 +231,4 @@ internal sealed class TrustGraphReader(
             await shown.WaitAsync(stop).ConfigureAwait(false);
         }
     }
-
-    private async Task<long> TakenBackAsync(CancellationToken stop)
-    {
-        var history = await storage.AskAsync(store => store.HistoryAsync(topic, stop))
-            .ConfigureAwait(false);
-        return history.TakenBack;
-    }
 }
