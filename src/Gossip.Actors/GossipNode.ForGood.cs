@@ -11,7 +11,7 @@ public sealed partial class GossipNode
     /// expect no more entries of it. A later publish begins a new log.
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
-    public Task EndLogAsync(TopicName topic, CancellationToken stop) =>
+    public Task EndLogAsync(TopicName topic, CancellationToken stop = default) =>
         _node.Publisher.PublishAsync(IdOf(topic), [], new(), stop);
 
     /// <summary>
@@ -22,7 +22,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// entry-unknown, erase-refused, topic-unknown, write-refused, store-…, stopped.
     /// </exception>
-    public async Task EraseAsync(EntryId id, CancellationToken stop)
+    public async Task EraseAsync(EntryId id, CancellationToken stop = default)
     {
         var entry = await FindAsync(id, stop).ConfigureAwait(false)
             ?? throw new GossipException(
@@ -76,7 +76,8 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// entry-invalid, skip-refused, topic-unknown, store-…, stopped.
     /// </exception>
-    public async Task SkipEntriesAsync(TopicName topic, string slot, CancellationToken stop)
+    public async Task SkipEntriesAsync(
+        TopicName topic, string slot, CancellationToken stop = default)
     {
         ArgumentNullException.ThrowIfNull(slot);
         if (!SlotName.TryParse(slot, out var dot))
@@ -100,6 +101,6 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// key-given, key-unwritable, store-…, topic-…, stopped.
     /// </exception>
-    public Task<KeyRotation> RotateKeyAsync(CancellationToken stop) =>
+    public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
         _node.Replacement.RunAsync(stop);
 }

@@ -39,7 +39,7 @@ public sealed partial class GossipNode
     /// reputation before the call.
     /// </summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
-    public Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop) =>
+    public Task<PeerReputation> PardonAsync(Did peer, CancellationToken stop = default) =>
         _node.PeerAdministration.PardonAsync(peer, stop);
 
     /// <summary>
@@ -48,11 +48,12 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">peer-self, block-reason, store-…, topic-busy, stopped.
     /// </exception>
-    public Task<PeerReputation> BlockAsync(Did peer, string reason, CancellationToken stop) =>
+    public Task<PeerReputation> BlockAsync(
+        Did peer, string reason, CancellationToken stop = default) =>
         _node.PeerAdministration.BlockAsync(peer, reason, stop);
 
     /// <summary>Lifts a block; proven misconduct still counts. Returns as above.</summary>
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
-    public Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop) =>
+    public Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop = default) =>
         _node.PeerAdministration.UnblockAsync(peer, stop);
 }

@@ -47,7 +47,7 @@ public sealed partial class GossipNode : IGossipPublisher
     /// topic-unknown, topic-reserved, payload-too-large, store-…, stopped.
     /// </exception>
     public Task<Receipt> PublishAsync(
-        TopicName topic, ReadOnlyMemory<byte> payload, CancellationToken stop) =>
+        TopicName topic, ReadOnlyMemory<byte> payload, CancellationToken stop = default) =>
         PublishOneAsync(topic, new(payload), stop);
 
     /// <summary>As above, a message of a type that is listed in <see
@@ -55,7 +55,8 @@ public sealed partial class GossipNode : IGossipPublisher
     /// </summary>
     /// <exception cref="GossipException">message-type-unknown, and as above.</exception>
     [OverloadResolutionPriority(-1)] // Bytes are bytes.
-    public async Task<Receipt> PublishAsync<T>(TopicName topic, T message, CancellationToken stop)
+    public async Task<Receipt> PublishAsync<T>(
+        TopicName topic, T message, CancellationToken stop = default)
         where T : notnull =>
         await PublishOneAsync(topic, _node.Messages.Write(message), stop).ConfigureAwait(false);
 
@@ -68,7 +69,7 @@ public sealed partial class GossipNode : IGossipPublisher
     /// store-…, stopped.
     /// </exception>
     public Task<ImmutableArray<Receipt>> PublishAsync(
-        TopicName topic, ImmutableArray<Payload> payloads, CancellationToken stop) =>
+        TopicName topic, ImmutableArray<Payload> payloads, CancellationToken stop = default) =>
         PublishAsync(topic, payloads, new(), stop);
 
     /// <summary>As above; a key prevents duplicates, and peers can acknowledge.</summary>
@@ -80,7 +81,7 @@ public sealed partial class GossipNode : IGossipPublisher
         TopicName topic,
         ImmutableArray<Payload> payloads,
         PublishOptions options,
-        CancellationToken stop)
+        CancellationToken stop = default)
     {
         if (options.Headers is { } headers)
         {

@@ -35,7 +35,7 @@ public sealed partial class GossipNode : IGossipSubscriber
     /// topic-unknown, position-ahead, store-…, stopped.
     /// </exception>
     public async Task<ImmutableArray<DeliveredEntry>> ReadAsync(
-        TopicName topic, long after, int entriesMax, CancellationToken stop)
+        TopicName topic, long after, int entriesMax, CancellationToken stop = default)
     {
         var reader = ReaderOf(topic);
         await reader.CheckAsync(topic, after, stop).ConfigureAwait(false);
@@ -51,7 +51,7 @@ public sealed partial class GossipNode : IGossipSubscriber
     /// topic-unknown, position-ahead, store-…; stopped, when the node stops.
     /// </exception>
     public async IAsyncEnumerable<DeliveredEntry> SubscribeAsync(
-        TopicName topic, long after, [EnumeratorCancellation] CancellationToken stop)
+        TopicName topic, long after, [EnumeratorCancellation] CancellationToken stop = default)
     {
         // An iterator, so that an unknown topic is reported by the first read like other errors.
         await foreach (var entry in

@@ -9,7 +9,8 @@ public sealed partial class GossipNode
 {
     /// <summary>Counts the entries of a topic that can be read after a position.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
-    public async Task<long> CountAsync(TopicName topic, long after, CancellationToken stop)
+    public async Task<long> CountAsync(
+        TopicName topic, long after, CancellationToken stop = default)
     {
         var id = IdOf(topic);
         return Math.Max(0, await _node.Storage
@@ -25,7 +26,7 @@ public sealed partial class GossipNode
     /// topic-unknown, subscription-name, store-…, stopped.
     /// </exception>
     public Task<Subscription> SubscribeAsync(
-        TopicName topic, string name, CancellationToken stop) =>
+        TopicName topic, string name, CancellationToken stop = default) =>
         SubscribeAsync(topic, name, Subscription.NewReader(), stop);
 
     /// <summary>
@@ -33,7 +34,7 @@ public sealed partial class GossipNode
     /// reader.
     /// </summary>
     public Task<Subscription> SubscribeAsync(
-        TopicName topic, string name, string? reader, CancellationToken stop) =>
+        TopicName topic, string name, string? reader, CancellationToken stop = default) =>
         Subscription.OpenAsync(
             this, _node.Storage, _node.Outputs, IdOf(topic), topic, name, reader, null, stop);
 
@@ -47,7 +48,7 @@ public sealed partial class GossipNode
     /// <summary>The named subscriptions of a topic, and how far each is behind.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public async Task<ImmutableArray<SubscriptionStatus>> SubscriptionsAsync(
-        TopicName topic, CancellationToken stop)
+        TopicName topic, CancellationToken stop = default)
     {
         var id = IdOf(topic);
         var all = ImmutableArray.CreateBuilder<SubscriptionStatus>();
@@ -73,7 +74,7 @@ public sealed partial class GossipNode
 
     /// <summary>Deletes a named subscription; does nothing when there is none.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
-    public Task UnsubscribeAsync(TopicName topic, string name, CancellationToken stop)
+    public Task UnsubscribeAsync(TopicName topic, string name, CancellationToken stop = default)
     {
         var id = IdOf(topic);
         return _node.Storage.DoAsync(

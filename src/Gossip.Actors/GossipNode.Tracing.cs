@@ -20,7 +20,7 @@ public sealed partial class GossipNode
     /// stopped.
     /// </exception>
     public Task<EntryRoute> TraceAsync(
-        string entry, TopicName? topic, CancellationToken stop) =>
+        string entry, TopicName? topic, CancellationToken stop = default) =>
         _node.Inquiry.TraceAsync(entry, RefOf(topic), stop);
 
     /// <summary>Finds out why a node lacks an entry, by asking it, or its peers.</summary>
@@ -30,7 +30,7 @@ public sealed partial class GossipNode
     /// <param name="stop">Ends the questions.</param>
     /// <exception cref="GossipException">As for <see cref="TraceAsync"/>.</exception>
     public Task<EntryDiagnosis> DiagnoseAsync(
-        string entry, Did node, TopicName? topic, CancellationToken stop) =>
+        string entry, Did node, TopicName? topic, CancellationToken stop = default) =>
         _node.Inquiry.DiagnoseAsync(entry, node, RefOf(topic), stop);
 
     /// <summary>
@@ -39,7 +39,7 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public Task<ImmutableArray<MissingEntries>> DiagnoseMissingAsync(
-        Did node, TopicName? topic, CancellationToken stop) =>
+        Did node, TopicName? topic, CancellationToken stop = default) =>
         new MissingEntrySearch(_node.Inquiry, _node.Topics, _node.Outputs.Status)
             .RunAsync(node, RefOf(topic), stop);
 
@@ -48,7 +48,8 @@ public sealed partial class GossipNode
     /// with it now.
     /// </summary>
     /// <exception cref="GossipException">stopped.</exception>
-    public Task MendAsync(Did node, CancellationToken stop) => _node.Inquiry.MendAsync(node, stop);
+    public Task MendAsync(
+        Did node, CancellationToken stop = default) => _node.Inquiry.MendAsync(node, stop);
 
     private TopicRef? RefOf(TopicName? topic) =>
         topic is { } name ? new(IdOf(name), name) : null;

@@ -20,7 +20,7 @@ public sealed partial class GossipNode
     /// attestation-weight, attestation-of-self, attestation-note, trust-off, store-…, stopped.
     /// </exception>
     public Task<TrustEdge> AttestAsync(
-        Did subject, double weight, string note, CancellationToken stop) =>
+        Did subject, double weight, string note, CancellationToken stop = default) =>
         TrustWeight.TryOf(weight, out var exact) && !exact.IsWithdrawn
             ? _node.Trust.SayAsync(subject, exact, note, stop)
             : throw new GossipException(
@@ -33,12 +33,12 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// attestation-unknown, attestation-of-self, trust-off, store-…, stopped.
     /// </exception>
-    public Task<TrustEdge> RevokeAttestationAsync(Did subject, CancellationToken stop) =>
+    public Task<TrustEdge> RevokeAttestationAsync(Did subject, CancellationToken stop = default) =>
         _node.Trust.SayAsync(subject, TrustWeight.Withdrawn, "", stop);
 
     /// <summary>Returns how far a viewpoint trusts a subject, with the edges used.</summary>
     /// <exception cref="GossipException">trust-off, trust-not-carried, stopped.</exception>
     public ValueTask<TrustScore> TrustOfAsync(
-        Did viewpoint, Did subject, CancellationToken stop) =>
+        Did viewpoint, Did subject, CancellationToken stop = default) =>
         Trust.ScoreAsync(viewpoint, subject, stop);
 }

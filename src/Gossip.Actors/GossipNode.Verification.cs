@@ -21,7 +21,7 @@ public sealed partial class GossipNode
     /// <param name="stop">Ends the verification.</param>
     /// <exception cref="GossipException">topic-unknown, peer-unknown, store-…, stopped.</exception>
     public async IAsyncEnumerable<TopicVerification> VerifyAsync(
-        TopicName? topic, Did? peer, [EnumeratorCancellation] CancellationToken stop)
+        TopicName? topic, Did? peer, [EnumeratorCancellation] CancellationToken stop = default)
     {
         TopicRef[] topics = topic is { } name ? [new(IdOf(name), name)] : [.. _node.Topics.All];
         await _verifying.WaitAsync(stop).ConfigureAwait(false);

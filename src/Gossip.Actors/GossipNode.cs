@@ -71,7 +71,8 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// options-invalid, directory-…, key-…, store-…, address-…: with what to do.
     /// </exception>
     public static Task<GossipNode> StartAsync(
-        GossipOptions options, ILoggerFactory logs, TimeProvider time, CancellationToken stop) =>
+        GossipOptions options, ILoggerFactory logs, TimeProvider time,
+        CancellationToken stop = default) =>
         StartAsync(options, new GossipDependencies(), logs, time, stop);
 
     /// <summary>Starts a node with your own store, transport or keys.</summary>
@@ -80,7 +81,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         GossipDependencies parts,
         ILoggerFactory logs,
         TimeProvider time,
-        CancellationToken stop)
+        CancellationToken stop = default)
     {
         var setup = await GossipSetup.PrepareAsync(options, parts, isOwn: true, time, stop)
             .ConfigureAwait(false);
@@ -106,7 +107,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// system-unfit: it was not started with a <see cref="GossipSetup"/>; store-….
     /// </exception>
     public static async Task<GossipNode> StartAsync(
-        ActorSystem system, ILoggerFactory logs, CancellationToken stop)
+        ActorSystem system, ILoggerFactory logs, CancellationToken stop = default)
     {
         var setup = GossipSetup.Take(system);
         try
@@ -146,7 +147,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// topic-ambiguous: the name is the label of an owned topic here (see
     /// <see cref="JoinPublicAsync"/>); store-named: another topic has this name here; store-….
     /// </exception>
-    public async Task<bool> JoinAsync(TopicRef topic, CancellationToken stop) =>
+    public async Task<bool> JoinAsync(TopicRef topic, CancellationToken stop = default) =>
         _node.Topics.IsOnlyLabel(topic.Name)
             ? throw new GossipException("topic-ambiguous", _node.Topics.Labels.Advice(topic.Name))
             : await _node.TopicAdministration.JoinAsync(topic, null, stop).ConfigureAwait(false);
@@ -157,7 +158,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// </summary>
     /// <exception cref="FormatException">The name has an owner.</exception>
     /// <exception cref="GossipException">store-….</exception>
-    public Task<bool> JoinPublicAsync(TopicName topic, CancellationToken stop) =>
+    public Task<bool> JoinPublicAsync(TopicName topic, CancellationToken stop = default) =>
         _node.TopicAdministration.JoinAsync(TopicRef.Public(topic), null, stop);
 
     /// <summary>
@@ -187,7 +188,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// </returns>
     /// <exception cref="GossipException">actor-name, actor-exists, store-…, stopped.</exception>
     public async Task<IActorRef> AttachAsync(
-        TopicName topic, string name, Func<TopicActor> create, CancellationToken stop)
+        TopicName topic, string name, Func<TopicActor> create, CancellationToken stop = default)
     {
         await JoinByNameAsync(topic, stop).ConfigureAwait(false);
         return await _node.Actors.AttachAsync(new(topic, name, create), stop)
@@ -251,7 +252,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// actor-unknown, actor-not-parked, actor-nothing-to-skip, store-….
     /// </exception>
     public Task ResumeActorAsync(
-        TopicName topic, string name, bool skip, CancellationToken stop) =>
+        TopicName topic, string name, bool skip, CancellationToken stop = default) =>
         _node.Actors.ResumeAsync(topic, name, skip, stop);
 
     /// <summary>
@@ -259,18 +260,19 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// and removed, exchanges, closed logs, partitions. A watcher that is too slow misses events
     /// and is told how many. Ends when the node stops.
     /// </summary>
-    public IAsyncEnumerable<NodeEvent> WatchAsync(CancellationToken stop) =>
+    public IAsyncEnumerable<NodeEvent> WatchAsync(CancellationToken stop = default) =>
         _node.Outputs.Events.WatchAsync(stop);
 
     /// <summary>An entry by its id; null when this node does not hold it.</summary>
-    public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) =>
+    public Task<Entry?> FindAsync(EntryId id, CancellationToken stop = default) =>
         _node.Storage.AskAsync(store => store.FindAsync(id, stop));
 
     /// <summary>
     /// Runs an anti-entropy round with one peer, or with all, now. Empty when no peer is connected.
     /// </summary>
     /// <exception cref="GossipException">peer-unknown, stopped.</exception>
-    public Task<ImmutableArray<SyncResult>> SyncAsync(Did? peer, CancellationToken stop) =>
+    public Task<ImmutableArray<SyncResult>> SyncAsync(
+        Did? peer, CancellationToken stop = default) =>
         SyncAsync(peer, method: null, stop);
 
     /// <summary>
@@ -279,7 +281,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// </summary>
     /// <exception cref="GossipException">method-unknown, peer-unknown, stopped.</exception>
     public async Task<ImmutableArray<SyncResult>> SyncAsync(
-        Did? peer, string? method, CancellationToken stop)
+        Did? peer, string? method, CancellationToken stop = default)
     {
         if (method is not null && !GossipAntiEntropyOptions.MethodNames.Contains(method))
         {
@@ -297,7 +299,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     }
 
     /// <summary>The topics this node carries, by name.</summary>
-    public async Task<ImmutableArray<TopicStatus>> TopicsAsync(CancellationToken stop)
+    public async Task<ImmutableArray<TopicStatus>> TopicsAsync(CancellationToken stop = default)
     {
         var topics = ImmutableArray.CreateBuilder<TopicStatus>();
         foreach (var (id, name) in _node.Topics.All.ToArray())
@@ -313,12 +315,13 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// old.
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, stopped.</exception>
-    public Task<ImmutableArray<LaneView>> LanesAsync(TopicName topic, CancellationToken stop) =>
+    public Task<ImmutableArray<LaneView>> LanesAsync(
+        TopicName topic, CancellationToken stop = default) =>
         _node.Lanes.OfAsync(IdOf(topic)).WaitAsync(stop);
 
     /// <summary>Every closed log of every topic: forked, ended, rotated or revoked.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<ImmutableArray<ClosedLog>> ClosedLogsAsync(CancellationToken stop)
+    public async Task<ImmutableArray<ClosedLog>> ClosedLogsAsync(CancellationToken stop = default)
     {
         var closed = ImmutableArray.CreateBuilder<ClosedLog>();
         foreach (var (id, name) in _node.Topics.All)
@@ -348,7 +351,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// Lists why a publish would fail now, as text for people; empty when the node is ready. Writes
     /// to the store to test it.
     /// </summary>
-    public Task<ImmutableArray<string>> CheckAsync(CancellationToken stop) =>
+    public Task<ImmutableArray<string>> CheckAsync(CancellationToken stop = default) =>
         _node.Readiness.CheckAsync(stop);
 
     /// <summary>The node's own Akka actors, by path.</summary>

@@ -66,7 +66,7 @@ public sealed partial class Subscription
 
     /// <summary>How many entries after the acknowledged position can be read.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public Task<long> LagAsync(CancellationToken stop) =>
+    public Task<long> LagAsync(CancellationToken stop = default) =>
         _node.CountAsync(Topic, Position, stop);
 
     /// <summary>
@@ -78,7 +78,7 @@ public sealed partial class Subscription
     /// the node stops.
     /// </exception>
     public async IAsyncEnumerable<DeliveredEntry> ReadAsync(
-        [EnumeratorCancellation] CancellationToken stop)
+        [EnumeratorCancellation] CancellationToken stop = default)
     {
         using var lease = await _leases
             .TakeAsync((_id, Name), _reader ?? NewReader(), stop)
@@ -101,7 +101,7 @@ public sealed partial class Subscription
     /// <exception cref="GossipException">
     /// subscription-taken: another reader goes on; the message names it and its start.
     /// </exception>
-    public Task WaitUntilFreeAsync(CancellationToken stop) =>
+    public Task WaitUntilFreeAsync(CancellationToken stop = default) =>
         _leases.WaitUntilFreeAsync((_id, Name), stop);
 
     /// <summary>Ends the current reader, which gets subscription-taken.</summary>
@@ -116,14 +116,14 @@ public sealed partial class Subscription
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
-    public Task AcknowledgeAsync(long position, CancellationToken stop) =>
+    public Task AcknowledgeAsync(long position, CancellationToken stop = default) =>
         MoveAsync(position, 0, mayGoBack: false, stop);
 
     /// <summary>Sets the position, forward or back; 0 is before the first entry.</summary>
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
-    public Task ResetAsync(long position, CancellationToken stop) =>
+    public Task ResetAsync(long position, CancellationToken stop = default) =>
         MoveAsync(position, 0, mayGoBack: true, stop);
 
     /// <summary>
@@ -136,7 +136,7 @@ public sealed partial class Subscription
     /// <exception cref="GossipException">
     /// position-ahead, subscription-taken (by another reader), store-…, stopped.
     /// </exception>
-    public async Task ResetAsync(long position, int index, CancellationToken stop)
+    public async Task ResetAsync(long position, int index, CancellationToken stop = default)
     {
         var count = await _node.CountMessagesAsync(Topic, new(position, index), stop)
             .ConfigureAwait(false);

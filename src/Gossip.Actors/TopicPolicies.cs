@@ -23,7 +23,7 @@ public sealed class TopicPolicies
     /// topic-exists, topic-label, policy-terms, store-…, stopped.
     /// </exception>
     public Task<TopicRef> CreateAsync(
-        string label, PolicyTerms terms, CancellationToken stop)
+        string label, PolicyTerms terms, CancellationToken stop = default)
     {
         if (TopicName.Refusal(label) is { } refusal || label.Contains('@', StringComparison.Ordinal)
             || label.Length > TopicName.LabelBytesMax)
@@ -47,7 +47,7 @@ public sealed class TopicPolicies
     /// stopped.
     /// </exception>
     public Task InviteAsync(
-        TopicName topic, Did who, TopicInvitation terms, CancellationToken stop)
+        TopicName topic, Did who, TopicInvitation terms, CancellationToken stop = default)
     {
         if (terms.EntriesMax is < 0 or >= Dot.SeqMax)
         {
@@ -77,7 +77,7 @@ public sealed class TopicPolicies
     /// <exception cref="GossipException">
     /// topic-unknown, topic-public, policy-refused, member-unknown, store-…, stopped.
     /// </exception>
-    public Task RevokeAsync(TopicName topic, Did who, CancellationToken stop) =>
+    public Task RevokeAsync(TopicName topic, Did who, CancellationToken stop = default) =>
         GovernAsync(topic, new PolicyCommand.Revoke(who), stop);
 
     /// <summary>
@@ -86,7 +86,7 @@ public sealed class TopicPolicies
     /// </summary>
     /// <exception cref="GossipException">As <see cref="RevokeAsync"/>.</exception>
     public Task AppointAsync(
-        TopicName topic, Did who, PolicyRole role, CancellationToken stop) =>
+        TopicName topic, Did who, PolicyRole role, CancellationToken stop = default) =>
         GovernAsync(topic, new PolicyCommand.Appoint(who, role), stop);
 
     /// <summary>
@@ -95,7 +95,7 @@ public sealed class TopicPolicies
     /// write, too. If the owner ever revokes this node, the take-over is void.
     /// </summary>
     /// <exception cref="GossipException">As <see cref="RevokeAsync"/>.</exception>
-    public Task TakeOverAsync(TopicName topic, CancellationToken stop) =>
+    public Task TakeOverAsync(TopicName topic, CancellationToken stop = default) =>
         GovernAsync(topic, new PolicyCommand.TakeOver(), stop);
 
     /// <summary>
@@ -106,11 +106,11 @@ public sealed class TopicPolicies
     /// <exception cref="GossipException">
     /// topic-unknown, topic-public, member-unknown, store-…, stopped.
     /// </exception>
-    public Task ConfirmAsync(TopicName topic, Did who, CancellationToken stop) =>
+    public Task ConfirmAsync(TopicName topic, Did who, CancellationToken stop = default) =>
         GovernAsync(topic, new PolicyCommand.Confirm(who), stop);
 
     /// <exception cref="GossipException">policy-terms; as <see cref="RevokeAsync"/>.</exception>
-    public Task SetTermsAsync(TopicName topic, PolicyTerms terms, CancellationToken stop)
+    public Task SetTermsAsync(TopicName topic, PolicyTerms terms, CancellationToken stop = default)
     {
         Check(terms);
         return GovernAsync(topic, new PolicyCommand.SetTerms(terms), stop);

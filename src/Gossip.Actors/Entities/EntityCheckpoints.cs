@@ -13,7 +13,7 @@ public static class EntityCheckpoints
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public static Task<ImmutableArray<CheckpointStatus>> CheckpointsAsync(
-        this GossipNode node, TopicName topic, CancellationToken stop)
+        this GossipNode node, TopicName topic, CancellationToken stop = default)
     {
         ArgumentNullException.ThrowIfNull(node);
         return node.Checkpoints.StatusAsync(topic, stop);
@@ -35,7 +35,7 @@ public static class EntityCheckpoints
     /// entity-checkpoint, policy-refused, topic-public, topic-unknown, store-…, stopped.
     /// </exception>
     public static Task<ImmutableArray<CheckpointStatus>> AcceptCheckpointsAsync(
-        this GossipNode node, TopicName topic, Did? from, CancellationToken stop)
+        this GossipNode node, TopicName topic, Did? from, CancellationToken stop = default)
     {
         ArgumentNullException.ThrowIfNull(node);
         return node.Checkpoints.AcceptAsync(topic, from, stop);
@@ -54,7 +54,7 @@ public static class EntityCheckpoints
     /// actor-name, and as <see cref="AcceptCheckpointsAsync"/>.
     /// </exception>
     public static Task<CheckpointStatus> SkipMissingEventsAsync(
-        this GossipNode node, TopicName topic, string type, CancellationToken stop)
+        this GossipNode node, TopicName topic, string type, CancellationToken stop = default)
     {
         ArgumentNullException.ThrowIfNull(node);
         ArgumentNullException.ThrowIfNull(type);

@@ -17,10 +17,10 @@ public interface IReplicatedEntities<T>
     /// entity-newer, actor-parked; store-…, stopped,
     /// entity-restarted: nothing was stored, or it is unknown: retry with the same command id.
     /// </exception>
-    Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop);
+    Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop = default);
 
     /// <summary>As above.</summary>
-    Task<TReply> AskAsync<TReply>(string id, object command, CancellationToken stop) =>
+    Task<TReply> AskAsync<TReply>(string id, object command, CancellationToken stop = default) =>
         AskAsync<TReply>(new(id, command), stop);
 
     /// <summary>
@@ -35,8 +35,8 @@ public interface IReplicatedEntities<T>
     /// <exception cref="GossipException">
     /// actor-parked, entity-behind, entity-restarted.
     /// </exception>
-    IAsyncEnumerable<TState> WatchAsync<TState>(string id, CancellationToken stop);
+    IAsyncEnumerable<TState> WatchAsync<TState>(string id, CancellationToken stop = default);
 
     /// <summary>Returns an entity's state and newest events, for people.</summary>
-    Task<EntityReport> InspectAsync(string id, CancellationToken stop);
+    Task<EntityReport> InspectAsync(string id, CancellationToken stop = default);
 }

@@ -37,7 +37,8 @@ public static class GossipBackup
     /// <exception cref="GossipException">store-missing, file-exists.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or is damaged.</exception>
     public static void Write(
-        string dataDirectory, string file, IProgress<string>? progress, CancellationToken stop)
+        string dataDirectory, string file, IProgress<string>? progress,
+        CancellationToken stop = default)
     {
         GossipStoreFile.In(dataDirectory);
         if (File.Exists(file))
@@ -86,7 +87,8 @@ public static class GossipBackup
     /// </exception>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public static void Restore(
-        string file, string dataDirectory, IProgress<string>? progress, CancellationToken stop)
+        string file, string dataDirectory, IProgress<string>? progress,
+        CancellationToken stop = default)
     {
         dataDirectory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
         var exists = Directory.Exists(dataDirectory);
