@@ -120,7 +120,8 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         if (_options.Name is not { } name)
         {
             _start = await _node.OffsetOfAsync(Topic, _options.Start, _stop).ConfigureAwait(false);
-            return _node.SubscribeAsync(Topic, _start.Position, _stop).GetAsyncEnumerator(_stop);
+            return _node.ReaderOf(Topic).FollowAsync(Topic, _start.Position, _stop)
+                .GetAsyncEnumerator(_stop);
         }
 
         _durable ??= await _node.OpenSubscriptionAsync(Topic, name, _options.Start, _stop)

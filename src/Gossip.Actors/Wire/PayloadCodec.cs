@@ -50,19 +50,23 @@ internal static class PayloadCodec
 
     /// <param name="bytes">A payload list.</param>
     /// <param name="expected">How many payloads to make room for.</param>
+    /// <param name="repeated">The state of a reader that decodes many lists, or null.</param>
     /// <exception cref="FormatException">The bytes are no payload list.</exception>
-    public static ImmutableArray<Payload> Decode(ReadOnlyMemory<byte> bytes, int expected)
+    public static ImmutableArray<Payload> Decode(
+        ReadOnlyMemory<byte> bytes, int expected, RepeatedHeaders? repeated = null)
     {
         var payloads = ImmutableArray.CreateBuilder<Payload>(
             Math.Min(expected, ProtocolLimits.PayloadsPerEntryMax));
-        Read(bytes, payloads);
+        Read(bytes, payloads, repeated);
         return payloads.DrainToImmutable();
     }
 
     /// <exception cref="FormatException">The bytes are no payload list.</exception>
-    public static int Count(ReadOnlyMemory<byte> bytes) => Read(bytes, null);
+    public static int Count(ReadOnlyMemory<byte> bytes) => Read(bytes, null, null);
 
-    private static int Read(ReadOnlyMemory<byte> bytes, ImmutableArray<Payload>.Builder? payloads)
+    private static int Read(
+        ReadOnlyMemory<byte> bytes, ImmutableArray<Payload>.Builder? payloads,
+        RepeatedHeaders? repeated)
     {
         var (count, plainBytes) = ReadPlain(bytes, payloads);
         var fields = 2 * count;
@@ -71,17 +75,59 @@ internal static class PayloadCodec
         {
             if (list.Field == Proto.PayloadList.PayloadsFieldNumber)
             {
-                var (data, headers) = Check(list.Bytes, ref fields);
+                if (payloads is null)
+                {
+                    Check(list.Bytes, ref fields);
+                }
+                else
+                {
+                    payloads.Add(repeated is null
+                        ? ReadPayload(list.Bytes, ref fields)
+                        : ReadPayload(list.Bytes, ref fields, repeated));
+                }
+
                 if (++count > ProtocolLimits.PayloadsPerEntryMax)
                 {
                     throw new FormatException("The payload list has too many payloads.");
                 }
-
-                payloads?.Add(new(data, headers == 0 ? [] : ReadHeaders(list.Bytes, headers)));
             }
         }
 
         return count;
+    }
+
+    private static Payload ReadPayload(ReadOnlyMemory<byte> bytes, ref int fields)
+    {
+        var (data, headers) = Check(bytes, ref fields);
+        return new(data, headers == 0 ? [] : ReadHeaders(bytes, headers));
+    }
+
+    private static Payload ReadPayload(
+        ReadOnlyMemory<byte> bytes, ref int fields, RepeatedHeaders repeated)
+    {
+        var (start, end) = ShortField(bytes.Span, 0, DataTag);
+        if (end == 0 || end > bytes.Length)
+        {
+            return ReadPayload(bytes, ref fields);
+        }
+
+        var (data, before) = (bytes[start..end], fields);
+        if (bytes.Span[end..].SequenceEqual(repeated.Bytes.Span)
+            && fields + repeated.Fields <= ProtocolLimits.PayloadFieldsMax)
+        {
+            fields += repeated.Fields;
+            return new(data, repeated.Headers);
+        }
+
+        // A second data field would replace the first, so such bytes are not remembered.
+        var payload = ReadPayload(bytes, ref fields);
+        if (payload.Data.Equals(data))
+        {
+            (repeated.Bytes, repeated.Fields) = (bytes[end..], fields - before);
+            repeated.Headers = payload.Headers;
+        }
+
+        return payload;
     }
 
     /// <summary>

@@ -28,6 +28,33 @@ public sealed class PayloadCodecTests
         }
     }
 
+    [Fact]
+    public void Repeated_headers_are_read_as_protobuf_reads_them()
+    {
+        // A header, another one, a second data field, an unknown field, and nothing.
+        byte[][] fields = [[18, 3, 10, 1, 97], [18, 3, 10, 1, 98], [10, 1, 7], [24, 1], []];
+        var (random, repeated) = (new Random(1), new RepeatedHeaders());
+        for (var round = 0; round < 200; round++)
+        {
+            byte[] list =
+            [
+                .. Enumerable.Range(0, 20).SelectMany(i =>
+                {
+                    byte[] payload =
+                        [10, 1, (byte)i, .. random.GetItems(fields, 2).SelectMany(f => f)];
+                    return (byte[])[10, (byte)payload.Length, .. payload];
+                }),
+            ];
+
+            Assert.Equal(
+                Proto.PayloadList.Parser.ParseFrom(list).Payloads
+                    .Select(p =>
+                        (p.Data[0], string.Concat(p.Headers.Select(h => h.Name.ToStringUtf8())))),
+                PayloadCodec.Decode(list, 20, repeated)
+                    .Select(p => (p.Data.Span[0], string.Concat(p.Headers.Select(h => h.Key)))));
+        }
+    }
+
     [Theory]
     [InlineData(3, 1)]
     [InlineData(ProtocolLimits.PayloadsPerEntryMax + 1, 0)]

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Unicode;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
 
@@ -16,6 +17,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
     private readonly bool _isRaw = !types.Contains(typeof(T)) && (typeof(T) == typeof(string)
         || typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>));
 
+    private readonly RepeatedHeaders _headers = new();
     private DeliveredEntry? _entry;
     private ImmutableArray<Payload> _payloads;
     private MessageOrigin _origin = MessageOrigin.None;
@@ -105,7 +107,10 @@ internal sealed class MessageReader<T>(MessageTypes types)
 
     private void Open(TopicName topic, DeliveredEntry entry)
     {
-        (_entry, _payloads) = (entry, entry.Payloads);
+        _payloads = entry.Entry.PayloadCount is > 0 and var count
+            ? PayloadCodec.Decode(entry.Entry.PayloadList, count, _headers)
+            : [];
+        _entry = entry;
         _missed += entry.Missed?.Count ?? 0;
         _origin = new()
         {
