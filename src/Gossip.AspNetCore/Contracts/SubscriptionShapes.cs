@@ -6,12 +6,14 @@ namespace Gossip.AspNetCore.Contracts;
 /// <summary>
 /// A named subscription: its acknowledged position, how many entries are left to read, and its
 /// present reader since when. Payloads counts those of the next entry that are acknowledged too.
+/// BlockedAt is the unreadable message at which the reader waits.
 /// </summary>
 internal sealed record SubscriptionShape(
     string Topic, string Name, long Position, long Lag,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Reader = null,
     [property: JsonIgnore(Condition = WhenWritingNull)] long? Since = null,
-    [property: JsonIgnore(Condition = WhenWritingDefault)] int Payloads = 0)
+    [property: JsonIgnore(Condition = WhenWritingDefault)] int Payloads = 0,
+    [property: JsonIgnore(Condition = WhenWritingNull)] Cursor? BlockedAt = null)
 {
     public Cursor ToCursor() => Cursor.Of(Position, Payloads);
 }

@@ -323,6 +323,10 @@ public sealed class MessagingTests : IAsyncLifetime
         await _node.PublishAsync(Cluster.Topic, [new Payload(new byte[1])], FromVersion2, default);
         var last = await _node.ReadAsync(Cluster.Topic, many[0].Position, 1, default);
         Assert.Equal(1, one.Position);
+        Assert.Empty(await _node.SyncAsync(null, default));
+        var named = await _node.SubscribeAsync(Cluster.Topic, "billing", default);
+        await named.ResetAsync(1, default);
+        Assert.Equal(2, await named.LagAsync());
         Assert.Equal(FromVersion2.Headers, last[0].Payloads[0].Headers.ToDictionary());
     }
 

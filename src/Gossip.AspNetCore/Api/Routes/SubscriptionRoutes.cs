@@ -80,5 +80,6 @@ internal sealed class SubscriptionRoutes(GossipNode node)
     private static SubscriptionShape Shape(SubscriptionStatus subscription) => new(
         subscription.Topic.Value, subscription.Name, subscription.Position, subscription.Lag,
         subscription.Reader?.Name, subscription.Reader?.Since.ToUnixTimeMilliseconds(),
-        subscription.AcknowledgedPayloads);
+        subscription.AcknowledgedPayloads,
+        subscription.Reader?.BlockedAt is { } at ? new Cursor(at.Position, at.Index) : null);
 }

@@ -41,6 +41,7 @@ internal static class SubscriptionCommand
                 ("LAG", s => s.Lag),
                 ("READER", s => s is { Reader: { } reader, Since: { } since }
                     ? $"{reader} since {Terminal.Time(since)}"
+                        + (s.BlockedAt is { } at ? $", waiting at unreadable message {at}" : "")
                     : "")));
     }
 
@@ -51,7 +52,8 @@ internal static class SubscriptionCommand
         return One("reset",
             CommandHelp.Of(
                 "Moves a named subscription to another position.",
-                "This is refused while the subscription has a reader.",
+                "This is refused while the subscription has a reader, unless that reader waits at "
+                + "a message that it cannot read.",
                 "gossip subscription reset news billing start"),
             [position],
             async (call, found) => await call.ShowAsync<SubscriptionShape>(
