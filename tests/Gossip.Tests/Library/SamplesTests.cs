@@ -40,13 +40,19 @@ public sealed partial class SamplesTests
         { "events", "Received an entry of the seed" },
         { "hosting", "2 words in the host" },
         { "manual", """
-            published at 1 and 2
-            read 5 messages, from hello
-            read 5 messages, from hello
             5 words, {"Total":2}
             2 lines in the cart
             """ },
         { "mediator", "Order { What = soup, Count = 1 } in orders" },
+        { "messaging", """
+            2 messages in a batch
+            0 peers have it so far.
+            resumed at 18, eu
+            kept: no order
+            17 18 17 19
+            17 18 17 19
+            17 18 17 19
+            """ },
         { "monitoring", "gossip.ready 1\ngossip.peers.connected 0" },
         { "named-subscription", """
             billed one

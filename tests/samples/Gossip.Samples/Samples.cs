@@ -28,6 +28,7 @@ public static class Samples
         ["hosting"] = HostingSample.RunAsync,
         ["manual"] = Manual.ManualSample.RunAsync,
         ["mediator"] = MediatorSample.RunAsync,
+        ["messaging"] = Manual.Messaging.MessagingSample.RunAsync,
         ["monitoring"] = MonitoringSample.RunAsync,
         ["named-subscription"] = NamedSubscriptionSample.RunAsync,
         ["peer-source"] = PeerSourceSample.RunAsync,

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Samples.Manual;
@@ -11,11 +12,12 @@ public static class ManualSample
         await peer.JoinAsync(new TopicName("orders"), stop);
         await HostingPage.WithoutHostAsync(
             new() { Listen = null, Bootstrap = [peer.Address!] },
-            PublishingPage.RegisterTypes(),
+            new() { Messages = new MessageTypes().Add<Order>("order") },
             async node =>
             {
-                var topic = await PublishingPage.PublishAsync(node, output, stop);
-                await SubscribingPage.ReadAsync(node, topic, output, stop);
+                var topic = new TopicName("orders");
+                await node.PublishManyAsync<object>(
+                    topic.Value, ["hello", "one", "two", new Order("beer", 2), "paid"], stop);
                 await TopicActorsPage.AttachAsync(node, topic, output, stop);
                 await EntitiesPage.SendAsync(node, output, stop);
             },

@@ -1,0 +1,78 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Samples.Manual.Messaging;
+
+/// <summary>Runs the examples of the pages on publishing and subscribing in one host.</summary>
+public static class MessagingSample
+{
+    public static async Task RunAsync(TextWriter output, CancellationToken stop)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Configuration.AddInMemoryCollection(
+        [
+            new("Gossip:Listen", "127.0.0.1:0"),
+            new("Gossip:Times:AcksTimeout", "00:00:00.010"), // This node has no peer to wait for.
+        ]);
+        builder.Services.AddGossipNode();
+        builder.Services.AddAkka("shop", akka => PublishingPage.Register(
+            akka.ConfigureLoggers(loggers => loggers.ClearLoggers()), builder.Configuration));
+        using var host = builder.Build();
+        await host.StartAsync(stop);
+        var publisher = host.Services.GetRequiredService<IGossipPublisher>();
+        var subscriber = host.Services.GetRequiredService<IGossipSubscriber>();
+
+        await publisher.PublishAsync("orders", "no order", stop);
+        var first = await PublishingPage.PublishAsync(publisher, output);
+
+        var resumed = await subscriber
+            .SubscribeAsync<OrderEvent>("orders", SubscribingPage.Resume(first), stop)
+            .FirstAsync(stop);
+        await output.WriteLineAsync($"resumed at {resumed.Value.Id}, {resumed.Headers["region"]}");
+
+        await subscriber
+            .SubscribeAsync<OrderEvent>("orders", SubscribingPage.Tolerate(publisher), stop)
+            .FirstAsync(stop);
+        var kept = await subscriber.SubscribeAsync<string>("orders-unreadable", stop)
+            .FirstAsync(stop);
+        await output.WriteLineAsync($"kept: {kept.Value}");
+
+        Ids[] readers = [new(), new(), new()];
+        var loops = Task.WhenAll(
+            SubscribingPage.ReadAsync(subscriber, readers[0].Add, stop),
+            SubscribingPage.BillAsync(subscriber, readers[1].Add, stop));
+        SubscribingPage.Feed(
+            host.Services.GetRequiredService<ActorSystem>(), subscriber, readers[2].Add);
+        foreach (var reader in readers)
+        {
+            await output.WriteLineAsync(await reader.All.WaitAsync(stop));
+        }
+
+        await host.StopAsync(stop);
+        await loops;
+    }
+
+    /// <summary>Collects the ids of the four events that the examples publish.</summary>
+    private sealed class Ids
+    {
+        private readonly List<string> _ids = [];
+        private readonly TaskCompletionSource<string> _all =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task<string> All => _all.Task;
+
+        public void Add(OrderEvent order)
+        {
+            _ids.Add(order.Id);
+            if (_ids.Count == 4)
+            {
+                _all.SetResult(string.Join(' ', _ids));
+            }
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Akka.Hosting;
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Microsoft.Extensions.Configuration;
+
+namespace Gossip.Samples.Manual.Messaging;
+
+public abstract record OrderEvent(string Id);
+
+public sealed record OrderPlaced(string Id, int Count) : OrderEvent(Id);
+
+public sealed record OrderCancelled(string Id) : OrderEvent(Id);
+
+/// <summary>The examples of docs/publishing.md.</summary>
+public static class PublishingPage
+{
+    public static void Register(AkkaConfigurationBuilder akka, IConfiguration configuration)
+    {
+        akka.WithGossip(configuration.GetSection("Gossip"), gossip => gossip
+            .AddMessage<OrderPlaced>("order-placed")
+            .AddMessage<OrderCancelled>("order-cancelled"));
+    }
+
+    /// <summary>Publishes four order events, and returns the position of the first.</summary>
+    public static async Task<MessagePosition> PublishAsync(
+        IGossipPublisher publisher, TextWriter output)
+    {
+        var receipt = await publisher.PublishAsync("orders", new OrderPlaced("17", 2));
+
+        await publisher.PublishAsync("notes", "The shop is open.");
+        await publisher.PublishAsync("notes", new byte[] { 1, 2, 3 });
+
+        OrderEvent[] events = [new OrderPlaced("18", 1), new OrderCancelled("17")];
+        var receipts = await publisher.PublishManyAsync("orders", events, new PublishOptions
+        {
+            Headers = new Dictionary<string, string> { ["region"] = "eu" },
+        });
+        await output.WriteLineAsync($"{receipts.Count} messages in a batch");
+
+        var options = new PublishOptions { Acks = Acks.Peers(1), Key = new("order-19") };
+        try
+        {
+            await publisher.PublishAsync("orders", new OrderPlaced("19", 5), options);
+        }
+        catch (AcknowledgementException e)
+        {
+            // The message is published. Repeat the call with the same publish key to wait again.
+            await output.WriteLineAsync($"{e.Published[0].Holders.Count} peers have it so far.");
+        }
+
+        return receipt.Position;
+    }
+}
