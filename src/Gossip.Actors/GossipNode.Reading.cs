@@ -10,8 +10,6 @@ namespace Gossip.Actors;
 /// <summary>Operations that read a topic.</summary>
 public sealed partial class GossipNode : IGossipSubscriber
 {
-    private const int PageBytes = 1024 * 1024;
-
     internal MessageTypes Messages => _node.Messages;
 
     internal ILogger Logger => _node.Context.Logger;

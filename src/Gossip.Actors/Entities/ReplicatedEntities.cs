@@ -25,7 +25,7 @@ public static class ReplicatedEntities
     /// entity-class, entity-topic, actor-name, actor-exists, store-…, stopped.
     /// </exception>
     public static async Task<IReplicatedEntities<T>> AttachEntitiesAsync<T>(
-        this GossipNode node, TopicName topic, T entity, CancellationToken stop)
+        this GossipNode node, TopicName topic, T entity, CancellationToken stop = default)
         where T : ReplicatedEntity
     {
         ArgumentNullException.ThrowIfNull(node);
@@ -60,7 +60,8 @@ public static class ReplicatedEntities
     /// <summary>Returns an entity's state and newest events, for people.</summary>
     /// <exception cref="GossipException">entity-unknown, actor-parked.</exception>
     public static Task<EntityReport> InspectEntityAsync(
-        this GossipNode node, TopicName topic, string type, string id, CancellationToken stop)
+        this GossipNode node, TopicName topic, string type, string id,
+        CancellationToken stop = default)
     {
         ArgumentNullException.ThrowIfNull(node);
         var actor = AttachedEntities.In(node.System).Find(topic, type)
@@ -119,7 +120,7 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
 {
     public IActorRef Actor => actor;
 
-    public Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop) =>
+    public Task<TReply> AskAsync<TReply>(EntityCommand command, CancellationToken stop = default) =>
         ReplicatedEntities.AskAsync<TReply>(host.Node, actor, command, stop);
 
     public bool TryRead<TState>(string id, [MaybeNullWhen(false)] out TState state)
@@ -136,7 +137,7 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
     }
 
     public async IAsyncEnumerable<TState> WatchAsync<TState>(
-        string id, [EnumeratorCancellation] CancellationToken stop)
+        string id, [EnumeratorCancellation] CancellationToken stop = default)
     {
         while (true)
         {
@@ -160,7 +161,7 @@ internal sealed class ReplicatedEntities<T>(EntityHost host, IActorRef actor)
         }
     }
 
-    public Task<EntityReport> InspectAsync(string id, CancellationToken stop) =>
+    public Task<EntityReport> InspectAsync(string id, CancellationToken stop = default) =>
         ReplicatedEntities.AskAsync<EntityReport>(
             host.Node, actor, new EntityMessage.Inspect(id), stop);
 }

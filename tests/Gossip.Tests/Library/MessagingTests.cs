@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;
 
@@ -313,6 +314,20 @@ public sealed class MessagingTests : IAsyncLifetime
         {
             await system.Terminate();
         }
+    }
+
+    [Fact]
+    public async Task A_feed_of_entries_tries_again_until_its_topic_is_joined()
+    {
+        var inbox = Inbox.Create(_node.System);
+        _node.System.EventStream.Subscribe(inbox.Receiver, typeof(Akka.Event.Warning));
+        TopicFeed.Attach(_node.System, _node, Topic, inbox.Receiver, after: 0);
+        inbox.ReceiveWhere(m => $"{m}".Contains("will try again", StringComparison.Ordinal), Soon);
+
+        await _node.PublishAsync(Orders, "one");
+
+        var entry = (DeliveredEntry)inbox.ReceiveWhere(m => m is DeliveredEntry, Soon);
+        Assert.Equal(1, entry.Position);
     }
 
     [Fact]

@@ -110,17 +110,15 @@ internal sealed class EntityTopic(
     public async Task<bool> TryWaitForPeersAsync(
         long position, int payload, Acks acks, CancellationToken stop)
     {
-        // A page always has its first entry, whatever its size.
-        var page = await storage
-            .AskAsync(store => store.ReadDeliveredAsync(_id, position - 1, 1, 1, stop))
+        var entry = await new TopicReader(storage, outputs.Watermarks, _id)
+            .FindAsync(position, stop)
             .ConfigureAwait(false);
-        if (page is not [var found] || found.Position != position
-            || !found.Entry.Header.Log.Author.Equals(self))
+        if (entry is null || !entry.Header.Log.Author.Equals(self))
         {
             return false;
         }
 
-        ImmutableArray<Receipt> stored = [new(found.Entry.Id, found.Entry.Dot, payload, position)];
+        ImmutableArray<Receipt> stored = [new(entry.Id, entry.Dot, payload, position)];
         await outputs.ReplicationAcks
             .HoldAsync(_id, Task.FromResult(stored), new() { Acks = acks }, stop)
             .ConfigureAwait(false);

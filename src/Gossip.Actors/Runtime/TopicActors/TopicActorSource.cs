@@ -13,8 +13,8 @@ namespace Gossip.Actors.Runtime;
 internal sealed class TopicActorSource(
     StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic, string name)
 {
-    private const int PageEntries = 256;
-    private const int PageBytes = 256 * 1024;
+    private readonly TopicReader _reader =
+        new(storage, watermarks, topic) { PageEntries = 256, PageBytes = 256 * 1024 };
 
     private readonly FormerActorSource _former = new(storage, topic, name);
 
@@ -39,10 +39,7 @@ internal sealed class TopicActorSource(
         }
 
         var position = (long?)snapshot?.Position ?? former?.Snapshot?.Position ?? 0;
-        ImmutableArray<DeliveredEntry> next = position == 0
-            ? []
-            : await ReadAsync(position - 1, 1, 1).ConfigureAwait(false);
-        var last = next.FirstOrDefault(e => e.Position == position)?.Entry.Id;
+        var last = (await _reader.FindAsync(position, default).ConfigureAwait(false))?.Id;
         return new(
             history, disturbances, last, snapshot is null ? null : Refuse(snapshot, history, last),
             former);
@@ -51,11 +48,10 @@ internal sealed class TopicActorSource(
     /// <exception cref="PastLostException">Retention removed the next entries.</exception>
     public async Task<Page> ReadAsync(long position, Past past)
     {
-        var (moved, disturbances) = (watermarks.NextMove(topic), watermarks.DisturbancesOf(topic));
-        var takenBack = disturbances == past.Disturbances
-            ? past.History.TakenBack
-            : (await HistoryAsync().ConfigureAwait(false)).TakenBack;
-        var entries = await ReadAsync(position, PageEntries, PageBytes).ConfigureAwait(false);
+        var (entries, _, moved, disturbances, history) = await _reader
+            .ReadPageAsync(position, past.Disturbances, default)
+            .ConfigureAwait(false);
+        var takenBack = (history ?? past.History).TakenBack;
 
         // Missing positions belong to entries that a closed log lost, or that retention removed.
         if (NeedsWholePast && !entries.IsEmpty && entries[^1].Position > position + entries.Length
@@ -86,12 +82,7 @@ internal sealed class TopicActorSource(
     private bool IsLost(long position) =>
         watermarks.LastBeforeLoss(topic, position) is not null;
 
-    private Task<DeliveryHistory> HistoryAsync() =>
-        storage.AskAsync(store => store.HistoryAsync(topic, default));
-
-    private Task<ImmutableArray<DeliveredEntry>> ReadAsync(
-        long after, int entriesMax, int bytesMax) => storage.AskAsync(
-        store => store.ReadDeliveredAsync(topic, after, entriesMax, bytesMax, default));
+    private Task<DeliveryHistory> HistoryAsync() => _reader.HistoryAsync(default);
 
     /// <param name="History">The current history.</param>
     /// <param name="Disturbances">Number of disturbances, read before the history.</param>
