@@ -7,9 +7,7 @@ namespace Gossip.TestKit;
 /// <summary>Settings of a <see cref="TestCluster"/>.</summary>
 public sealed record TestClusterOptions
 {
-    /// <summary>
-    /// Topics that every node joins at its start. List those to which topic actors publish.
-    /// </summary>
+    /// <summary>Topics that every node joins at its start, and so replicates.</summary>
     public IReadOnlyList<string> Topics { get; init; } = [];
 
     /// <summary>Changes the options of a node, given its index, at each of its starts.</summary>

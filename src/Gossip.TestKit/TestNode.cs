@@ -156,7 +156,7 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber
             throw new InvalidOperationException($"Node {Index} is running. Call StopAsync first.");
         }
 
-        var options = _options.ConfigureNode(Index, _network.OptionsOf(Index, _options));
+        var options = _options.ConfigureNode(Index, TestNetwork.OptionsOf(Index, _options));
         var dependencies = new GossipDependencies
         {
             Store = Store,

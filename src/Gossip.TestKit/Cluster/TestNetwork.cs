@@ -15,7 +15,7 @@ internal sealed class TestNetwork(int nodes)
     /// Each node dials those before it. The intervals are short so that a healed partition is
     /// repaired at once.
     /// </summary>
-    public GossipOptions OptionsOf(int node, TestClusterOptions cluster) => new()
+    public static GossipOptions OptionsOf(int node, TestClusterOptions cluster) => new()
     {
         Network = "test",
         Listen = AddressOf(node),
