@@ -12,7 +12,7 @@ namespace Gossip.Actors.Adapters;
 /// fails. The progress is stored in the journal of the events, so that it is shared, backed up and
 /// restored together with them.
 /// </summary>
-internal sealed class OutboxActor : UntypedPersistentActor
+internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
 {
     /// <summary>Old progress is deleted after this many writes, to keep a start short.</summary>
     private const int DeleteInterval = 100;
@@ -35,6 +35,8 @@ internal sealed class OutboxActor : UntypedPersistentActor
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
     }
 
+    public ITimerScheduler Timers { get; set; } = null!;
+
     public override string PersistenceId => $"gossip-outbox-{_options.Name}";
 
     public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
@@ -49,7 +51,7 @@ internal sealed class OutboxActor : UntypedPersistentActor
             case RecoveryCompleted:
                 RunAsync(Self, Context.System, Context.Materializer())
                     .PipeTo(Self, failure: cause => new Failed(cause));
-                Context.System.Scheduler.ScheduleTellOnce(IdleTime, Self, new Idle(), Self);
+                Timers.StartSingleTimer(nameof(Idle), new Idle(), IdleTime);
                 break;
         }
     }
