@@ -58,10 +58,9 @@ public sealed class ConfigCommandTests : IDisposable
             F:6:15: '{"${MY_ADDRESS}"}' is set nowhere: neither in the files nor in the \
             environment. Set it, or write {"${?MY_ADDRESS}"} if it may be missing.
             F:7:29: gossip.sizes.frame-bytes-max = 16 MiB does not go with \
-            gossip.sizes.credit-bytes: must be from 16777216 to \
-            1073741824, not 4194304.
+            gossip.sizes.credit-bytes: must be from 16777216 to 1073741824, not 4194304.
             F:7:29: gossip.sizes.frame-bytes-max = 16 MiB does not go with \
-            gossip.sizes.send-queue-bytes-max: 16777216 to 1073741824, not 4194304.
+            gossip.sizes.send-queue-bytes-max: must be from 16777216 to 1073741824, not 4194304.
 
             """.ReplaceLineEndings("\n").Replace(" \\\n", " ", StringComparison.Ordinal),
             error.Replace(_file, "F", StringComparison.Ordinal));
