@@ -149,7 +149,10 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
                 Application.MapSignIn(web);
                 web.MapGossip("/ops/gossip").RequireAuthorization(Application.Operators);
             });
-        var page = await browser.OpenAsync($"{app.Address}/sign-in?role=operator");
+
+        // Not as a page, for which the browser would also request a missing /favicon.ico.
+        var page = await browser.OpenAsync("about:blank");
+        await page.Context.APIRequest.GetAsync($"{app.Address}/sign-in?role=operator");
         var problems = Watch(page, $"{app.Address}/ops/gossip");
         foreach (var path in new[] { "/ops/gossip", "/ops/gossip/" })
         {
@@ -181,7 +184,7 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
     private static List<string> Watch(IPage page, string address)
     {
         var problems = new List<string>();
-        page.Console += (_, line) => problems.Add(line.Text);
+        page.Console += (_, line) => problems.Add($"{line.Location}: {line.Text}");
         page.PageError += (_, error) => problems.Add(error);
         page.Request += (_, request) =>
         {
