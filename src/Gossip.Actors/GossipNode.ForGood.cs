@@ -27,7 +27,8 @@ public sealed partial class GossipNode
         var entry = await FindAsync(id, stop).ConfigureAwait(false)
             ?? throw new GossipException(
                 "entry-unknown",
-                $"This node does not hold {id}: ask one that does, or wait until it is here.");
+                $"This node does not have entry {id}. Use a node that has it, or wait until it "
+                + "arrives.");
         if (entry.IsErased)
         {
             return;
@@ -37,8 +38,9 @@ public sealed partial class GossipNode
         {
             throw new GossipException(
                 "erase-refused",
-                $"{entry.Dot} carries nothing that a user published: it says who may write, what "
-                + "is erased, or that its log is over, and others depend on it.");
+                $"{entry.Dot} cannot be erased because it contains no published messages. It "
+                + "records a policy, an erasure or the end of a log, and other entries depend on "
+                + "it.");
         }
 
         var topic = entry.SignedHeader.Topic;
@@ -46,7 +48,7 @@ public sealed partial class GossipNode
         {
             throw new GossipException(
                 "topic-unknown",
-                $"This node does not carry the topic of {id} any more: join it, then erase.");
+                $"This node has left the topic of {id}. Join the topic, and then erase the entry.");
         }
 
         var policy = _node.Outputs.Facts.Policies.Of(topic);
@@ -56,8 +58,8 @@ public sealed partial class GossipNode
         {
             throw new GossipException(
                 "erase-refused",
-                $"{entry.Dot} has part of a checkpoint of entities: erase it when a later one has "
-                + "settled.");
+                $"{entry.Dot} contains part of an entity checkpoint. Erase it after a later "
+                + "checkpoint has settled.");
         }
 
         await _node.Publisher

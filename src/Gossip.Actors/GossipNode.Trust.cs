@@ -26,8 +26,8 @@ public sealed partial class GossipNode
             : throw new GossipException(
                 "attestation-weight",
                 FormattableString.Invariant(
-                    $"A weight is 0.000001 to 1, in steps of 0.000001, not {weight}. To withdraw ")
-                + "an attestation: RevokeAttestationAsync, or gossip trust remove.");
+                    $"A weight must be from 0.000001 to 1, in steps of 0.000001, not {weight}. ")
+                + "To withdraw an attestation, use RevokeAttestationAsync or gossip trust remove.");
 
     /// <summary>Withdraws this node's attestation of another.</summary>
     /// <exception cref="GossipException">

@@ -210,8 +210,8 @@ public sealed partial class Subscription
         {
             throw new GossipException(
                 "subscription-name",
-                $"The name of a subscription, and of its reader, is 1 to {NameLengthMax} printable "
-                + "characters.");
+                $"The name of a subscription or of its reader must have 1 to {NameLengthMax} "
+                + "printable characters.");
         }
 
         var opened = new Subscription(node, storage, outputs, id, topic, name, reader);

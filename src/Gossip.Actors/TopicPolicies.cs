@@ -30,8 +30,8 @@ public sealed class TopicPolicies
         {
             throw new GossipException(
                 "topic-label",
-                $"'{label}' cannot name a topic: 1 to {TopicName.LabelBytesMax} of letters, "
-                + "digits, . _ - and /.");
+                $"'{label}' is not a valid topic label. Use 1 to {TopicName.LabelBytesMax} "
+                + "characters from letters, digits, . _ - and /.");
         }
 
         Check(terms);
@@ -52,12 +52,14 @@ public sealed class TopicPolicies
         if (terms.EntriesMax is < 0 or >= Dot.SeqMax)
         {
             throw new GossipException(
-                "policy-terms", $"entries-max: 0 (no limit) to 2^53, not {terms.EntriesMax}.");
+                "policy-terms",
+                $"entries-max must be from 0 (no limit) to 2^53, not {terms.EntriesMax}.");
         }
 
         if (terms is { Checkpoints: true } and not { Writes: true, EntriesMax: 0 })
         {
-            throw new GossipException("policy-terms", "A checkpointer writes, without a limit.");
+            throw new GossipException("policy-terms",
+                "A checkpointer must have write access without an entry limit.");
         }
 
         return GovernAsync(
@@ -129,7 +131,8 @@ public sealed class TopicPolicies
             && Encoding.UTF8.GetByteCount($"{address}") <= ProtocolLimits.AddressBytesMax
             ? $"{address}"
         : throw new GossipException(
-            "policy-terms", $"address: host:port with a port of 1 to 65535, not '{text}'.");
+            "policy-terms",
+            $"address must be host:port with a port from 1 to 65535, not '{text}'.");
 
     private void Check(PolicyTerms terms)
     {
@@ -141,32 +144,33 @@ public sealed class TopicPolicies
         if (terms.MinTrust is not (>= 0 and <= 1))
         {
             throw new GossipException(
-                "policy-terms", $"min-trust: a score of 0 to 1, not {terms.MinTrust}.");
+                "policy-terms", $"min-trust must be a score from 0 to 1, not {terms.MinTrust}.");
         }
 
         if (!Enum.IsDefined(terms.Kind))
         {
-            throw new GossipException("policy-terms", $"kind: unknown, {terms.Kind}.");
+            throw new GossipException("policy-terms", $"kind has the unknown value {terms.Kind}.");
         }
 
         if (terms is { MinTrust: > 0, Kind: not TopicKind.TrustGated })
         {
             throw new GossipException(
                 "policy-terms",
-                "min-trust: only a trust-gated topic admits by score, and this one would be "
-                + "private. Ask for the kind trust-gated, or leave min-trust out.");
+                "min-trust applies only to a trust-gated topic, and this one would be private. "
+                + "Choose the kind trust-gated, or omit min-trust.");
         }
 
         if (terms.Keep < TimeSpan.Zero || terms.KeepBytes < 0)
         {
             throw new GossipException(
-                "policy-terms", "keep and keep-bytes: 0 for no limit, or above; not below 0.");
+                "policy-terms", "keep and keep-bytes must not be negative. Use 0 for no limit.");
         }
 
         if (terms.Keep > TimeSpan.Zero && terms.Keep < TimeSpan.FromSeconds(1))
         {
             throw new GossipException(
-                "policy-terms", $"keep: whole seconds, or 0 for no limit; not {terms.Keep}.");
+                "policy-terms",
+                $"keep must be a whole number of seconds, or 0 for no limit, not {terms.Keep}.");
         }
 
         // Terms that no node can read would close the topic for good.
@@ -174,7 +178,8 @@ public sealed class TopicPolicies
         {
             throw new GossipException(
                 "policy-terms",
-                $"keep: at most {PolicyTerms.KeepSecondsMax} s; keep-bytes: below 2^53.");
+                $"keep must be at most {PolicyTerms.KeepSecondsMax} s, and keep-bytes must be "
+                + "below 2^53.");
         }
     }
 }

@@ -31,7 +31,7 @@ public sealed class ErasureTests : IDisposable
             var unknown = await InProcess.RunAsync(
                 "erase", new string('0', 64), "--data", data);
             Assert.Equal(4, unknown.Code);
-            Assert.Contains("does not hold", unknown.Error, StringComparison.Ordinal);
+            Assert.Contains("does not have", unknown.Error, StringComparison.Ordinal);
             var garbage = await InProcess.RunAsync("erase", "xyz", "--data", data);
             Assert.Equal(2, garbage.Code);
             await node.TerminateAsync();
