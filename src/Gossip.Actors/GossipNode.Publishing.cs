@@ -83,7 +83,7 @@ public sealed partial class GossipNode : IGossipPublisher
         PublishOptions options,
         CancellationToken stop = default)
     {
-        if (options.Headers is { } headers)
+        if (options.AllHeaders is { } headers)
         {
             payloads = [.. payloads.Select(payload => MessageBatch.AddHeaders(payload, headers))];
         }

@@ -27,11 +27,14 @@ public sealed partial class GossipNode : IAsyncDisposable
 
     private readonly NodeCore _node;
     private readonly GossipMeter _meter;
+    private readonly ConsumerGroupMeter _groupMeter;
 
     private GossipNode(NodeCore node)
     {
         _node = node;
         _meter = new(this, node.Outputs, node.Store, node.Time);
+        Groups = new(this, node.Context, node.Storage, node.Topics, node.Groups);
+        _groupMeter = new(this);
         Checkpoints = new(this);
     }
 
@@ -40,6 +43,9 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// run actors in it. In the node's own, cluster members can reach them; other peers never can.
     /// </summary>
     public ActorSystem System => _node.System;
+
+    /// <summary>Consumer groups, which share a topic's messages among several nodes.</summary>
+    public ConsumerGroups Groups { get; }
 
     /// <summary>The parent of the node's actors.</summary>
     internal IActorRef Supervisor => _node.Supervisor;
@@ -375,6 +381,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _meter.Dispose();
+        _groupMeter.Dispose();
         return _node.DisposeAsync();
     }
 

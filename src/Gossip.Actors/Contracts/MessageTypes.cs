@@ -29,6 +29,8 @@ public sealed class MessageTypes
     private readonly ConcurrentDictionary<string, MessageType> _byContentType =
         new(StringComparer.Ordinal);
 
+    private ImmutableArray<Func<object, string?>> _partitionKeys = [];
+
     internal JsonMessages Json { get; } = new();
 
     internal IEnumerable<(string Name, Type Type)> Registered =>
@@ -65,6 +67,25 @@ public sealed class MessageTypes
         where T : notnull =>
         Register(new(typeof(T), name, mediaType, m => write((T)m), data => read(data)));
 
+    /// <summary>
+    /// Gives the messages of a type a partition key when they are published, like
+    /// <see cref="PublishOptions.PartitionKey"/>. The key travels with the message, so all workers
+    /// agree on it, even while two versions of an application run.
+    /// </summary>
+    /// <typeparam name="T">A registered type, or a base type of several.</typeparam>
+    /// <param name="key">
+    /// Returns the key, or null for none. If several apply, the first that was added counts.
+    /// </param>
+    public MessageTypes PartitionBy<T>(Func<T, string?> key)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        ImmutableInterlocked.Update(
+            ref _partitionKeys,
+            all => all.Add(message => message is T selected ? key(selected) : null));
+        return this;
+    }
+
     /// <summary>The type name in a payload's content type, registered or not; or null.</summary>
     internal static string? NameOf(Payload payload) =>
         ContentTypes.TypeNameIn(ContentTypes.Of(payload));
@@ -90,7 +111,7 @@ public sealed class MessageTypes
     {
         if (TypeFor(typeof(T), message.GetType()) is { } type)
         {
-            return new(type.Write(message), type.Headers);
+            return new(type.Write(message), WithPartitionKey(type.Headers, message));
         }
 
         return message switch
@@ -127,6 +148,20 @@ public sealed class MessageTypes
         contentType is null
             ? "The message has no content type."
             : $"The content type '{contentType}' does not name a registered message type.");
+
+    private ImmutableArray<KeyValuePair<string, string>> WithPartitionKey(
+        ImmutableArray<KeyValuePair<string, string>> headers, object message)
+    {
+        foreach (var keyOf in _partitionKeys)
+        {
+            if (keyOf(message) is { } key)
+            {
+                return headers.Add(new(Buckets.KeyHeader, key));
+            }
+        }
+
+        return headers;
+    }
 
     private MessageTypes Register(MessageType type)
     {

@@ -29,6 +29,21 @@ public sealed record PublishOptions
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
     /// <summary>
+    /// Messages with the same partition key are handled by one worker of a consumer group at a
+    /// time, in causal order. It is stored in the header <c>partition-key</c>, and is ignored for a
+    /// message whose type has its own: see <see cref="MessageTypes.PartitionBy{T}"/>.
+    /// </summary>
+    public string? PartitionKey { get; init; }
+
+    /// <summary>The headers with the partition key.</summary>
+    internal IReadOnlyDictionary<string, string>? AllHeaders => PartitionKey is null
+        ? Headers
+        : new Dictionary<string, string>(Headers ?? ImmutableDictionary<string, string>.Empty)
+        {
+            [Buckets.KeyHeader] = PartitionKey,
+        };
+
+    /// <summary>
     /// Whether the key may be repeated with other content. A topic actor that is replayed may
     /// compute other bytes.
     /// </summary>

@@ -29,6 +29,30 @@ public sealed class GossipBuilder
         return this;
     }
 
+    /// <inheritdoc cref="MessageTypes.PartitionBy{T}"/>
+    public GossipBuilder PartitionBy<T>(Func<T, string?> key)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        _messages.Add(messages => messages.PartitionBy(key));
+        return this;
+    }
+
+    /// <summary>
+    /// Runs a worker of a consumer group, so that each message of a topic is handled by one of the
+    /// application's instances. See
+    /// <see cref="ConsumerGroupHosting.WithConsumerGroup{THandler, TMessage}"/>.
+    /// </summary>
+    public GossipBuilder WithConsumerGroup<THandler, TMessage>(
+        string topic, string group, ConsumerGroupOptions? options = null)
+        where THandler : class, IMessageHandler<TMessage>
+        where TMessage : notnull
+    {
+        _actors.Add((node, services, stop) => ConsumerGroupHosting.JoinAsync<THandler, TMessage>(
+            node, services, topic, group, options, stop));
+        return this;
+    }
+
     /// <summary>
     /// Sets the options that apply where the configuration sets nothing, for example
     /// <see cref="GossipOptions.HighThroughput"/>. The configuration's section can then be absent.

@@ -27,6 +27,9 @@ public abstract record Effect
     {
     }
 
+    /// <summary>See <see cref="GroupEffect"/>.</summary>
+    internal abstract record OfGroups : Effect;
+
     /// <summary>Sends a signal to the state machines that <see cref="Routing"/> names.</summary>
     public sealed record Tell(Signal Signal) : Effect;
 

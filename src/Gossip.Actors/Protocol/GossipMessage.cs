@@ -95,6 +95,9 @@ public abstract record GossipMessage
         /// <summary>Whether the sender applies <see cref="CountedRevocations"/>.</summary>
         internal bool HasFinalRevocations { get; init; }
 
+        /// <summary>Whether the sender reads a <see cref="GroupReport"/>.</summary>
+        internal bool HasGroups { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }
@@ -246,6 +249,14 @@ public abstract record GossipMessage
     /// <summary>Answer to an <see cref="EntryQuery"/>.</summary>
     public sealed record EntryReport(
         TopicId Topic, long Request, EntryTrace Trace) : GossipMessage;
+
+    /// <summary>
+    /// A <see cref="GroupStatus"/> as its author encoded and signed it, and the time for which
+    /// relays have held it.
+    /// </summary>
+    internal sealed record GroupReport(
+        TopicId Topic, ReadOnlyMemory<byte> Status, ReadOnlyMemory<byte> Signature, TimeSpan Age)
+        : GossipMessage;
 }
 
 /// <summary>The steps of a round, in order.</summary>

@@ -21,6 +21,8 @@ public abstract record MachineId
 
     public sealed record Retention : MachineId;
 
+    internal sealed record Groups : MachineId;
+
     public sealed record Topic(TopicId Id) : MachineId;
 
     public sealed record Session(Link Link) : MachineId;
@@ -60,7 +62,7 @@ public static class Routing
             [
                 new MachineId.PeerBook(), new MachineId.VersionVectors(),
                 new MachineId.AntiEntropy(), new MachineId.Reputation(),
-                new MachineId.PeerExchange(),
+                new MachineId.PeerExchange(), new MachineId.Groups(),
             ],
             Everyone.Topics),
         Signal.Misbehaved or Signal.NotSigned or Signal.PromiseKept or Signal.ReputationReviewDue
@@ -76,7 +78,7 @@ public static class Routing
         Signal.Subscribed(_, _, var topic, _) =>
             To(
                 new MachineId.VersionVectors(), new MachineId.AntiEntropy(),
-                new MachineId.Topic(topic)),
+                new MachineId.Topic(topic), new MachineId.Groups()),
         Signal.Received(_, _, var message, _) => To(Of(message)),
         Signal.Advanced or Signal.Withdrawn or Signal.HeadsDue or Signal.TakeSnapshot
             or Signal.PeerCompared or Signal.MeshChanged => To(new MachineId.VersionVectors()),
@@ -84,6 +86,7 @@ public static class Routing
             or Signal.CaughtUp or Signal.SyncAsked or Signal.PartitionTimeout
             or Signal.RoundDelayed => To(new MachineId.AntiEntropy()),
 
+        Signal.ForGroups or GroupCall => To(new MachineId.Groups()),
         Signal.Called called => To(new MachineId.Topic(called.Topic)),
         Signal.PublishKeyLookedUp recalled => To(new MachineId.Topic(recalled.Asked.Topic)),
         Signal.DigestsReceived(_, var topic, _, _) => To(new MachineId.Topic(topic)),
@@ -116,6 +119,7 @@ public static class Routing
         GossipMessage.PolicyOffer offer => new MachineId.Topic(offer.Topic),
         GossipMessage.ErasureRequest request => new MachineId.Topic(request.Topic),
         GossipMessage.ErasureResponse response => new MachineId.Topic(response.Topic),
+        GossipMessage.GroupReport => new MachineId.Groups(),
         GossipMessage.Heads => new MachineId.VersionVectors(),
         GossipMessage.AntiEntropy => new MachineId.AntiEntropy(),
         GossipMessage.PeersRequest or GossipMessage.PeersResponse => new MachineId.PeerExchange(),

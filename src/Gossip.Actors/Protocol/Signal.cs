@@ -167,6 +167,9 @@ public abstract record Signal
     /// <summary>Discovery reports that no peer is at this address any more.</summary>
     public sealed record AddressExpired(string Address) : Signal;
 
+    /// <summary>See <see cref="GroupSignal"/>.</summary>
+    internal abstract record ForGroups : Signal;
+
     // ---- timers come back as signals; a stale one is recognised by its number ----
 
     public sealed record LivenessDue(Link Link) : Signal
@@ -284,6 +287,10 @@ public abstract record Signal
         public ReadAccess Readers { get; init; } =
             Name.IsPublic ? ReadAccess.Everyone : ReadAccess.Nobody;
 
+        /// <summary>Those that may write; nobody in a public topic, where that means nothing.
+        /// </summary>
+        internal ReadAccess Writers { get; init; } = ReadAccess.Nobody;
+
         /// <summary>The links on which it is shared with them.</summary>
         public TopicScope Scope { get; init; }
 
@@ -338,6 +345,9 @@ public abstract record Signal
 
         /// <summary>Whether the peer ignores the limit in bytes of a pull request.</summary>
         internal bool IgnoresPageLimit { get; init; }
+
+        /// <inheritdoc cref="SharedTopics.TakesPartInGroups"/>
+        internal bool TakesPartInGroups { get; init; }
 
         /// <summary>Whether this node dialled the peer.</summary>
         public bool IsOutbound { get; init; }

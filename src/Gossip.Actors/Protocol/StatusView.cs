@@ -64,6 +64,10 @@ public abstract record StatusView
     {
         public ImmutableArray<LostView> Lost { get; init; } = [];
 
+        /// <summary>All slots that retention has deleted here, or that no peer could serve.
+        /// </summary>
+        internal ImmutableDictionary<LogId, IntervalSet> Missing { get; init; } = [];
+
         /// <summary>The first slot of a log that does not count; beyond all slots, if none.
         /// </summary>
         internal long EndOf(LogId log) => Closures.Where(c => c.Log == log).Select(c => c.Slot)

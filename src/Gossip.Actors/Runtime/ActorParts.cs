@@ -34,6 +34,8 @@ internal sealed record ActorParts
 
     public required DamagedEntries Damaged { get; init; }
 
+    public required GroupParts Groups { get; init; }
+
     /// <summary>Returns the addresses that were found by other means than the options.</summary>
     public required Func<IEnumerable<string>> Discovered { get; init; }
 

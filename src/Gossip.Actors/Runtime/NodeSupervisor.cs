@@ -18,6 +18,7 @@ namespace Gossip.Actors.Runtime;
 /// peer-exchange   PeerExchangeActor   PeerExchange
 /// scores          ReputationActor     Reputation
 /// retention       RetentionActor      Retention
+/// groups          ConsumerGroupsActor GroupCoordinator
 /// </code>
 /// A child that fails is restarted, except for a session, whose peer connects again.
 /// </summary>
@@ -46,6 +47,7 @@ internal sealed class NodeSupervisor : ReceiveActor
             MachineId.PeerExchange => PeerExchange(machine),
             MachineId.Reputation => Scores(machine),
             MachineId.Retention => Retention(machine),
+            MachineId.Groups => Groups(machine),
             _ => throw new InvariantException($"no actor runs {machine.Id}"),
         }));
 
@@ -110,6 +112,10 @@ internal sealed class NodeSupervisor : ReceiveActor
         new("retention", ActorProps.OfMachine<RetentionActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Store,
             _parts.Outputs.Holds, _parts.Outputs.ReplayHolds, _parts.BeforeTrim)));
+
+    private Child Groups(SupervisedMachine machine) =>
+        new("groups", ActorProps.OfMachine<ConsumerGroupsActor>(() => new(
+            machine, _parts.Node, _parts.Effects, _parts.Signer, _parts.Topics, _parts.Groups)));
 
     private Child DeadLetters() => new(
         "dead-letters", ActorProps.Of<DeadLetterListener>(() => new(_parts.Effects.Undeliverable)));

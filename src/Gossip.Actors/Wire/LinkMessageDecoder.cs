@@ -17,7 +17,7 @@ internal static class LinkMessageDecoder
         ReadOnlyMemory<byte> network = default, key = default, nonce = default, address = default;
         ReadOnlyMemory<byte> region = default;
         var comparesErasures = false;
-        var limitsPages = false;
+        var (limitsPages, hasGroups) = (false, false);
         var hasFinalRevocations = false;
         var reader = new ProtobufReader(body);
         while (reader.Next())
@@ -66,6 +66,9 @@ internal static class LinkMessageDecoder
                 case Proto.Hello.LimitsPagesFieldNumber:
                     limitsPages = reader.Varint != 0;
                     break;
+                case Proto.Hello.HasGroupsFieldNumber:
+                    hasGroups = reader.Varint != 0;
+                    break;
                 case Proto.Hello.TracesEntriesFieldNumber:
                     tracesEntries = reader.Varint != 0;
                     break;
@@ -100,6 +103,7 @@ internal static class LinkMessageDecoder
             ExchangesPeers = exchangesPeers,
             Region = Text(region, ProtocolLimits.RegionBytesMax),
             TracesEntries = tracesEntries,
+            HasGroups = hasGroups,
         };
     }
 

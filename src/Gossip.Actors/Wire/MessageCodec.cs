@@ -83,6 +83,7 @@ public static class MessageCodec
         GossipMessage.EntryQuery => "EntryQuery",
         GossipMessage.EntryReport => "EntryReport",
         GossipMessage.PolicyOffer => "PolicyOffer",
+        GossipMessage.GroupReport => "GroupReport",
         _ => throw new System.Diagnostics.UnreachableException(
             $"BUG! {message.GetType().Name} has no name on the wire."),
     };

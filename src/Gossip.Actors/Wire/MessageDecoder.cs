@@ -64,6 +64,7 @@ internal sealed class MessageDecoder(
         {
             if (reader.Field is not ((>= (int)Field.Hello and <= (int)Field.AntiEntropy)
                 or (int)Field.ErasureRequest or (int)Field.ErasureResponse
+                or (int)Field.GroupReport
                 or (int)Field.PeersRequest or (int)Field.PeersResponse
                 or (>= (int)Field.Graft and <= (int)Field.PolicyOffer)))
             {
@@ -109,6 +110,7 @@ internal sealed class MessageDecoder(
             Field.EntryQuery => EntryTraceFormat.Query(Resolve(body), body),
             Field.EntryReport => EntryTraceFormat.Report(Resolve(body), body),
             Field.PolicyOffer => PolicyOffer(body),
+            Field.GroupReport => GroupStatusFormat.Report(Resolve(body), body),
             _ => AntiEntropy(body),
         };
         return new(message, _items.Dropped);

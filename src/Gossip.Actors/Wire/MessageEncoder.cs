@@ -97,6 +97,10 @@ internal static class MessageEncoder
         {
             EntryReport = EntryTraceFormat.Encode(report, Token(report.Topic, names)),
         },
+        GossipMessage.GroupReport report => new Proto.Frame
+        {
+            GroupReport = GroupStatusFormat.Encode(report, Token(report.Topic, names)),
+        },
         GossipMessage.PolicyOffer(var entries) => new Proto.Frame
         {
             PolicyOffer = new() { Entries = { entries.Select(Of) } },
@@ -123,6 +127,7 @@ internal static class MessageEncoder
         FinalRevocations = hello.HasFinalRevocations,
         TakesMaskedHashes = hello.TakesMaskedHashes,
         TracesEntries = hello.TracesEntries,
+        HasGroups = hello.HasGroups,
     };
 
     /// <summary>Cuts the reason to fit: a character takes three bytes at most.</summary>

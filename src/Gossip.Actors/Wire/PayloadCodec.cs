@@ -61,6 +61,10 @@ internal static class PayloadCodec
         return payloads.DrainToImmutable();
     }
 
+    /// <summary>Decodes the payloads that a reader gets of an entry.</summary>
+    public static ImmutableArray<Payload> Decode(Entry entry, RepeatedHeaders? headers) =>
+        entry.PayloadCount is > 0 and var count ? Decode(entry.PayloadList, count, headers) : [];
+
     /// <exception cref="FormatException">The bytes are no payload list.</exception>
     public static int Count(ReadOnlyMemory<byte> bytes) => Read(bytes, null, null);
 

@@ -51,6 +51,12 @@ public static class WireLimits
     /// <summary>Tombstones in an answer; each has two signatures to verify.</summary>
     internal const int TombstonesMax = 256;
 
+    /// <summary>A consumer group's status: half of the smallest frame.</summary>
+    internal const int GroupStatusBytesMax = 512 * 1024;
+
+    /// <summary>Nodes that one consumer group knows. Each takes 24 bytes of every status.</summary>
+    internal const int GroupNodesMax = 1024;
+
     /// <summary>Peers in an answer to who is known: some 20 KB, and a few ms to verify.</summary>
     public const int PeersMax = 100;
 

@@ -23,12 +23,12 @@ internal static class ErrorCodes
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),
             (StatusCodes.Status404NotFound,
                 "actor-unknown attestation-unknown entity-unknown entry-unknown member-unknown "
-                + "peer-unknown topic-unknown"),
+                + "group-unknown peer-unknown topic-unknown"),
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
                 + "command-conflict "
-                + "entity-newer entity-topic "
+                + "entity-newer entity-topic group-joined groups-too-many "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "
                 + "position-ahead skip-refused store-named subscription-taken topic-exists "
                 + "topic-public topic-ambiguous topics-too-many trust-not-carried trust-off"),

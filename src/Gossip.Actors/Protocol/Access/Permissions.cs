@@ -92,6 +92,12 @@ internal sealed class Permissions
 
     public ReadAccess Readers { get; }
 
+    /// <inheritdoc cref="Signal.TopicCarried.Writers"/>
+    public ReadAccess Writers => _delegations is null || IsUnreadable
+        ? ReadAccess.Nobody
+        : ReadAccess.Of(Governors.Where(HoldsOwners)
+            .Concat(Invited.Where(i => i.Writes).Select(i => i.Author)));
+
     /// <summary>Identities that may write policy now.</summary>
     public IEnumerable<Did> Governors =>
         Delegations.Where(IsSeated).SelectMany(Holders).Distinct();

@@ -79,6 +79,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         outbox.Tell(new Signal.TopicCarried(topic.Id, topic.Name)
         {
             Readers = topic.IsOverQuota ? ReadAccess.Nobody : topic.Unconfirmed.Readers,
+            Writers = topic.Permissions.Writers,
             HasUnconfirmed = !topic.Unconfirmed.Keys.IsEmpty,
             Scope = topic.Scope,
 

@@ -22,6 +22,10 @@ internal sealed class DeliveryStatus
     private ImmutableArray<LostView> _lost = [];
     private long? _told;
 
+    /// <inheritdoc cref="StatusView.Delivery.Missing"/>
+    private ImmutableDictionary<LogId, IntervalSet> _missing = [];
+    private ImmutableDictionary<LogId, IntervalSet> _missingTold = [];
+
     public DeliveryStatus(TopicState topic, Delivery delivery, IEnumerable<LogRecord> stored)
     {
         (_topic, _delivery) = (topic, delivery);
@@ -34,6 +38,12 @@ internal sealed class DeliveryStatus
         var isChanged = false;
         foreach (var log in stored)
         {
+            var missing = log is { Floor: 1, Lost.IsEmpty: true }
+                ? IntervalSet.Empty
+                : IntervalSet.UpTo(log.Floor - 1).Union(log.Lost);
+            _missing = missing.IsEmpty
+                ? _missing.Remove(log.Log)
+                : _missing.SetItem(log.Log, missing);
             if (log.ClosedAt is not null || !GivenUp(log).IsEmpty)
             {
                 (_marked[log.Log], isChanged) = (log, true);
@@ -69,13 +79,27 @@ internal sealed class DeliveryStatus
             _revoked)
         {
             Lost = _lost,
+            Missing = _missing,
         }));
+        if (_missing != _missingTold)
+        {
+            TellMissing(outbox);
+        }
 
         // Last: a reader that this wakes finds the closures that belong to its entries.
         if (_told != _delivery.Position)
         {
             _told = _delivery.Position;
             outbox.Add(new Effect.Delivered(_topic.Id, _delivery.Position));
+        }
+    }
+
+    /// <summary>Tells consumer groups what they cannot read here, if there ever was any.</summary>
+    public void TellMissing(Outbox outbox)
+    {
+        if (!_missing.IsEmpty || !_missingTold.IsEmpty)
+        {
+            outbox.Tell(new GroupSignal.SlotsMissing(_topic.Id, _missingTold = _missing));
         }
     }
 

@@ -197,6 +197,7 @@ public sealed class TopicReplica : IStateMachine
             case Signal.ResendState:
                 _topic.TellDurable(outbox);
                 _policy.TellTerms(outbox);
+                _status.TellMissing(outbox);
                 _mesh.Restate(outbox);
                 break;
             case Signal.Publish { Key: { } key } publish:

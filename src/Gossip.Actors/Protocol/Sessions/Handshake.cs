@@ -20,6 +20,7 @@ internal static class Handshake
             ExchangesPeers = options.Discovery.Exchange,
             Region = self.Region,
             TracesEntries = true,
+            HasGroups = true,
         };
 
     public static (RefusalCode Refusal, GoodbyeCode Code, string Reason)? ObjectionTo(

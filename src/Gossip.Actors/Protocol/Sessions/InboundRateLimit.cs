@@ -63,6 +63,9 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
             case GossipMessage.ErasureRequest or GossipMessage.ErasureResponse:
             case GossipMessage.PullRequest or GossipMessage.EntryQuery:
                 return Take(LimitKind.PeerPulls, 1, now, outbox) == 1 ? message : null;
+            case GossipMessage.GroupReport:
+                // Not counted with all peers: a flood of entries must not silence a worker.
+                return Take(LimitKind.PeerVerifications, 1, now, outbox) == 1 ? message : null;
             case GossipMessage.PeersRequest:
                 return Take(LimitKind.PeerExchanges, 1, now, outbox) == 1 ? message : null;
             default:

@@ -151,6 +151,17 @@ public sealed class PeerSession(
             case (State.Established, GossipMessage.PolicyOffer offer) when _topics.Takes(offer):
                 outbox.Tell(new Signal.Received(link, proven, offer, bytes));
                 return;
+            case (State.Established, GossipMessage.GroupReport report)
+                when _topics.TakesPartInGroups(report.Topic, proven):
+                outbox.Tell(new Signal.Received(link, proven, report, bytes));
+                return;
+            case (State.Established, GossipMessage.GroupReport):
+                // Nobody's fault: the two sides may disagree about who is a member.
+                outbox.Refuse(
+                    RefusalCode.AccessRefused,
+                    $"{proven.Tail}: a consumer group's status from a peer that is neither a "
+                    + "cluster member nor a writer of the topic");
+                break;
             case (State.Greeting, GossipMessage.Hello hello):
                 _clock.Receive(hello.Time, now);
                 Meet(hello, outbox);
@@ -231,6 +242,7 @@ public sealed class PeerSession(
         _topics.IgnoresPageLimit = !hello.LimitsPages;
         _topics.Locality = new(self.IsInRegion(hello.Region), isMember);
         _topics.TracesEntries = hello.TracesEntries;
+        _topics.HasGroups = hello.HasGroups;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
     }
@@ -241,6 +253,7 @@ public sealed class PeerSession(
         if (_state is State.Established(var peer, var names))
         {
             _topics.Offer(carried.Topic, peer.Did, names, outbox);
+            _topics.OfferDeadLetters(carried.Topic, peer.Did, names, outbox);
         }
     }
 

@@ -27,6 +27,12 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     private readonly SortedSet<TopicId> _unoffered = [];
     private readonly HashSet<Entry> _offered = [];
 
+    /// <summary>The dead-letter topics that are carried here, by their source.</summary>
+    private readonly Dictionary<TopicId, SortedSet<TopicId>> _deadLetters = [];
+
+    /// <inheritdoc cref="GossipMessage.Hello.HasGroups"/>
+    public bool HasGroups { get; set; }
+
     /// <summary>Whether the peer reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; set; }
 
@@ -52,6 +58,14 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <summary>Whether both carry the topic, and the peer may read it.</summary>
     public bool AreShared(TopicId topic) => _subscribed.Contains(topic);
 
+    /// <summary>
+    /// Whether the peer takes part in the topic's consumer groups: it may read the topic, and is a
+    /// cluster member or one of the writers that the topic's owner admitted.
+    /// </summary>
+    public bool TakesPartInGroups(TopicId topic, Did peer) =>
+        HasGroups && _carried.TryGetValue(topic, out var carried) && MayRead(carried, peer)
+        && (Locality.IsMember || carried.Writers.Allow(peer));
+
     /// <summary>Whether the peer lies outside the scope of a topic that it may read.</summary>
     public bool IsOutOfScope(TopicId topic, Did peer) =>
         _carried.TryGetValue(topic, out var carried)
@@ -61,6 +75,12 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     public void Carry(Signal.TopicCarried carried)
     {
         _carried[carried.Topic] = carried;
+        if (GroupId.SourceOf(carried.Name) is { } source)
+        {
+            _deadLetters.TryAdd(source, []);
+            _deadLetters[source].Add(carried.Topic);
+        }
+
         if (!carried.Policy.IsEmpty || carried.Notices is { IsEmpty: false })
         {
             _unoffered.Add(carried.Topic);
@@ -110,7 +130,8 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     public void Offer(TopicId topic, Did peer, TopicTokens names, Outbox outbox)
     {
         var carried = _carried[topic];
-        if (!carried.Readers.Allow(peer) || !Locality.IsWithin(carried.Scope))
+        if (!MayRead(carried, peer)
+            || (GroupId.SourceOf(carried.Name) is { } source && !MayReadDeadLetters(source, peer)))
         {
             Withdraw(topic, peer, names, outbox);
             return;
@@ -130,6 +151,15 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         if (_subscribed.Contains(topic))
         {
             Tell(topic, peer, true, outbox);
+        }
+    }
+
+    /// <summary>Offers or withdraws a topic's dead letters, after its access changed.</summary>
+    public void OfferDeadLetters(TopicId source, Did peer, TopicTokens names, Outbox outbox)
+    {
+        foreach (var topic in _deadLetters.GetValueOrDefault(source) ?? Enumerable.Empty<TopicId>())
+        {
+            Offer(topic, peer, names, outbox);
         }
     }
 
@@ -210,10 +240,21 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         GossipMessage.Heads(var topic, _) when !names.Knows(topic) => null,
         GossipMessage.MeshControl(var topic) when !names.Knows(topic) => null,
         GossipMessage.EntryReport(var topic, _, _) when !names.Knows(topic) => null,
+        GossipMessage.GroupReport report when !names.Knows(report.Topic) => null,
         GossipMessage.AntiEntropy step when !step.Topics.All(t => names.Knows(t.Topic)) =>
             step with { Topics = [.. step.Topics.Where(t => names.Knows(t.Topic))] },
         _ => message,
     };
+
+    private bool MayRead(Signal.TopicCarried carried, Did peer) =>
+        carried.Readers.Allow(peer) && Locality.IsWithin(carried.Scope);
+
+    /// <summary>
+    /// Until the policy of a topic with an owner has arrived, everybody counts as its reader, and
+    /// nobody as its writer. Its dead letters must stay here for that time.
+    /// </summary>
+    private bool MayReadDeadLetters(TopicId source, Did peer) => TakesPartInGroups(source, peer)
+        && (_carried[source].Name.IsPublic || _carried[source].Readers != ReadAccess.Everyone);
 
     private ImmutableArray<Entry>? NoticeOf(TopicId topic, Did peer) =>
         _carried[topic] is { Notices: { } notices } carried
@@ -249,6 +290,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             TakesKeyedRounds = TakesKeyedRounds,
             ComparesErasures = ComparesErasures,
             IgnoresPageLimit = IgnoresPageLimit,
+            TakesPartInGroups = TakesPartInGroups(topic, peer),
             IsOutbound = isOutbound,
             RoundTrip = RoundTrip ?? TimeSpan.MaxValue,
         });

@@ -19,6 +19,7 @@ internal sealed class NodeActors(ActorSystem system, ActorParts parts, Supervise
         await StartAsync(new MachineId.VersionVectors()).ConfigureAwait(false);
         await StartAsync(new MachineId.AntiEntropy()).ConfigureAwait(false);
         await StartAsync(new MachineId.Retention()).ConfigureAwait(false);
+        await StartAsync(new MachineId.Groups()).ConfigureAwait(false);
         if (parts.Node.Options.Discovery.Exchange)
         {
             await StartAsync(new MachineId.PeerExchange()).ConfigureAwait(false);

@@ -74,6 +74,7 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Storage, Outputs, Topics, Publisher, TopicAdministration, setup.Parts.Trust);
         PeerAdministration = new(node, Storage, Outputs, _router, _system.Remove);
         _damaged = new(logger);
+        Groups = new(node, Storage, Outputs, Topics, TopicAdministration, Publisher, Calls);
 
         // Tracing and status.
         var tracer = new EntryTracer(
@@ -104,6 +105,7 @@ internal sealed class NodeCore : IAsyncDisposable
             Queries = tracer,
             Trust = Trust,
             Damaged = _damaged,
+            Groups = Groups,
             Discovered = () => PeerAdministration.Discovered,
             BeforeTrim = Actors.SaveAsync,
         };
@@ -149,6 +151,8 @@ internal sealed class NodeCore : IAsyncDisposable
     public TopicActors Actors { get; }
 
     public TrustService Trust { get; }
+
+    public GroupParts Groups { get; }
 
     public PeerAdministration PeerAdministration { get; }
 
@@ -255,13 +259,19 @@ internal sealed class NodeCore : IAsyncDisposable
     private async Task StopAsync()
     {
         using var deadline = new CancellationTokenSource(_stopTimeout * 0.75, Time);
+        var workers = Groups.Directory.LeaveAllAsync(_stopTimeout / 2);
         var hasEnded = await Actors.StopAsync(_stopTimeout / 2).ConfigureAwait(false);
+        await workers.ConfigureAwait(false);
         await Trust.StopAsync().ConfigureAwait(false);
         Publisher.Close();
         await Outputs.Calls.IdleAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _router.TellSessions(new Signal.Stopping());
         await _connectionTable.DrainAsync().WaitAsync(deadline.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // After the sessions: a worker that has just left relies on this node's acknowledgement.
+        await ((Task)Groups.Directory.FlushAsync().WaitAsync(deadline.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _stopping.CancelAsync().ConfigureAwait(false);
 

@@ -76,7 +76,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
     {
         if (!ReferenceEquals(entry, _entry))
         {
-            Open(topic, entry);
+            Open(topic, entry, PayloadCodec.Decode(entry.Entry, _headers));
         }
 
         return _payloads;
@@ -105,12 +105,10 @@ internal sealed class MessageReader<T>(MessageTypes types)
         DateTimeOffset.FromUnixTimeMilliseconds(
             Math.Clamp(milliseconds, 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 
-    private void Open(TopicName topic, DeliveredEntry entry)
+    /// <summary>Begins an entry whose payloads are already decoded.</summary>
+    public void Open(TopicName topic, DeliveredEntry entry, ImmutableArray<Payload> payloads)
     {
-        _payloads = entry.Entry.PayloadCount is > 0 and var count
-            ? PayloadCodec.Decode(entry.Entry.PayloadList, count, _headers)
-            : [];
-        _entry = entry;
+        (_entry, _payloads) = (entry, payloads);
         _missed += entry.Missed?.Count ?? 0;
         _origin = new()
         {

@@ -12,8 +12,9 @@ internal sealed class MessageBatch(List<ImmutableArray<Payload>> entries, Publis
         GossipLimitOptions sizes)
         where T : notnull
     {
+        var headers = options.AllHeaders;
         ImmutableArray<Payload> payloads =
-            [.. messages.Select(message => Serialize(message, options.Headers, types))];
+            [.. messages.Select(message => Serialize(message, headers, types))];
 
         // The node stores a key with one entry, so the messages of a keyed call must share it.
         var entries = options.Key is null || payloads.IsEmpty ? Split(payloads) : [payloads];

@@ -8,13 +8,14 @@ namespace Gossip.Actors.Storage;
 /// Store that keeps everything in memory; every task it returns has ended. Disposing it removes
 /// nothing, so a simulated restart loads from the same object.
 /// </summary>
-public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore
+public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore
 {
     private readonly Lock _gate = new();
     private readonly string _id = RandomNumberGenerator.GetHexString(16);
     private readonly SortedDictionary<string, TopicId> _names = new(StringComparer.Ordinal);
     private readonly SortedDictionary<TopicId, MemoryTopic> _topics = [];
     private readonly SortedDictionary<(Did Did, DenylistKind Kind), DenylistEntry> _exclusions = [];
+    private readonly Dictionary<GroupId, byte[]> _groups = [];
 
     private long? _clock;
 
@@ -43,6 +44,13 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore
             return _names[name.Value] == id ? true : throw CommitValidator.Named(topic);
         },
         stop);
+
+    Task<ImmutableArray<(GroupId Group, byte[] State)>> IGroupStore.ReadGroupsAsync(
+        CancellationToken stop) =>
+        Do(() => _groups.Select(group => (group.Key, group.Value)).ToImmutableArray(), stop);
+
+    Task IGroupStore.WriteGroupAsync(GroupId group, byte[] state, CancellationToken stop) =>
+        Do(() => _groups[group] = state, stop);
 
     public Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop) =>
         Do(() => Topic(topic.Id, topic.Name, generation).Load(), stop);

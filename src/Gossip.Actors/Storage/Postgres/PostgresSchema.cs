@@ -120,10 +120,17 @@ internal static class PostgresSchema
             topic bigint NOT NULL, did bytea NOT NULL, PRIMARY KEY(topic, did));
         """;
 
+    /// <summary>See <see cref="IGroupStore"/>.</summary>
+    private const string ConsumerGroups = """
+        CREATE TABLE consumer_groups(
+            topic bigint NOT NULL, name text COLLATE "C" NOT NULL, state bytea NOT NULL,
+            PRIMARY KEY(topic, name));
+        """;
+
     private static readonly string[] Migrations =
     [
         First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys,
+        UnconfirmedKeys, ConsumerGroups,
     ];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Storage;
 /// Store in the tables of a database: one connection writes, a few read. The same statements serve
 /// <see cref="SqliteStore"/> and <see cref="PostgresStore"/>.
 /// </summary>
-public abstract class SqlStore : IEntryStore, IRecoveredKeyStore
+public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
 {
     private readonly SqlReaders _reads;
     private readonly DeliveredCache _tail = new();
@@ -162,6 +162,15 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore
 
     public Task RemoveReaderAsync(TopicId topic, string name, CancellationToken stop) =>
         Writer.WriteAsync((session, _) => SqlConsumers.Remove(session, topic, name), stop);
+
+    Task<ImmutableArray<(GroupId Group, byte[] State)>> IGroupStore.ReadGroupsAsync(
+        CancellationToken stop) => _reads.ReadAsync(SqlGroups.Read, stop);
+
+    Task IGroupStore.WriteGroupAsync(GroupId group, byte[] state, CancellationToken stop) =>
+        Writer.WriteAsync(
+            (session, topics) =>
+                SqlGroups.Write(session, topics.Get(group.Topic, group.Topic), group.Name, state),
+            stop);
 
     private protected Task<T> QueryAsync<T>(Func<SqlSession, T> query) =>
         _reads.ReadAsync(query, CancellationToken.None);

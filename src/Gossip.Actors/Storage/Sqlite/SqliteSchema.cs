@@ -193,11 +193,18 @@ internal static class SqliteSchema
             topic INTEGER NOT NULL, did BLOB NOT NULL, PRIMARY KEY(topic, did)) WITHOUT ROWID;
         """;
 
+    /// <summary>See <see cref="IGroupStore"/>.</summary>
+    private const string ConsumerGroups = """
+        CREATE TABLE consumer_groups(
+            topic INTEGER NOT NULL, name TEXT NOT NULL, state BLOB NOT NULL,
+            PRIMARY KEY(topic, name));
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys,
+        UnconfirmedKeys, ConsumerGroups,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

@@ -66,6 +66,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Queries = outside,
             Trust = new(Node, Storage, Outputs, Topics, Publisher, null!, null),
             Damaged = new(Warnings),
+            Groups = new(Node, Storage, Outputs, Topics, null!, Publisher, Calls),
             Discovered = () => [],
             BeforeTrim = _ => Task.CompletedTask,
         };

@@ -23,6 +23,7 @@ public sealed class NodeSupervisorTests : ActorTestKit
             ("peer-exchange", typeof(PeerExchangeActor)),
             ("scores", typeof(ReputationActor)),
             ("retention", typeof(RetentionActor)),
+            ("groups", typeof(ConsumerGroupsActor)),
             ("read-repair", typeof(ReadRepairActor)),
             ("trust-graph", typeof(TrustGraphActor)),
             ("trust-gates", typeof(TrustGateActor)),

@@ -1,0 +1,57 @@
+using System.Diagnostics.Metrics;
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Actors;
+
+/// <summary>The metrics of a node's consumer groups, read only when they are collected.</summary>
+internal sealed class ConsumerGroupMeter : IDisposable
+{
+    private readonly Meter _meter;
+    private readonly SharedLook<(ConsumerGroupStatus Status, KnownGroup Group)[]> _groups;
+
+    public ConsumerGroupMeter(GossipNode node)
+    {
+        var did = node.Did.ToString();
+        _groups = new(() => [.. node.Groups.Measure()], node.Time);
+        _meter = new(new MeterOptions(GossipNode.MeterName)
+        {
+            Version = typeof(ConsumerGroupMeter).Assembly.GetName().Version!.ToString(3),
+            Scope = node,
+            Tags = [new("gossip.did", did)],
+        });
+        Gauge("lag", "Entries that a consumer group has not finished.", s => s.Lag);
+        Gauge("workers", "Live workers of a consumer group.", s => s.Workers.Count);
+        Gauge(
+            "buckets", "Buckets on which this node's worker works.",
+            s => s.Workers.Where(worker => worker.Node == did).Sum(worker => worker.Buckets));
+        Gauge("dead.letters", "Dead letters that have not been sent back.", s => s.DeadLetters);
+        Counter(
+            "duplicates", "Messages handled on both sides of a partition.", (s, _) => s.Duplicates);
+        Counter("lost", "Entries deleted before they were handled.", (s, _) => s.LostEntries);
+        Counter("handled", "Messages handled on this node.", (_, g) => g[GroupCounter.Handled]);
+        Counter("failed", "Attempts that failed on this node.", (_, g) => g[GroupCounter.Failed]);
+        Counter(
+            "given.up", "Messages that this node wrote as dead letters.",
+            (_, group) => group[GroupCounter.DeadLettersWritten]);
+    }
+
+    public void Dispose() => _meter.Dispose();
+
+    private void Gauge(string name, string help, Func<ConsumerGroupStatus, long> value) =>
+        _meter.CreateObservableGauge(
+            $"gossip.group.{name}", Observe((status, _) => value(status)), null, help);
+
+    private void Counter(
+        string name, string help, Func<ConsumerGroupStatus, KnownGroup, long> value) =>
+        _meter.CreateObservableCounter($"gossip.group.{name}", Observe(value), null, help);
+
+    private Func<IEnumerable<Measurement<long>>> Observe(
+        Func<ConsumerGroupStatus, KnownGroup, long> value)
+    {
+        var read = _groups.Reader();
+        return () => read().Select(each => new Measurement<long>(
+            value(each.Status, each.Group),
+            new KeyValuePair<string, object?>("topic", each.Status.Topic),
+            new KeyValuePair<string, object?>("group", each.Status.Name)));
+    }
+}

@@ -1,0 +1,125 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// This node's worker in a consumer group. Disposing of it hands its buckets over to the others;
+/// the node does the same when it shuts down. Thread-safe.
+/// </summary>
+public sealed class ConsumerGroupWorker : IAsyncDisposable
+{
+    /// <summary>The most messages that one fetch returns.</summary>
+    public const int MaxFetch = 4096;
+
+    private static readonly MessageTypes NoTypes = new();
+
+    private readonly LocalWorker _worker;
+
+    internal ConsumerGroupWorker(LocalWorker worker) => _worker = worker;
+
+    /// <summary>The name of the topic.</summary>
+    public string Topic => _worker.Topic.Value;
+
+    /// <summary>The name of the group.</summary>
+    public string Group => _worker.Id.Name;
+
+    /// <summary>
+    /// Fetches the oldest messages of this worker, if it has no handler. Several callers can fetch
+    /// at once: a bucket gives out no more messages until all that it gave out are acknowledged,
+    /// rejected or released. To keep the order of a key, handle the messages in the order returned,
+    /// and release the rest after rejecting one.
+    /// </summary>
+    /// <param name="maxMessages">The most messages to return, from 1 to <see cref="MaxFetch"/>.
+    /// </param>
+    /// <param name="wait">How long to wait for the first message, up to one hour.</param>
+    /// <param name="cancellationToken">Ends the wait. No message is lost by that.</param>
+    /// <returns>The messages; none if the wait has passed or the worker is leaving.</returns>
+    /// <exception cref="GossipException">topic-busy, stopped.</exception>
+    /// <exception cref="ObjectDisposedException">The worker has begun to leave.</exception>
+    public async Task<IReadOnlyList<FetchedMessage>> FetchAsync(
+        int maxMessages, TimeSpan wait, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxMessages);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(maxMessages, MaxFetch);
+        ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, WorkerSettings.TimeoutMax);
+        ObjectDisposedException.ThrowIf(_worker.IsLeaving, this);
+        var fetch = _worker.FetchAsync(maxMessages, wait, isForHandler: false);
+        try
+        {
+            return MessagesOf(await fetch.WaitAsync(cancellationToken).ConfigureAwait(false));
+        }
+        catch (OperationCanceledException)
+        {
+            _ = ReleaseLaterAsync(fetch);
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Acknowledges fetched messages. The progress reaches the disk and the other members within
+    /// about 100 ms; after a crash before that, the messages are delivered again.
+    /// </summary>
+    /// <returns>The number of tokens that were still valid.</returns>
+    /// <exception cref="GossipException">topic-busy, stopped.</exception>
+    public Task<int> AcknowledgeAsync(
+        IEnumerable<long> tokens, CancellationToken cancellationToken = default) =>
+        SettleAsync(tokens, DeliveryOutcome.Handled, "", cancellationToken);
+
+    /// <summary>
+    /// Reports that fetched messages failed. Each is delivered again after a delay, or becomes a
+    /// dead letter with this error if it was the last attempt.
+    /// </summary>
+    /// <inheritdoc cref="AcknowledgeAsync"/>
+    public Task<int> RejectAsync(
+        IEnumerable<long> tokens, string error, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(error);
+        return SettleAsync(tokens, DeliveryOutcome.Failed, error, cancellationToken);
+    }
+
+    /// <summary>Gives fetched messages back without counting an attempt.</summary>
+    /// <inheritdoc cref="AcknowledgeAsync"/>
+    public Task<int> ReleaseAsync(
+        IEnumerable<long> tokens, CancellationToken cancellationToken = default) =>
+        SettleAsync(tokens, DeliveryOutcome.Returned, "", cancellationToken);
+
+    /// <summary>
+    /// Leaves the group. It waits for running handlers and fetched messages, see
+    /// <see cref="ConsumerGroupOptions.LeaveTimeout"/>, and then until the connected members have
+    /// this worker's progress.
+    /// </summary>
+    public ValueTask DisposeAsync() => new(_worker.LeaveAsync(TimeSpan.MaxValue));
+
+    private Task<int> SettleAsync(
+        IEnumerable<long> tokens, DeliveryOutcome outcome, string error, CancellationToken stop) =>
+        _worker.SettleAsync([.. tokens.Select(token => new Settlement(token, outcome, error))])
+            .WaitAsync(stop);
+
+    private FetchedMessage[] MessagesOf(ImmutableArray<GroupDelivery> deliveries)
+    {
+        Func<MessagePosition, CancellationToken, Task> acknowledge = (position, stop) =>
+            AcknowledgeAsync(
+                deliveries.Where(d => position == new MessagePosition(d.Entry.Position, d.Index))
+                    .Select(delivery => delivery.Token),
+                stop);
+        var reader = new DeliveryReader<ReadOnlyMemory<byte>>(
+            _worker.Topic, new(NoTypes) { Acknowledger = _ => acknowledge });
+        return [.. deliveries.Select(d => new FetchedMessage(d.Token, d.Attempt, reader.Read(d)!))];
+    }
+
+    private async Task ReleaseLaterAsync(Task<ImmutableArray<GroupDelivery>> fetch)
+    {
+        try
+        {
+            await ReleaseAsync((await fetch.ConfigureAwait(false)).Select(d => d.Token))
+                .ConfigureAwait(false);
+        }
+        catch (GossipException)
+        {
+            // The state machine has ended, and the deliveries with it.
+        }
+    }
+}

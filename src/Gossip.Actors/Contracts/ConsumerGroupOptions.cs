@@ -1,0 +1,111 @@
+using System.Text;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors;
+
+/// <summary>The options of this node's worker in a consumer group.</summary>
+public sealed record ConsumerGroupOptions
+{
+    /// <summary>
+    /// The most handlers that run at once on this node, each in another bucket: 1 to 64. The
+    /// default of 8 stays well below the size of a typical pool of database connections.
+    /// </summary>
+    public int MaxConcurrency { get; init; } = 8;
+
+    /// <summary>
+    /// The number of attempts after which a failing message becomes a dead letter. With the default
+    /// delays, the default of 10 outlasts an outage of four minutes. The count starts again when
+    /// the message moves to another worker.
+    /// </summary>
+    public int MaxAttempts { get; init; } = 10;
+
+    /// <summary>The delay after the first failure. It doubles with each further one.</summary>
+    public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>The longest delay between two attempts.</summary>
+    public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// Whether one worker handles all messages, one at a time and in causal order, while the others
+    /// stand by. All workers of a group must have the same value.
+    /// </summary>
+    public bool RunOnOneNode { get; init; }
+
+    /// <summary>The name of this worker. The default is the node's DID.</summary>
+    public string? WorkerName { get; init; }
+
+    /// <summary>
+    /// The names of a fixed set of workers, or none. Each bucket then belongs to one of them and
+    /// waits while that one is away, so a partition causes no duplicates. All workers of a group
+    /// must have the same set.
+    /// </summary>
+    public IReadOnlyList<string> PinnedWorkers { get; init; } = [];
+
+    /// <summary>
+    /// The silence after which the others take over this worker's buckets. The default of 10
+    /// seconds is longer than a normal pause of a process or a network.
+    /// </summary>
+    public TimeSpan WorkerTimeout { get; init; } = WorkerSettings.DefaultTimeout;
+
+    /// <summary>
+    /// How long a new worker waits for word from a running one before it starts without. The
+    /// default of 5 seconds lets a node that has just started connect to its peers.
+    /// </summary>
+    public TimeSpan JoinTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// How long a leaving worker lets its handlers run before it cancels them. When the node shuts
+    /// down, a quarter of its <c>stop-timeout</c> applies if that is shorter.
+    /// </summary>
+    public TimeSpan LeaveTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// The time after which a fetched message that was not acknowledged counts as failed. It does
+    /// not apply to a handler, which may run as long as it needs.
+    /// </summary>
+    public TimeSpan AckTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <exception cref="ArgumentException">An option is not valid.</exception>
+    internal WorkerSettings ToSettings(Did self)
+    {
+        var name = WorkerName ?? self.ToString();
+        Require(MaxConcurrency is >= 1 and <= Buckets.Count, "MaxConcurrency must be 1 to 64.");
+        Require(MaxAttempts >= 1, "MaxAttempts must be at least 1.");
+        RequireTime(RetryDelay, 0, nameof(RetryDelay));
+        RequireTime(MaxRetryDelay, 1, nameof(MaxRetryDelay));
+        RequireTime(WorkerTimeout, 100, nameof(WorkerTimeout));
+        RequireTime(JoinTimeout, 0, nameof(JoinTimeout));
+        RequireTime(LeaveTimeout, 0, nameof(LeaveTimeout));
+        RequireTime(AckTimeout, 1, nameof(AckTimeout));
+        Require(
+            name.Length > 0 && PublishKey.IsText(name) && !name.Any(char.IsControl)
+                && Encoding.UTF8.GetByteCount(name) <= GroupStatusFormat.WorkerNameBytesMax,
+            $"WorkerName must be 1 to {GroupStatusFormat.WorkerNameBytesMax} bytes of text.");
+        Require(
+            PinnedWorkers.Count == 0 || PinnedWorkers.Contains(name),
+            $"PinnedWorkers must contain the WorkerName, '{name}'.");
+        return new(name)
+        {
+            RunsOnOneNode = RunOnOneNode,
+            Pinned = [.. PinnedWorkers],
+            Timeout = WorkerTimeout,
+            JoinTimeout = JoinTimeout,
+            AttemptsMax = MaxAttempts,
+            RetryDelay = RetryDelay,
+            RetryDelayMax = MaxRetryDelay,
+        };
+    }
+
+    private static void RequireTime(TimeSpan time, int millisecondsMin, string name) => Require(
+        time.TotalMilliseconds >= millisecondsMin && time <= WorkerSettings.TimeoutMax,
+        $"{name} must be between {millisecondsMin} ms and one hour, not {time}.");
+
+    private static void Require(bool isValid, string rule)
+    {
+        if (!isValid)
+        {
+            throw new ArgumentException($"The options of a consumer group are not valid: {rule}");
+        }
+    }
+}

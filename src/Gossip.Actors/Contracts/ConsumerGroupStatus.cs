@@ -1,0 +1,55 @@
+namespace Gossip.Actors;
+
+/// <summary>A consumer group as this node knows it. Progress is about 100 ms old.</summary>
+/// <param name="Topic">The name of the topic.</param>
+/// <param name="Name">The name of the group.</param>
+public sealed record ConsumerGroupStatus(string Topic, string Name)
+{
+    /// <summary>The live workers on all nodes, by name.</summary>
+    public IReadOnlyList<GroupWorkerStatus> Workers { get; init; } = [];
+
+    /// <summary>
+    /// The number of entries, delivered on this node, that the group has not finished. An entry can
+    /// hold several messages.
+    /// </summary>
+    public long Lag { get; init; }
+
+    /// <summary>
+    /// An estimate of the messages that both sides of a partition handled. Messages that are
+    /// repeated after a crash cannot be counted.
+    /// </summary>
+    public long Duplicates { get; init; }
+
+    /// <summary>The number of entries that retention deleted before they were handled.</summary>
+    public long LostEntries { get; init; }
+
+    /// <summary>The number of dead letters that have not been sent back.</summary>
+    public long DeadLetters { get; init; }
+
+    /// <summary>The name of the topic that holds the dead letters.</summary>
+    public string DeadLetterTopic { get; init; } = "";
+
+    /// <summary>What hinders this node's worker and what to do about it; normally empty.</summary>
+    public IReadOnlyList<string> Problems { get; init; } = [];
+}
+
+/// <summary>A worker of a consumer group.</summary>
+/// <param name="Name">See <see cref="ConsumerGroupOptions.WorkerName"/>.</param>
+/// <param name="Node">The DID of its node.</param>
+/// <param name="State"><c>joining</c>, <c>working</c> or <c>leaving</c>.</param>
+/// <param name="Buckets">The number of the 64 buckets on which it works.</param>
+public sealed record GroupWorkerStatus(string Name, string Node, string State, int Buckets);
+
+/// <summary>The result of sending dead letters back.</summary>
+/// <param name="SentBack">The number of messages that the group will handle again.</param>
+/// <param name="Unavailable">
+/// The number of dead letters that stay, because this node no longer holds their messages.
+/// </param>
+/// <param name="HasMore">Whether the limit of one call was reached before the last one.</param>
+public sealed record DeadLetterRetry(int SentBack, int Unavailable, bool HasMore);
+
+/// <summary>A message that a worker has fetched.</summary>
+/// <param name="Token">Acknowledges, rejects or releases this delivery, on this node.</param>
+/// <param name="Attempt">Counts the attempts of this worker, from 1.</param>
+/// <param name="Message">The message.</param>
+public sealed record FetchedMessage(long Token, int Attempt, Message<ReadOnlyMemory<byte>> Message);

@@ -1,0 +1,87 @@
+using Akka.DependencyInjection;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gossip.Actors.Hosting;
+
+/// <summary>Runs the workers of consumer groups in an application's host.</summary>
+public static class ConsumerGroupHosting
+{
+    /// <summary>
+    /// Runs a worker of a consumer group, so that each message of a topic is handled by one of the
+    /// application's instances. The worker leaves the group when the host stops.
+    /// </summary>
+    /// <typeparam name="THandler">
+    /// Is resolved or created for each message, in a service scope of its own.
+    /// </typeparam>
+    /// <typeparam name="TMessage">See <see cref="IMessageHandler{T}"/>.</typeparam>
+    /// <param name="akka">The configuration that also gets <c>WithGossip</c>.</param>
+    /// <param name="topic">The name of the topic. A public topic is joined on first use.</param>
+    /// <param name="group">
+    /// The name under which the progress is kept: 1 to 48 letters, digits, dots, hyphens and
+    /// underscores. A group with a new name begins with the oldest message.
+    /// </param>
+    /// <param name="options">Concurrency, retries and the division of the work.</param>
+    public static AkkaConfigurationBuilder WithConsumerGroup<THandler, TMessage>(
+        this AkkaConfigurationBuilder akka, string topic, string group,
+        ConsumerGroupOptions? options = null)
+        where THandler : class, IMessageHandler<TMessage>
+        where TMessage : notnull => akka.AddStartup(async (system, _) =>
+        {
+            var node = await HostedGossip.In(system).NodeAsync(CancellationToken.None)
+                .ConfigureAwait(false);
+            var services = DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();
+            await JoinAsync<THandler, TMessage>(node, services, topic, group, options, default)
+                .ConfigureAwait(false);
+        });
+
+    internal static async Task JoinAsync<THandler, TMessage>(
+        GossipNode node, IServiceProvider services, string topic, string group,
+        ConsumerGroupOptions? options, CancellationToken stop)
+        where THandler : class, IMessageHandler<TMessage>
+        where TMessage : notnull
+    {
+        var scopes = services.GetRequiredService<IServiceScopeFactory>();
+        var create = new Lazy<ObjectFactory<THandler>>(
+            () => ActivatorUtilities.CreateFactory<THandler>([]));
+
+        // A missing service must stop the host, instead of making every message a dead letter.
+        await UseAsync(_ => Task.CompletedTask).ConfigureAwait(false);
+        await node.Groups.JoinAsync<TMessage>(
+            topic,
+            group,
+            (message, token) => UseAsync(handler => handler.HandleAsync(message, token)),
+            options,
+            stop).ConfigureAwait(false);
+
+        async Task UseAsync(Func<THandler, Task> use)
+        {
+            var scope = scopes.CreateAsyncScope();
+            await using (scope.ConfigureAwait(false))
+            {
+                var registered = scope.ServiceProvider.GetService<THandler>();
+                var handler = registered ?? create.Value(scope.ServiceProvider, null);
+                try
+                {
+                    await use(handler).ConfigureAwait(false);
+                }
+                finally
+                {
+                    // The scope disposes only of what it has created itself.
+                    await DisposeAsync(registered is null ? handler : null).ConfigureAwait(false);
+                }
+            }
+        }
+    }
+
+    private static ValueTask DisposeAsync(object? handler)
+    {
+        if (handler is IAsyncDisposable disposable)
+        {
+            return disposable.DisposeAsync();
+        }
+
+        (handler as IDisposable)?.Dispose();
+        return ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,79 @@
+using System.Numerics;
+using System.Text;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Divides the messages of a topic into 64 buckets, and the buckets among workers. A set of buckets
+/// is a number with one bit for each.
+/// </summary>
+/// <remarks>
+/// These functions are part of the protocol. If two workers put a message into different buckets,
+/// each could pass over it as the other's. That is also why the key is read from the message, and
+/// is not computed by the worker's application, whose versions may differ.
+/// </remarks>
+internal static class Buckets
+{
+    public const int Count = 64;
+
+    /// <summary>The payload header that holds the partition key.</summary>
+    public const string KeyHeader = "partition-key";
+
+    public static int Of(EntryId entry, int index, Payload payload)
+    {
+        foreach (var (name, value) in payload.Headers)
+        {
+            if (name == KeyHeader)
+            {
+                return (int)(HashOf(value) % Count);
+            }
+        }
+
+        return (int)(Mix(entry.Hash.A + (ulong)index) % Count);
+    }
+
+    /// <summary>
+    /// Rendezvous hashing: the worker with the highest weight gets the bucket. So a worker that
+    /// joins or leaves moves only the buckets that it takes or had.
+    /// </summary>
+    public static ulong Weight(ulong worker, int bucket) => Mix(worker + Mix((ulong)bucket + 1));
+
+    public static ulong HashOf(string text)
+    {
+        var most = Encoding.UTF8.GetMaxByteCount(text.Length);
+        var bytes = most <= 512 ? stackalloc byte[most] : new byte[most];
+        return HashOf(bytes[..Encoding.UTF8.GetBytes(text, bytes)]);
+    }
+
+    /// <summary>FNV-1a, mixed once more because its low bits are weak.</summary>
+    public static ulong HashOf(ReadOnlySpan<byte> bytes)
+    {
+        var hash = 0xcbf29ce484222325;
+        foreach (var value in bytes)
+        {
+            hash = (hash ^ value) * 0x100000001b3;
+        }
+
+        return Mix(hash);
+    }
+
+    public static ulong Bit(int bucket) => 1UL << bucket;
+
+    public static bool Has(ulong buckets, int bucket) => (buckets & Bit(bucket)) != 0;
+
+    public static IEnumerable<int> In(ulong buckets)
+    {
+        for (; buckets != 0; buckets &= buckets - 1)
+        {
+            yield return BitOperations.TrailingZeroCount(buckets);
+        }
+    }
+
+    /// <summary>The finalizer of SplitMix64.</summary>
+    private static ulong Mix(ulong value)
+    {
+        value = (value ^ (value >> 30)) * 0xbf58476d1ce4e5b9;
+        value = (value ^ (value >> 27)) * 0x94d049bb133111eb;
+        return value ^ (value >> 31);
+    }
+}

@@ -1,0 +1,43 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Collects a worker's progress between two statuses. Consecutive ranges are joined here, which is
+/// far cheaper than changing a frontier for each message.
+/// </summary>
+internal sealed class FinishedRanges
+{
+    private readonly List<(GroupEpoch Epoch, MessageRange Range)> _ranges = [];
+    private readonly Dictionary<(LogKey Log, ulong Buckets), int> _last = [];
+
+    public bool IsEmpty => _ranges.Count == 0;
+
+    public void Add(GroupEpoch epoch, MessageRange range)
+    {
+        var key = (range.Log, range.Buckets);
+        if (_last.TryGetValue(key, out var index)
+            && _ranges[index] is var last && last.Range.To == range.From && last.Epoch.Is(epoch))
+        {
+            _ranges[index] = (epoch, last.Range with { To = range.To });
+            return;
+        }
+
+        _last[key] = _ranges.Count;
+        _ranges.Add((epoch, range));
+    }
+
+    public GroupState MoveInto(GroupState state)
+    {
+        foreach (var ranges in _ranges.GroupBy(r => (r.Epoch.Number, r.Epoch.Id)))
+        {
+            state = state.Merge(new()
+            {
+                Epoch = ranges.First().Epoch,
+                Progress = MessageFrontier.Of(ranges.Select(r => r.Range)),
+            });
+        }
+
+        _ranges.Clear();
+        _last.Clear();
+        return state;
+    }
+}

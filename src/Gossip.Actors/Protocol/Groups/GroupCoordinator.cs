@@ -1,0 +1,169 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// The state machine of all consumer groups on a node; see README.md, "Consumer groups". Without
+/// groups it only remembers which peers replicate which topics: it has no timer and sends nothing.
+/// </summary>
+internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulong> draw)
+    : IStateMachine
+{
+    /// <summary>Each group has a dead-letter topic, and a node has a limit on topics.</summary>
+    public const int GroupsMax = 1024;
+
+    private readonly Dictionary<TopicId, SortedDictionary<string, GroupReplica>> _groups = [];
+    private readonly Dictionary<TopicId, ImmutableDictionary<LogId, IntervalSet>> _missing = [];
+
+    /// <summary>For each link, its topics, and whether the peer takes part in their groups.
+    /// </summary>
+    private readonly SortedDictionary<Link, (Did Did, Dictionary<TopicId, bool> Topics)> _links =
+        [];
+
+    private int _count;
+
+    public void Handle(Signal signal, ClockReading now, Outbox outbox)
+    {
+        switch (signal)
+        {
+            case Signal.Subscribed subscribed:
+                Note(subscribed, now, outbox);
+                break;
+            case Signal.PeerDown(var link, _) when _links.Remove(link, out var gone):
+                gone.Topics.Keys.Order().ToList().ForEach(topic => Reconnect(topic, now, outbox));
+                break;
+            case Signal.Received(var link, var from, GossipMessage.GroupReport report, var bytes):
+                Hear(report, (link, from), now, outbox);
+                outbox.Add(new Effect.Credit(link, bytes));
+                break;
+            case GroupSignal.SlotsMissing(var topic, var slots):
+                _missing[topic] = slots;
+                foreach (var group in GroupsOf(topic))
+                {
+                    group.SetUnreadable(MissingMessages.FrontierOf(slots));
+                    group.Advance(now.Elapsed, outbox);
+                }
+
+                break;
+            case GroupSignal.Restored(var id, var state):
+                Open(id, now, outbox)?.Restore(state);
+                Find(id)?.Advance(now.Elapsed, outbox);
+                break;
+            case GroupSignal.OfGroup answer:
+                Pass(Find(answer.Group), signal, now, outbox);
+                break;
+            case GroupCall call when Open(call.Group, now, outbox) is { } group:
+                Pass(group, signal, now, outbox);
+                break;
+            case GroupCall(_, var call):
+                outbox.Add(new Effect.Decline(call, "groups-too-many",
+                    $"This node already knows {GroupsMax} consumer groups, which is the limit."));
+                break;
+            case Signal.Started or Signal.ResendState or Signal.Stopping or Signal.PeerDown:
+                break;
+            default:
+                throw Invariant.Unexpected(this, signal);
+        }
+    }
+
+    private static void Pass(GroupReplica? group, Signal signal, ClockReading now, Outbox outbox)
+    {
+        group?.Take(signal, now.Elapsed, outbox);
+        group?.Advance(now.Elapsed, outbox);
+    }
+
+    private void Note(Signal.Subscribed subscribed, ClockReading now, Outbox outbox)
+    {
+        var (link, did, topic, isSubscribed) = subscribed;
+        if (isSubscribed && did != self.Did)
+        {
+            _links.TryAdd(link, (did, []));
+            _links[link].Topics[topic] = subscribed.TakesPartInGroups;
+        }
+        else
+        {
+            _links.GetValueOrDefault(link).Topics?.Remove(topic);
+        }
+
+        Reconnect(topic, now, outbox);
+    }
+
+    private void Reconnect(TopicId topic, ClockReading now, Outbox outbox)
+    {
+        foreach (var group in GroupsOf(topic))
+        {
+            group.Connect(PeersOf(topic), now.Elapsed, outbox);
+            group.Advance(now.Elapsed, outbox);
+        }
+    }
+
+    /// <summary>
+    /// The session has checked that the sender takes part in groups. A member secret is proven on
+    /// a connection only, so the sender vouches for the author of a status that it relays.
+    /// </summary>
+    private void Hear(
+        GossipMessage.GroupReport report, (Link Link, Did Did) sender, ClockReading now,
+        Outbox outbox)
+    {
+        if (!GroupStatusFormat.TryDecode(report.Status, out var status))
+        {
+            outbox.Refuse(RefusalCode.FrameMalformed, $"{sender.Did.Tail}: a group's status");
+            return;
+        }
+
+        var id = new GroupId(report.Topic, status.Group);
+        if (report.Age >= status.Lifetime || Find(id)?.IsNews(status) == false)
+        {
+            return;
+        }
+
+        var statement = GroupStatus.StatementOf(self.Network, id.Topic, report.Status.Span);
+        if (!signer.Verify(status.Node, statement, report.Signature.Span))
+        {
+            outbox.Refuse(RefusalCode.SignatureWrong, $"{sender.Did.Tail}: a group's status");
+        }
+        else if (Open(id, now, outbox) is { } group)
+        {
+            group.Hear(status, report, sender, now.Elapsed, outbox);
+            group.Advance(now.Elapsed, outbox);
+        }
+        else
+        {
+            outbox.Refuse(RefusalCode.LimitReached, $"more than {GroupsMax} consumer groups");
+        }
+    }
+
+    private GroupReplica? Find(GroupId id) =>
+        _groups.GetValueOrDefault(id.Topic)?.GetValueOrDefault(id.Name);
+
+    /// <summary>Finds or creates a group; null if there are too many.</summary>
+    private GroupReplica? Open(GroupId id, ClockReading now, Outbox outbox)
+    {
+        var group = Find(id);
+        if (group is null && _count < GroupsMax)
+        {
+            group = new(id, self, signer, draw, now);
+            _groups.TryAdd(id.Topic, new(StringComparer.Ordinal));
+            _groups[id.Topic].Add(id.Name, group);
+            _count++;
+            group.Connect(PeersOf(id.Topic), now.Elapsed, outbox);
+            if (_missing.TryGetValue(id.Topic, out var slots))
+            {
+                group.SetUnreadable(MissingMessages.FrontierOf(slots));
+            }
+        }
+
+        return group;
+    }
+
+    private IEnumerable<GroupReplica> GroupsOf(TopicId topic) =>
+        _groups.GetValueOrDefault(topic)?.Values ?? Enumerable.Empty<GroupReplica>();
+
+    private GroupPeers PeersOf(TopicId topic) => new(
+        [
+            .. _links.Where(link => link.Value.Topics.GetValueOrDefault(topic))
+                .Select(link => (link.Key, link.Value.Did)),
+        ],
+        _links.Values.Any(link => !link.Topics.GetValueOrDefault(topic, true)));
+}

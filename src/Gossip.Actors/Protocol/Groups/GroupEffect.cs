@@ -1,0 +1,40 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The effects that only the <see cref="GroupCoordinator"/> asks for.</summary>
+internal abstract record GroupEffect : Effect.OfGroups
+{
+    /// <summary>Stores the state of a group soon, and shows the rest.</summary>
+    public sealed record Changed(GroupView View) : GroupEffect;
+
+    /// <summary>
+    /// Finds a position in this node's order of delivery up to which the progress covers every entry
+    /// for these buckets. Answered by <see cref="GroupSignal.Located"/>.
+    /// </summary>
+    public sealed record Locate(
+        GroupId Group, long Request, ulong Buckets, MessageFrontier Progress) : GroupEffect;
+
+    /// <summary>Answered by <see cref="GroupSignal.PageRead"/>.</summary>
+    public sealed record Read(GroupId Group, long Request, long Position) : GroupEffect;
+
+    /// <summary>Answered by <see cref="GroupSignal.Grown"/> once there is a later entry.</summary>
+    public sealed record Watch(GroupId Group, long Position) : GroupEffect;
+
+    /// <summary>Writes a dead letter, and then settles the delivery.</summary>
+    public sealed record WriteDeadLetter(GroupId Group, GroupDelivery Delivery, string Error)
+        : GroupEffect;
+
+    /// <summary>Reports that no reachable member holds entries that were not handled.</summary>
+    public sealed record ReportLoss(GroupId Group, long Entries) : GroupEffect;
+
+    /// <summary>Completes a <see cref="GroupCall.Fetch"/>.</summary>
+    public sealed record Fetched(CallId Call, ImmutableArray<GroupDelivery> Deliveries)
+        : GroupEffect;
+
+    /// <summary>Completes any other call.</summary>
+    public sealed record Done(CallId Call, int Settled = 0) : GroupEffect;
+}
+
+/// <summary>One attempt at one message. The token settles it, once.</summary>
+internal readonly record struct GroupDelivery(long Token, int Attempt, GroupEntry Entry, int Index);

@@ -1,0 +1,27 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>Identifies a consumer group: its name is unique in its topic.</summary>
+internal readonly record struct GroupId(TopicId Topic, string Name)
+{
+    /// <summary>Leaves room for the rest of the name of the dead-letter topic.</summary>
+    public const int NameLengthMax = 48;
+
+    private const string DeadLetterPrefix = "dead-letters/";
+
+    /// <summary>
+    /// The name contains the id of the source, so that every node can tell whose access rules
+    /// apply to it. See <see cref="SharedTopics"/>.
+    /// </summary>
+    public TopicRef DeadLetterTopic => TopicRef.Public(new($"{DeadLetterPrefix}{Name}/{Topic}"));
+
+    public static bool IsName(string name) => name.Length is > 0 and <= NameLengthMax
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
+
+    /// <summary>The source of a dead-letter topic; null for any other topic.</summary>
+    public static TopicId? SourceOf(TopicName topic) =>
+        topic.Value.StartsWith(DeadLetterPrefix, StringComparison.Ordinal)
+        && topic.Value.Split('/') is [_, var name, var source]
+        && IsName(name) && EntryId.TryParse(source, out var id)
+            ? new(id.Hash)
+            : null;
+}

@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>All entries that this node can read between two positions.</summary>
+internal sealed record GroupPage(long After, long Through, ImmutableArray<GroupEntry> Entries)
+{
+    /// <summary>Roughly the memory that a message or an entry takes beside its bytes.</summary>
+    private const int OverheadBytes = 200;
+
+    /// <summary>The memory that stays in use while a bucket has a message of this page.</summary>
+    public long Bytes { get; } = Entries.Sum(
+        entry => entry.Entry.Size + ((entry.Payloads.Length + 1L) * OverheadBytes));
+}
+
+/// <summary>
+/// A delivered entry with its messages and their buckets. Whoever reads the store computes these,
+/// so that the state machine does not have to.
+/// </summary>
+internal sealed class GroupEntry
+{
+    private readonly byte[] _buckets;
+
+    public GroupEntry(long position, LogKey log, Entry entry, RepeatedHeaders? headers = null)
+    {
+        (Position, Log, Entry) = (position, log, entry);
+        Payloads = PayloadCodec.Decode(entry, headers);
+        _buckets = new byte[Payloads.Length];
+        for (var i = 0; i < _buckets.Length; i++)
+        {
+            _buckets[i] = (byte)Buckets.Of(entry.Id, i, Payloads[i]);
+        }
+    }
+
+    public long Position { get; }
+
+    public LogKey Log { get; }
+
+    public Entry Entry { get; }
+
+    public ImmutableArray<Payload> Payloads { get; }
+
+    /// <summary>Whether later entries of its log were delivered before it.</summary>
+    public bool IsLate { get; init; }
+
+    public int BucketOf(int index) => _buckets[index];
+
+    public MessageSlot SlotOf(int index) => new(Entry.Header.Seq, index);
+}

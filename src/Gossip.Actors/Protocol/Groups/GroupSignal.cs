@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>A fact, a timer or an answer for the <see cref="GroupCoordinator"/>.</summary>
+internal abstract record GroupSignal : Signal.ForGroups
+{
+    /// <summary>From a topic: all slots that this node has deleted, or could not get.</summary>
+    public sealed record SlotsMissing(TopicId Topic, ImmutableDictionary<LogId, IntervalSet> Slots)
+        : GroupSignal;
+
+    /// <summary>The state of a group as this node stored it.</summary>
+    public sealed record Restored(GroupId Group, GroupState State) : GroupSignal;
+
+    /// <summary>A timer or an answer that one group asked for.</summary>
+    public abstract record OfGroup(GroupId Group) : GroupSignal;
+
+    public sealed record Due(GroupId Group, TimeSpan At) : OfGroup(Group);
+
+    /// <summary>Answers <see cref="GroupEffect.Locate"/>.</summary>
+    public sealed record Located(GroupId Group, long Request, long Position) : OfGroup(Group);
+
+    /// <summary>Answers <see cref="GroupEffect.Read"/>.</summary>
+    public sealed record PageRead(GroupId Group, long Request, GroupPage Page) : OfGroup(Group);
+
+    /// <summary>Answers <see cref="GroupEffect.Watch"/> with the newest position.</summary>
+    public sealed record Grown(GroupId Group, long Position) : OfGroup(Group);
+}
+
+/// <summary>A call to the <see cref="GroupCoordinator"/>, which answers each one.</summary>
+internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(Group.Topic, Call)
+{
+    /// <summary>Starts this node's worker. Does nothing if it is running.</summary>
+    public sealed record Join(GroupId Group, CallId Call, WorkerSettings Settings)
+        : GroupCall(Group, Call);
+
+    /// <summary>
+    /// Stops the worker. Messages that are not settled within the grace are handled again.
+    /// </summary>
+    public sealed record Leave(GroupId Group, CallId Call, TimeSpan Grace) : GroupCall(Group, Call);
+
+    /// <summary>
+    /// Asks for messages, the oldest first. Their buckets give out no others until all of these are
+    /// settled. The answer is empty if none came within the wait, or the worker is leaving.
+    /// </summary>
+    public sealed record Fetch(GroupId Group, CallId Call, int MessagesMax, TimeSpan Wait)
+        : GroupCall(Group, Call)
+    {
+        /// <summary>Leaves the other buckets to the handlers that run beside this one.</summary>
+        public bool IsForOneBucket { get; init; }
+
+        /// <summary>The time after which an unsettled message has failed; null for never.</summary>
+        public TimeSpan? AckTimeout { get; init; }
+    }
+
+    /// <summary>Answered with the number of tokens that were still valid.</summary>
+    public sealed record Settle(GroupId Group, CallId Call, ImmutableArray<Settlement> Settlements)
+        : GroupCall(Group, Call);
+
+    /// <inheritdoc cref="GroupState.Reset"/>
+    public sealed record Reset(GroupId Group, CallId Call, MessageFrontier Progress)
+        : GroupCall(Group, Call);
+
+    /// <inheritdoc cref="GroupState.Reopen"/>
+    public sealed record Reopen(
+        GroupId Group, CallId Call, MessageFrontier Messages, MessageFrontier Letters)
+        : GroupCall(Group, Call);
+}
+
+/// <summary>What became of a message that was fetched.</summary>
+internal enum DeliveryOutcome
+{
+    Handled,
+
+    Failed,
+
+    /// <summary>It was not tried, so no attempt is counted.</summary>
+    Returned,
+}
+
+internal readonly record struct Settlement(long Token, DeliveryOutcome Outcome, string Error = "");

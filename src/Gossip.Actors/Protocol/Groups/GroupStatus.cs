@@ -1,0 +1,76 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>What a node does in a consumer group. The numbers are those on the wire.</summary>
+internal enum WorkerRole
+{
+    /// <summary>It runs no worker, and only stores and relays the progress.</summary>
+    None = 0,
+
+    /// <summary>Its worker is still learning who the others are.</summary>
+    Joining = 1,
+
+    Working = 2,
+
+    /// <summary>Its worker waits for running handlers, and gets no more buckets.</summary>
+    Leaving = 3,
+}
+
+/// <summary>
+/// All that one node says about one consumer group. It is complete, so the one with the highest
+/// version replaces all others of that node.
+/// </summary>
+internal sealed record GroupStatus(string Group, Did Node, long Version, GroupState State)
+{
+    /// <summary>The time after which the others forget the status, and so the worker.</summary>
+    public required TimeSpan Lifetime { get; init; }
+
+    public WorkerRole Role { get; init; }
+
+    public string WorkerName { get; init; } = "";
+
+    /// <inheritdoc cref="WorkerSettings.Rules"/>
+    public ulong Rules { get; init; }
+
+    /// <summary>The buckets that the worker has, or waits for.</summary>
+    public ulong Claims { get; init; }
+
+    /// <summary>The claimed buckets on which the worker has started.</summary>
+    public ulong Granted { get; init; }
+
+    /// <summary>Buckets with messages that this node cannot read, but another worker can.</summary>
+    public ulong Declined { get; init; }
+
+    /// <summary>Whether every receiver should answer with a status of its own.</summary>
+    public bool Asks { get; init; }
+
+    /// <summary>The version last seen of each other node, by <see cref="TagOf"/>.</summary>
+    public ImmutableArray<(ulong Node, long Version)> Seen { get; init; } = [];
+
+    /// <summary>The nodes that got this status from its author. Nobody relays it to them.</summary>
+    public ImmutableArray<ulong> Recipients { get; init; } = [];
+
+    /// <summary>Unhandled messages that this node has deleted, or could not get.</summary>
+    public MessageFrontier Missing { get; init; } = MessageFrontier.Empty;
+
+    /// <summary>A short name for a node. Members are trusted not to imitate one another.</summary>
+    public static ulong TagOf(Did node) => BinaryPrimitives.ReadUInt64BigEndian(node.Key[1..]);
+
+    /// <summary>What the author signs. It is valid in one topic of one network only.</summary>
+    public static EntryId StatementOf(string network, TopicId topic, ReadOnlySpan<byte> status) =>
+        new(Hash.Of(
+            "gossip/group-status/1",
+            [
+                .. topic.Hash.ToArray(), .. System.Text.Encoding.UTF8.GetBytes(network), 0,
+                .. status,
+            ]));
+
+    /// <summary>The last version that the author saw of a node; 0 for none.</summary>
+    public long SeenOf(Did node)
+    {
+        var tag = TagOf(node);
+        return Seen.FirstOrDefault(seen => seen.Node == tag).Version;
+    }
+}

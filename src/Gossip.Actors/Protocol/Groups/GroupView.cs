@@ -1,0 +1,29 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>A consumer group as this node knows it.</summary>
+/// <param name="Id">The group.</param>
+/// <param name="State">What is stored.</param>
+/// <param name="Workers">The last status of each live worker, including this node's.</param>
+/// <param name="Problems">What an operator should know about this node's worker.</param>
+internal sealed record GroupView(
+    GroupId Id, GroupState State, ImmutableArray<GroupStatus> Workers, GroupProblems Problems);
+
+[Flags]
+internal enum GroupProblems
+{
+    None = 0,
+
+    /// <summary>Peers replicate the topic, but none of them takes part in the group.</summary>
+    Isolated = 1,
+
+    /// <summary>Another worker divides the buckets by other rules.</summary>
+    RulesDiffer = 2,
+
+    /// <summary>The worker's buckets have unhandled messages that this node cannot read.</summary>
+    MessagesMissing = 4,
+
+    /// <summary>The progress is too large for a status, so other nodes learn only a part.</summary>
+    ProgressTruncated = 8,
+}

@@ -1,0 +1,78 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>This node's worker in one group, from its joining until it has left.</summary>
+internal sealed class GroupWorker(
+    GroupId group, Did self, WorkerSettings settings, long firstToken, TimeSpan joinedAt)
+{
+    private readonly List<CallId> _leaveCalls = [];
+
+    /// <summary>When the present role ends, even if something is still awaited.</summary>
+    private TimeSpan _deadline = joinedAt + settings.JoinTimeout + settings.Timeout;
+
+    public WorkerSettings Settings => settings;
+
+    public ulong Rules { get; } = settings.Rules;
+
+    /// <summary>None while its last status waits for acknowledgements.</summary>
+    public WorkerRole Role { get; private set; } = WorkerRole.Joining;
+
+    public BucketClaims Claims { get; } = new(self, settings);
+
+    public WorkQueue Queue { get; } = new(group, settings, firstToken);
+
+    public ulong Declined { get; set; }
+
+    /// <summary>The version that all members must see before it starts, or has left.</summary>
+    public long AwaitedVersion { get; set; }
+
+    public bool IsAwaitingAnswers => Role is WorkerRole.Joining or WorkerRole.None;
+
+    public bool HasLeft { get; private set; }
+
+    /// <summary>Ten statuses can be late before the others take the worker for dead.</summary>
+    public TimeSpan Heartbeat => settings.Timeout / 10;
+
+    public void Leave(CallId call, TimeSpan deadline)
+    {
+        _leaveCalls.Add(call);
+        if (Role is WorkerRole.Joining or WorkerRole.Working)
+        {
+            (Role, _deadline) = (WorkerRole.Leaving, deadline);
+        }
+    }
+
+    /// <summary>Takes the next role if it can. Returns when it should be called again.</summary>
+    public TimeSpan Proceed(StatusExchange others, TimeSpan now, Outbox outbox)
+    {
+        switch (Role)
+        {
+            case WorkerRole.Joining:
+                // Without word from a running worker, connections may still be missing.
+                var alone = joinedAt + settings.JoinTimeout;
+                if (now < _deadline && !(others.HaveAllSeen(AwaitedVersion)
+                    && (now >= alone || others.Workers.Any(w => w.Role != WorkerRole.Joining))))
+                {
+                    return now < alone ? alone : _deadline;
+                }
+
+                Role = WorkerRole.Working;
+                break;
+            case WorkerRole.Leaving when Queue.Open != 0 && now < _deadline:
+                return _deadline;
+            case WorkerRole.Leaving:
+                Queue.Abandon(now, outbox);
+                (Role, _deadline) = (WorkerRole.None, now + settings.Timeout);
+                AwaitedVersion = others.NextVersion;
+                return _deadline;
+            case WorkerRole.None when now < _deadline
+                && (others.NextVersion <= AwaitedVersion || !others.HaveAllSeen(AwaitedVersion)):
+                return _deadline;
+            case WorkerRole.None:
+                HasLeft = true;
+                _leaveCalls.ForEach(call => outbox.Add(new GroupEffect.Done(call)));
+                break;
+        }
+
+        return TimeSpan.MaxValue;
+    }
+}

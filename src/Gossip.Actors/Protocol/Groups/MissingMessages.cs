@@ -1,0 +1,80 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// The messages that a group has not handled and this node cannot read: retention deleted them
+/// here, or no peer could serve them. They never become progress by themselves.
+/// </summary>
+internal sealed class MissingMessages
+{
+    private MessageFrontier _suspected = MessageFrontier.Empty;
+    private TimeSpan _suspectedAt;
+
+    /// <summary>All that this node cannot read, handled or not.</summary>
+    public MessageFrontier Unreadable { get; set; } = MessageFrontier.Empty;
+
+    public static MessageFrontier FrontierOf(ImmutableDictionary<LogId, IntervalSet> slots) =>
+        MessageFrontier.Of(
+            from log in slots
+            let key = LogKey.Of(log.Key)
+            from range in log.Value
+            select MessageRange.Of(key, range));
+
+    public MessageFrontier Unhandled(GroupState state) => Unreadable.Except(state.Progress);
+
+    public MessageFrontier Unreported(GroupState state) => Unhandled(state).Except(state.Lost);
+
+    /// <summary>
+    /// Returns the buckets that must be left to another worker. Several workers may lack different
+    /// messages of a bucket, so the first one that only some of them lack decides.
+    /// </summary>
+    public ulong Declined(GroupState state, IEnumerable<GroupStatus> workers, bool isOneBucket)
+    {
+        var own = Unhandled(state);
+        var (some, all, declined, decided) = (own, own, 0UL, 0UL);
+        foreach (var other in own.IsEmpty ? [] : workers.Where(w => w.Role == WorkerRole.Working))
+        {
+            (some, all) = (some.Union(other.Missing), all.Intersect(other.Missing));
+        }
+
+        foreach (var range in some.Except(all).Except(state.Progress).Ranges)
+        {
+            foreach (var bucket in Buckets.In(range.Buckets & ~decided))
+            {
+                var isLacking = own.Contains(range.Log, range.From, Buckets.Bit(bucket));
+                if (isOneBucket)
+                {
+                    return isLacking ? MessageRange.AllBuckets : 0;
+                }
+
+                declined |= isLacking ? Buckets.Bit(bucket) : 0;
+            }
+
+            decided |= range.Buckets;
+        }
+
+        return declined;
+    }
+
+    /// <summary>
+    /// Returns what is newly lost: every known member has lacked it for the given time, which
+    /// allows for progress that is still on its way.
+    /// </summary>
+    public MessageFrontier FindLost(
+        GroupState state, StatusExchange others, TimeSpan patience, TimeSpan now)
+    {
+        var lacking = others.HaveAllSeen(0)
+            ? others.Statuses.Aggregate(Unreported(state), (all, s) => all.Intersect(s.Missing))
+            : MessageFrontier.Empty;
+        _suspected = _suspected.Intersect(lacking);
+        if (!_suspected.IsEmpty && now - _suspectedAt < patience)
+        {
+            return MessageFrontier.Empty;
+        }
+
+        var lost = _suspected;
+        (_suspected, _suspectedAt) = (lacking.Except(lost), now);
+        return lost;
+    }
+}

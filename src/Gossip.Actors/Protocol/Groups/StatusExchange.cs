@@ -1,0 +1,177 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The connected peers that replicate a topic.</summary>
+/// <param name="Members">Those that take part in its consumer groups.</param>
+/// <param name="HasOthers">Whether there are any that do not.</param>
+internal sealed record GroupPeers(ImmutableArray<(Link Link, Did Did)> Members, bool HasOthers);
+
+/// <summary>
+/// Holds the last status of each node in one group until it expires, relays statuses to the peers
+/// that their authors do not reach, and signs and sends this node's own.
+/// </summary>
+internal sealed class StatusExchange(GroupId group, LocalNode self, ISigner signer, long version)
+{
+    private readonly SortedDictionary<Did, Heard> _heard = [];
+
+    /// <summary>When each worker that has expired was last heard.</summary>
+    private readonly Dictionary<Did, TimeSpan> _silentSince = [];
+
+    private long _version = version;
+
+    public GroupPeers Peers { get; private set; } = new([], false);
+
+    public long NextVersion => _version + 1;
+
+    /// <summary>The statuses of all other nodes that have not expired.</summary>
+    public ImmutableArray<GroupStatus> Statuses { get; private set; } = [];
+
+    public IEnumerable<GroupStatus> Workers => Statuses.Where(s => s.Role != WorkerRole.None);
+
+    public TimeSpan NextExpiry { get; private set; } = TimeSpan.MaxValue;
+
+    /// <summary>The size of this node's last status.</summary>
+    public int BytesSent { get; private set; }
+
+    public bool IsProgressTruncated { get; private set; }
+
+    public GroupStatus? Of(Did node) => _heard.GetValueOrDefault(node)?.Status;
+
+    public TimeSpan SilentSince(Did node) => _silentSince.GetValueOrDefault(node);
+
+    public bool IsNews(GroupStatus status) =>
+        status.Version > (status.Node == self.Did ? _version : Of(status.Node)?.Version ?? 0);
+
+    public bool HasRoomFor(Did node) =>
+        _heard.Count < WireLimits.GroupNodesMax || _heard.ContainsKey(node);
+
+    /// <summary>Whether every connected member has seen this version of the own status.</summary>
+    public bool HaveAllSeen(long awaited) =>
+        Peers.Members.All(peer => Of(peer.Did)?.SeenOf(self.Did) >= awaited);
+
+    public void Connect(GroupPeers peers, TimeSpan now, Outbox outbox)
+    {
+        foreach (var (link, _) in peers.Members.Except(Peers.Members))
+        {
+            SendAll(link, now, outbox);
+        }
+
+        Peers = peers;
+    }
+
+    /// <summary>
+    /// Versions start at the wall clock. If it was set back, the others know a higher version from
+    /// an earlier run, and would ignore this one. Returns true if the version had to be raised.
+    /// </summary>
+    public bool Overtake(GroupStatus status)
+    {
+        var known = status.Node == self.Did ? status.Version : status.SeenOf(self.Did);
+        var isBehind = known > _version && known < GroupStatusFormat.NumberMax / 2;
+        _version = isBehind ? known : _version;
+        return isBehind;
+    }
+
+    public void Add(
+        GroupStatus status, GossipMessage.GroupReport report, (Link Link, Did Did) sender,
+        TimeSpan now, Outbox outbox)
+    {
+        if (status.Asks && status.Node == sender.Did)
+        {
+            SendAll(sender.Link, now, outbox);
+        }
+
+        _heard[status.Node] = new(status, report, now - report.Age);
+        foreach (var (link, _) in Peers.Members.Where(peer => peer.Did != sender.Did
+            && peer.Did != status.Node && !status.Recipients.Contains(GroupStatus.TagOf(peer.Did))))
+        {
+            outbox.Send(link, report);
+        }
+
+        Index();
+    }
+
+    /// <summary>Returns true if a status has expired.</summary>
+    public bool Expire(TimeSpan now)
+    {
+        if (now < NextExpiry)
+        {
+            return false;
+        }
+
+        if (_silentSince.Count >= WireLimits.GroupNodesMax)
+        {
+            _silentSince.Clear();
+        }
+
+        foreach (var (node, heard) in _heard.Where(heard => heard.Value.Expiry <= now).ToArray())
+        {
+            _heard.Remove(node);
+            _silentSince[node] = heard.At;
+        }
+
+        Index();
+        return true;
+    }
+
+    /// <summary>Does not count a time against the others in which this node did not run.</summary>
+    public void Excuse(TimeSpan pause)
+    {
+        foreach (var (node, heard) in _heard.ToArray())
+        {
+            _heard[node] = heard with { At = heard.At + pause };
+        }
+
+        Index();
+    }
+
+    /// <summary>Sends a status with <see cref="NextVersion"/> to all connected members.</summary>
+    public void Send(GroupStatus own, Outbox outbox)
+    {
+        _version = own.Version;
+        if (Peers.Members.IsEmpty)
+        {
+            return;
+        }
+
+        (var bytes, IsProgressTruncated) = GroupStatusFormat.Encode(own with
+        {
+            Seen = [.. Statuses.Select(other => (GroupStatus.TagOf(other.Node), other.Version))],
+            Recipients =
+            [
+                .. Peers.Members.Select(peer => GroupStatus.TagOf(peer.Did))
+                    .Take(WireLimits.GroupNodesMax),
+            ],
+        });
+        BytesSent = bytes.Length;
+        var report = new GossipMessage.GroupReport(
+            group.Topic,
+            bytes,
+            signer.Sign(GroupStatus.StatementOf(self.Network, group.Topic, bytes)),
+            TimeSpan.Zero);
+        foreach (var (link, _) in Peers.Members)
+        {
+            outbox.Send(link, report);
+        }
+    }
+
+    private void SendAll(Link link, TimeSpan now, Outbox outbox)
+    {
+        foreach (var heard in _heard.Values)
+        {
+            outbox.Send(link, heard.Report with { Age = now - heard.At });
+        }
+    }
+
+    private void Index()
+    {
+        Statuses = [.. _heard.Values.Select(heard => heard.Status)];
+        NextExpiry = _heard.Count == 0 ? TimeSpan.MaxValue : _heard.Values.Min(h => h.Expiry);
+    }
+
+    private sealed record Heard(GroupStatus Status, GossipMessage.GroupReport Report, TimeSpan At)
+    {
+        public TimeSpan Expiry => At + Status.Lifetime;
+    }
+}

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The settings of one worker; see <c>ConsumerGroupOptions</c>.</summary>
+internal sealed record WorkerSettings(string Name)
+{
+    /// <summary>A dead worker's buckets move in this time, and a pause survives it.</summary>
+    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
+
+    public static readonly TimeSpan TimeoutMax = TimeSpan.FromHours(1);
+
+    public bool RunsOnOneNode { get; init; }
+
+    public ImmutableArray<string> Pinned { get; init; } = [];
+
+    public required TimeSpan Timeout { get; init; }
+
+    public required TimeSpan JoinTimeout { get; init; }
+
+    public required int AttemptsMax { get; init; }
+
+    public required TimeSpan RetryDelay { get; init; }
+
+    public required TimeSpan RetryDelayMax { get; init; }
+
+    /// <summary>A hash of the settings on which all workers of a group must agree.</summary>
+    public ulong Rules => Buckets.HashOf(string.Join(
+        '\n', Pinned.Distinct().Order(StringComparer.Ordinal).Prepend(RunsOnOneNode ? "1" : "")));
+
+    /// <summary>The delay doubles with each attempt that has failed.</summary>
+    public TimeSpan DelayAfter(int attempts) => TimeSpan.FromTicks((long)Math.Min(
+        RetryDelayMax.Ticks, RetryDelay.Ticks * Math.Pow(2, Math.Min(attempts - 1, 62))));
+}

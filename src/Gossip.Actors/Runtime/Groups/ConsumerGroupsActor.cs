@@ -1,0 +1,113 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Coordinates consumer groups, <c>/user/gossip/groups</c>. It runs <see cref="GroupCoordinator"/>,
+/// reads topics for it, and has its progress and its dead letters stored.
+/// </summary>
+internal sealed class ConsumerGroupsActor(
+    SupervisedMachine machine, NodeContext node, EffectRunner effects, ISigner signer,
+    CarriedTopics topics, GroupParts groups)
+    : RestartingActor(machine, node, effects)
+{
+    /// <summary>The wait after a failed read: as long as the repair of an entry takes.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>After a restart, workers join again as if their process had crashed.</summary>
+    protected override IEnumerable<Signal> InitialSignals =>
+    [
+        .. groups.Directory.All.Where(group => group.View.State.Exists)
+            .Select(group => new GroupSignal.Restored(group.Id, group.View.State)),
+        .. groups.Directory.Workers.Where(worker => !worker.IsLeaving)
+            .Select(worker => new GroupCall.Join(worker.Id, default, worker.Settings)),
+    ];
+
+    protected override async Task<IStateMachine> CreateAsync()
+    {
+        if (Generation == 1)
+        {
+            await groups.Directory.LoadAsync().ConfigureAwait(false);
+        }
+
+        return new GroupCoordinator(Node.Self, signer, RandomSource.NextNumber);
+    }
+
+    protected override void Perform(Effect effect)
+    {
+        var (reader, stop) = (groups.Reader, Node.Stopping);
+        switch (effect)
+        {
+            case GroupEffect.Changed(var view):
+                groups.Directory.Update(view);
+                break;
+            case GroupEffect.Fetched(var call, var deliveries):
+                Effects.Calls.Answer(call, deliveries);
+                break;
+            case GroupEffect.Done(var call, var settled):
+                Effects.Calls.Answer(call, settled);
+                break;
+            case GroupEffect.Locate(var id, var request, var buckets, var progress):
+                Read(id, async () => new GroupSignal.Located(
+                    id,
+                    request,
+                    await reader.LocateAsync(id.Topic, buckets, progress, stop)
+                        .ConfigureAwait(false)));
+                break;
+            case GroupEffect.Read(var id, var request, var after):
+                Read(id, async () => new GroupSignal.PageRead(
+                    id,
+                    request,
+                    await reader.ReadAsync(id.Topic, after, stop).ConfigureAwait(false)));
+                break;
+            case GroupEffect.Watch(var id, var after):
+                Read(id, async () => new GroupSignal.Grown(
+                    id, await reader.WatchAsync(id.Topic, after, stop).ConfigureAwait(false)));
+                break;
+            case GroupEffect.WriteDeadLetter(var id, var delivery, var error):
+                Run(WriteDeadLetterAsync(id, delivery, error));
+                break;
+            case GroupEffect.ReportLoss(var id, var entries):
+                Node.Logger.GroupLostEntries(id.Name, topics.NameOf(id.Topic), entries);
+                break;
+            default:
+                base.Perform(effect);
+                break;
+        }
+    }
+
+    /// <summary>Runs off the actor's turn, because decoding a page takes a while.</summary>
+    private void Read(GroupId id, Func<Task<Signal>> read) => Run(Task.Run(async () =>
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            try
+            {
+                Answer(await read().ConfigureAwait(false));
+                return;
+            }
+            catch (GossipException e) when (e.Code == CallErrors.Stopped.Code)
+            {
+                return;
+            }
+            catch (GossipException e)
+            {
+                if (isFirst)
+                {
+                    Node.Logger.GroupCannot(id.Name, topics.NameOf(id.Topic), "read", e.Message);
+                }
+
+                await Task.Delay(RetryDelay, Node.Time, Node.Stopping).ConfigureAwait(false);
+            }
+        }
+    }));
+
+    private async Task WriteDeadLetterAsync(GroupId id, GroupDelivery delivery, string error)
+    {
+        var isWritten = await groups.DeadLetters.WriteAsync(id, delivery, error)
+            .ConfigureAwait(false);
+        groups.Directory[id].Count(GroupCounter.DeadLettersWritten, isWritten ? 1 : 0);
+        var outcome = isWritten ? DeliveryOutcome.Handled : DeliveryOutcome.Failed;
+        Answer(new GroupCall.Settle(id, default, [new(delivery.Token, outcome)]));
+    }
+}

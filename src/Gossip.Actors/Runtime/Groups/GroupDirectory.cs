@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The consumer groups that this node knows, and the workers that it runs.</summary>
+internal sealed class GroupDirectory(
+    NodeContext node, IEntryStore store, CarriedTopics topics, GroupDeadLetters deadLetters)
+{
+    private readonly ConcurrentDictionary<GroupId, KnownGroup> _groups = new();
+    private readonly ConcurrentDictionary<GroupId, LocalWorker> _workers = new();
+    private readonly GroupStateWriter? _writer =
+        store is IGroupStore groups ? new(node, groups, topics) : null;
+
+    public IEnumerable<KnownGroup> All => _groups.Values;
+
+    public IEnumerable<LocalWorker> Workers => _workers.Values;
+
+    /// <summary>False for an application's own store, which has no place for groups.</summary>
+    public bool IsDurable => _writer is not null;
+
+    public KnownGroup this[GroupId id] => _groups.GetOrAdd(id, static id => new(id));
+
+    public KnownGroup? Find(GroupId id) => _groups.GetValueOrDefault(id);
+
+    public bool TryAdd(LocalWorker worker) => _workers.TryAdd(worker.Id, worker);
+
+    public void Remove(LocalWorker worker) => _workers.TryRemove(new(worker.Id, worker));
+
+    public async Task LoadAsync()
+    {
+        foreach (var (id, bytes) in store is IGroupStore groups
+            ? await groups.ReadGroupsAsync(node.Stopping).ConfigureAwait(false)
+            : [])
+        {
+            if (GroupStatusFormat.DecodeStored(bytes) is { } state)
+            {
+                this[id].View = this[id].View with { State = state };
+            }
+            else
+            {
+                node.Logger.GroupStateDamaged(id.Name);
+            }
+        }
+    }
+
+    /// <summary>Called by the actor only.</summary>
+    public void Update(GroupView view)
+    {
+        var group = this[view.Id];
+        (var before, group.View) = (group.View, view);
+        if (view.State.Exists && view.State != before.State)
+        {
+            _writer?.Write(view.Id, view.State);
+        }
+
+        // Every member replicates the dead letters, so that they outlive the workers.
+        if (view.State.Exists && !before.State.Exists)
+        {
+            _ = deadLetters.TryJoinAsync(view.Id);
+        }
+
+        if ((view.Problems & ~before.Problems) is not GroupProblems.None and var problems)
+        {
+            foreach (var problem in GroupLog.Describe(problems))
+            {
+                node.Logger.GroupHasProblem(view.Id.Name, topics.NameOf(view.Id.Topic), problem);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="GroupStateWriter.FlushAsync"/>
+    public Task<GossipException?> FlushAsync() =>
+        _writer?.FlushAsync() ?? Task.FromResult<GossipException?>(null);
+
+    /// <summary>Lets all workers leave, and waits for that at most the given time.</summary>
+    public async Task LeaveAllAsync(TimeSpan timeout) => await Task
+        .WhenAll(Workers.Select(worker => worker.LeaveAsync(timeout / 2)))
+        .WaitAsync(timeout, node.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

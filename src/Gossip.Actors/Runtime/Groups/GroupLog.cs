@@ -1,0 +1,63 @@
+using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The log messages of consumer groups.</summary>
+internal static partial class GroupLog
+{
+    [LoggerMessage(280, LogLevel.Warning,
+        "Consumer group '{group}' of topic '{topic}' failed to handle message {id} (attempt "
+        + "{attempt} of {attemptsMax}).")]
+    public static partial void HandlerFailed(
+        this ILogger logger, string group, TopicName topic, string id, int attempt, int attemptsMax,
+        Exception error);
+
+    [LoggerMessage(281, LogLevel.Error,
+        "Consumer group '{group}' of topic '{topic}' gave up on message {id} after {attempts} "
+        + "attempts, and wrote it to the topic '{deadLetterTopic}'.")]
+    public static partial void DeadLetterWritten(
+        this ILogger logger, string group, TopicName topic, string id, int attempts,
+        TopicName deadLetterTopic);
+
+    [LoggerMessage(282, LogLevel.Error,
+        "Consumer group '{group}' of topic '{topic}' lost {entries} entries: no reachable member "
+        + "holds them, normally because retention deleted them before they were handled.")]
+    public static partial void GroupLostEntries(
+        this ILogger logger, string group, TopicName topic, long entries);
+
+    [LoggerMessage(283, LogLevel.Warning, "Consumer group '{group}' of topic '{topic}': {problem}")]
+    public static partial void GroupHasProblem(
+        this ILogger logger, string group, TopicName topic, string problem);
+
+    [LoggerMessage(284, LogLevel.Error,
+        "Consumer group '{group}' of topic '{topic}' cannot {action}, and will retry. {reason}")]
+    public static partial void GroupCannot(
+        this ILogger logger, string group, TopicName topic, string action, string reason);
+
+    [LoggerMessage(285, LogLevel.Error,
+        "The stored progress of consumer group '{group}' is damaged and is ignored. Unless another "
+        + "member has the progress, the group handles its messages again.")]
+    public static partial void GroupStateDamaged(this ILogger logger, string group);
+
+    /// <summary>Says for each problem what it causes, and what to do.</summary>
+    public static IEnumerable<string> Describe(GroupProblems problems) =>
+        from problem in Enum.GetValues<GroupProblems>()
+        where (problems & problem) != 0
+        select problem switch
+        {
+            GroupProblems.Isolated =>
+                "None of the connected peers that replicate the topic is a cluster member or an "
+                + "invited writer with support for consumer groups. If they run workers, each "
+                + "handles every message. Give all instances the same member-secret-file.",
+            GroupProblems.RulesDiffer =>
+                "Another worker has other values for RunOnOneNode or PinnedWorkers. Some buckets "
+                + "wait until all workers have the same.",
+            GroupProblems.MessagesMissing =>
+                "This node has deleted, or could not get, entries that the group has not handled. "
+                + "If another member still holds them, start a worker there.",
+            _ =>
+                "The topic has so many logs that only a part of the progress reaches other nodes. "
+                + "Messages may be handled again when their buckets move.",
+        };
+}

@@ -1,0 +1,30 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The parts of a node that serve consumer groups.</summary>
+internal sealed class GroupParts
+{
+    private readonly MachineCalls _calls;
+
+    public GroupParts(
+        NodeContext node, StoreAccess storage, NodeOutputs outputs, CarriedTopics topics,
+        TopicAdministration administration, Publisher publisher, MachineCalls calls)
+    {
+        Reader = new(storage, outputs.Watermarks, outputs.Facts);
+        DeadLetters = new(node, storage, topics, administration, publisher, Reader);
+        Directory = new(node, storage.Store, topics, DeadLetters);
+        _calls = calls;
+    }
+
+    public GroupTopicReader Reader { get; }
+
+    public GroupDeadLetters DeadLetters { get; }
+
+    public GroupDirectory Directory { get; }
+
+    /// <summary>Calls the <see cref="GroupCoordinator"/>.</summary>
+    /// <exception cref="GossipException">groups-too-many, topic-busy, stopped.</exception>
+    public Task<T> CallAsync<T>(Func<CallId, GroupCall> call) =>
+        _calls.CallAsync<T>(new MachineId.Groups(), call);
+}

@@ -1,0 +1,105 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Stores the newest state of each consumer group. Every worker reports ten times a second, so the
+/// states that arrive during a short pause after a write share the next one. Thread-safe.
+/// </summary>
+internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, CarriedTopics topics)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private Dictionary<GroupId, GroupState> _waiting = [];
+    private TaskCompletionSource<GossipException?> _next = NewWrite();
+    private Task<GossipException?> _last = Task.FromResult<GossipException?>(null);
+    private bool _isWriting;
+
+    public void Write(GroupId group, GroupState state)
+    {
+        lock (_gate)
+        {
+            _waiting[group] = state;
+            if (!_isWriting)
+            {
+                _isWriting = true;
+                _ = Task.Run(WriteAllAsync);
+            }
+        }
+    }
+
+    /// <summary>Completes once all states so far are durable, or with the store's error.</summary>
+    public Task<GossipException?> FlushAsync()
+    {
+        lock (_gate)
+        {
+            return _waiting.Count > 0 ? _next.Task : _last;
+        }
+    }
+
+    private static TaskCompletionSource<GossipException?> NewWrite() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private async Task WriteAllAsync()
+    {
+        for (var hadFailed = false; Take() is var (states, done);)
+        {
+            GossipException? error = null;
+            foreach (var (group, state) in states)
+            {
+                try
+                {
+                    var bytes = GroupStatusFormat.EncodeStored(state);
+                    await store.WriteGroupAsync(group, bytes, default).ConfigureAwait(false);
+                }
+                catch (StoreException e)
+                {
+                    if (!hadFailed && !node.Stopping.IsCancellationRequested)
+                    {
+                        node.Logger.GroupCannot(
+                            group.Name, topics.NameOf(group.Topic), "save its progress", e.Message);
+                    }
+
+                    (error, hadFailed) = (CallErrors.Of(e), true);
+                    PutBack(group, state);
+                }
+            }
+
+            hadFailed = error is not null;
+            done.SetResult(error);
+            await Task.Delay(hadFailed ? RetryDelay : Pause, node.Time, node.Stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private (Dictionary<GroupId, GroupState>, TaskCompletionSource<GossipException?>)? Take()
+    {
+        lock (_gate)
+        {
+            _isWriting = _waiting.Count > 0;
+            if (!_isWriting)
+            {
+                return null;
+            }
+
+            var taken = (_waiting, _next);
+            (_waiting, _last, _next) = ([], _next.Task, NewWrite());
+            return taken;
+        }
+    }
+
+    private void PutBack(GroupId group, GroupState state)
+    {
+        lock (_gate)
+        {
+            if (!node.Stopping.IsCancellationRequested)
+            {
+                _waiting.TryAdd(group, state);
+            }
+        }
+    }
+}

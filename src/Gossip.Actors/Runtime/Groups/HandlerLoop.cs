@@ -1,0 +1,101 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Fetches messages of one bucket at a time, and calls a handler for each. Quick handlers share one
+/// exchange with the actor among many messages.
+/// </summary>
+internal sealed class HandlerLoop<T>(
+    NodeContext node, LocalWorker worker, MessageTypes types,
+    Func<Message<T>, CancellationToken, Task> handler)
+    where T : notnull
+{
+    private const int BatchMax = 256;
+
+    /// <summary>A batch ends after this time, so its bucket can move and others get a turn.
+    /// </summary>
+    private readonly TimeSpan _batchTime = TimeSpan.FromMilliseconds(10);
+    private readonly DeliveryReader<T> _reader = new(worker.Topic, new(types));
+
+    public async Task RunAsync()
+    {
+        // The loop must not continue the trace of whoever started the worker.
+        Activity.Current = null;
+        while (!worker.IsLeaving && !node.Stopping.IsCancellationRequested)
+        {
+            try
+            {
+                var batch = await worker
+                    .FetchAsync(BatchMax, TimeSpan.FromMinutes(1), isForHandler: true)
+                    .ConfigureAwait(false);
+                if (!batch.IsEmpty)
+                {
+                    await worker.SettleAsync(await HandleAsync(batch).ConfigureAwait(false))
+                        .ConfigureAwait(false);
+                }
+            }
+            catch (GossipException)
+            {
+                // The actor is restarting, and has logged why; or the node has stopped.
+                await Task.Delay(RestartBackoff.Min, node.Time, node.Stopping)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>Stops at the first failure: later messages must not overtake that one.</summary>
+    private async Task<ImmutableArray<Settlement>> HandleAsync(ImmutableArray<GroupDelivery> batch)
+    {
+        var (settlements, began) = (new Settlement[batch.Length], node.Time.GetTimestamp());
+        var goesOn = true;
+        for (var i = 0; i < batch.Length; i++)
+        {
+            settlements[i] = goesOn && !worker.IsLeaving
+                ? await HandleAsync(batch[i]).ConfigureAwait(false)
+                : new(batch[i].Token, DeliveryOutcome.Returned);
+            goesOn = settlements[i].Outcome == DeliveryOutcome.Handled
+                && node.Time.GetElapsedTime(began) < _batchTime;
+        }
+
+        return ImmutableCollectionsMarshal.AsImmutableArray(settlements);
+    }
+
+    private async ValueTask<Settlement> HandleAsync(GroupDelivery delivery)
+    {
+        using var span = MessageTracing.IsOn
+            ? MessageTracing.StartProcess(worker.Topic, [delivery.Entry.Payloads[delivery.Index]])
+            : null;
+        try
+        {
+            // A message that this version cannot read fails like any other, so it is not lost.
+            if (_reader.Read(delivery) is { } message)
+            {
+                await handler(message, worker.Aborted).ConfigureAwait(false);
+            }
+
+            return new(delivery.Token, DeliveryOutcome.Handled);
+        }
+#pragma warning disable CA1031 // Not swallowed: the message is tried again.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            // During a shutdown, the services that a handler uses may fail through no fault of it.
+            if (worker.IsLeaving)
+            {
+                return new(delivery.Token, DeliveryOutcome.Returned);
+            }
+
+            span?.SetStatus(ActivityStatusCode.Error, e.Message);
+            node.Logger.HandlerFailed(
+                worker.Id.Name, worker.Topic,
+                MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), delivery.Attempt,
+                worker.Settings.AttemptsMax, e);
+            return new(delivery.Token, DeliveryOutcome.Failed, $"{e.GetType().Name}: {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,107 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// This node's worker in one consumer group, as the rest of the node uses it: fetch, settle, leave.
+/// Thread-safe.
+/// </summary>
+#pragma warning disable CA1001 // Its token source may be used by a handler that never returns.
+internal sealed class LocalWorker(
+    NodeContext node, GroupParts groups, GroupId id, TopicName topic, ConsumerGroupOptions options)
+#pragma warning restore CA1001
+{
+    private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, node.Time);
+    private readonly TaskCompletionSource _left =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private int _isLeaving;
+
+    public GroupId Id => id;
+
+    public TopicName Topic => topic;
+
+    public ConsumerGroupOptions Options => options;
+
+    public WorkerSettings Settings { get; } = options.ToSettings(node.Self.Did);
+
+    public bool IsLeaving => Volatile.Read(ref _isLeaving) != 0;
+
+    /// <summary>Is canceled when the worker no longer waits for its handlers.</summary>
+    public CancellationToken Aborted => _abort.Token;
+
+    /// <exception cref="GossipException">group-joined, groups-too-many, stopped.</exception>
+    public async Task JoinAsync()
+    {
+        if (!groups.Directory.TryAdd(this))
+        {
+            throw new GossipException(
+                "group-joined",
+                $"This node already runs a worker of the consumer group '{id.Name}' of topic "
+                + $"'{topic}'. Use that worker, or dispose of it first.");
+        }
+
+        try
+        {
+            await groups.CallAsync<int>(call => new GroupCall.Join(id, call, Settings))
+                .ConfigureAwait(false);
+        }
+        catch (GossipException)
+        {
+            groups.Directory.Remove(this);
+            throw;
+        }
+    }
+
+    /// <param name="messagesMax">The most messages in the answer.</param>
+    /// <param name="wait">How long to wait for the first one.</param>
+    /// <param name="isForHandler">A handler takes one bucket, for as long as it needs.</param>
+    public Task<ImmutableArray<GroupDelivery>> FetchAsync(
+        int messagesMax, TimeSpan wait, bool isForHandler) => IsLeaving
+        ? Task.FromResult(ImmutableArray<GroupDelivery>.Empty)
+        : groups.CallAsync<ImmutableArray<GroupDelivery>>(call =>
+            new GroupCall.Fetch(id, call, messagesMax, wait)
+            {
+                IsForOneBucket = isForHandler,
+                AckTimeout = isForHandler ? null : options.AckTimeout,
+            });
+
+    /// <summary>Returns the number of tokens that were still valid.</summary>
+    public Task<int> SettleAsync(ImmutableArray<Settlement> settlements)
+    {
+        var group = groups.Directory[id];
+        foreach (var (_, outcome, _) in settlements)
+        {
+            if (outcome != DeliveryOutcome.Returned)
+            {
+                group.Count(
+                    outcome == DeliveryOutcome.Failed ? GroupCounter.Failed : GroupCounter.Handled,
+                    1);
+            }
+        }
+
+        return groups.CallAsync<int>(call => new GroupCall.Settle(id, call, settlements));
+    }
+
+    /// <summary>Completes when the connected members and the store have its progress.</summary>
+    /// <param name="graceMax">A limit on <see cref="ConsumerGroupOptions.LeaveTimeout"/>.</param>
+    public async Task LeaveAsync(TimeSpan graceMax)
+    {
+        if (Interlocked.Exchange(ref _isLeaving, 1) == 0)
+        {
+            var grace = options.LeaveTimeout < graceMax ? options.LeaveTimeout : graceMax;
+            _abort.CancelAfter(grace);
+
+            // A canceled handler gets a moment to return. If the call fails, the worker has ended
+            // with its state machine.
+            Task leave = groups.CallAsync<int>(call => new GroupCall.Leave(id, call, grace * 1.5));
+            await leave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await groups.Directory.FlushAsync().ConfigureAwait(false);
+            groups.Directory.Remove(this);
+            _left.SetResult();
+        }
+
+        await _left.Task.ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,13 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>A store that keeps the encoded state of each consumer group.</summary>
+internal interface IGroupStore
+{
+    Task<ImmutableArray<(GroupId Group, byte[] State)>> ReadGroupsAsync(CancellationToken stop);
+
+    /// <summary>Replaces the state of a group. It is durable when the task completes.</summary>
+    Task WriteGroupAsync(GroupId group, byte[] state, CancellationToken stop);
+}

@@ -1,0 +1,228 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using Gossip.Actors.Protocol;
+using Google.Protobuf;
+
+namespace Gossip.Actors.Wire;
+
+/// <summary>Encodes and decodes what nodes exchange and store about consumer groups.</summary>
+internal static class GroupStatusFormat
+{
+    /// <summary>The limit of versions and counters, which leaves room to add to them.</summary>
+    public const long NumberMax = 1L << 61;
+
+    public const int WorkerNameBytesMax = 128;
+
+    /// <summary>The progress in a status: about 20,000 logs.</summary>
+    private const int ProgressBytesMax = 384 * 1024;
+
+    /// <summary>Each of the other sets, which only affect what is reported.</summary>
+    private const int OtherBytesMax = 16 * 1024;
+
+    private static readonly MessageParser<Proto.GroupStatus> Statuses =
+        Proto.GroupStatus.Parser.WithDiscardUnknownFields(true);
+
+    public static Proto.GroupReport Encode(GossipMessage.GroupReport report, ByteString topic) =>
+        new()
+        {
+            Topic = topic,
+            Status = UnsafeByteOperations.UnsafeWrap(report.Status),
+            Signature = UnsafeByteOperations.UnsafeWrap(report.Signature),
+            AgeMs = (ulong)Math.Max(0, report.Age.TotalMilliseconds),
+        };
+
+    /// <summary>Reads only the envelope, so that a stranger's status costs nothing more.</summary>
+    public static GossipMessage.GroupReport Report(TopicId topic, ReadOnlyMemory<byte> body)
+    {
+        ReadOnlyMemory<byte> status = default, signature = default;
+        var age = 0UL;
+        var reader = new ProtobufReader(body);
+        while (reader.Next())
+        {
+            switch (reader.Field)
+            {
+                case Proto.GroupReport.StatusFieldNumber:
+                    status = reader.Bytes;
+                    break;
+                case Proto.GroupReport.SignatureFieldNumber:
+                    signature = reader.Bytes;
+                    break;
+                case Proto.GroupReport.AgeMsFieldNumber:
+                    age = reader.Varint;
+                    break;
+            }
+        }
+
+        return status.Length <= WireLimits.GroupStatusBytesMax
+            && signature.Length == SignedHeader.SignatureBytes
+            ? new(topic, status, signature, Duration(age))
+            : throw new FormatException(
+                $"A group's status has {status.Length} bytes and a signature of "
+                + $"{signature.Length}.");
+    }
+
+    /// <summary>Leaving out progress is safe: it can only repeat messages.</summary>
+    public static (byte[] Bytes, bool IsTruncated) Encode(GroupStatus status)
+    {
+        var (state, isTruncated) = (status.State, false);
+        var message = new Proto.GroupStatus
+        {
+            Group = ByteString.CopyFromUtf8(status.Group),
+            Node = ByteString.CopyFrom(status.Node.Key),
+            Version = (ulong)status.Version,
+            LifetimeMs = (ulong)status.Lifetime.TotalMilliseconds,
+            Role = (uint)status.Role,
+            Worker = ByteString.CopyFromUtf8(status.WorkerName),
+            Rules = status.Rules,
+            Claims = status.Claims,
+            Granted = status.Granted,
+            Declined = status.Declined,
+            Asks = status.Asks,
+            Seen = Pack([.. status.Seen.SelectMany(s => new[] { s.Node, (ulong)s.Version })]),
+            Recipients = Pack(status.Recipients),
+            Missing = Encode(status.Missing, OtherBytesMax),
+            State = Encode(state, OtherBytesMax),
+        };
+        if (message.State.Progress.Length > ProgressBytesMax)
+        {
+            message.State.Progress = Encode(state.Progress, ProgressBytesMax);
+            isTruncated = true;
+        }
+
+        return (message.ToByteArray(), isTruncated);
+    }
+
+    public static bool TryDecode(
+        ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out GroupStatus? status)
+    {
+        try
+        {
+            status = Decode(Statuses.ParseFrom(bytes.Span));
+        }
+        catch (Exception e) when (e is FormatException or InvalidProtocolBufferException)
+        {
+            status = null;
+        }
+
+        return status is not null;
+    }
+
+    /// <summary>The stored form has a checksum: damaged progress could hide messages.</summary>
+    public static byte[] EncodeStored(GroupState state)
+    {
+        var bytes = Encode(state, int.MaxValue).ToByteArray();
+        return [.. Pack([Buckets.HashOf(bytes)]), .. bytes];
+    }
+
+    /// <summary>Returns null if the bytes are damaged.</summary>
+    public static GroupState? DecodeStored(ReadOnlySpan<byte> bytes) => bytes.Length >= 8
+        && BinaryPrimitives.ReadUInt64BigEndian(bytes) == Buckets.HashOf(bytes[8..])
+            ? Decode(Proto.GroupState.Parser.ParseFrom(bytes[8..]))
+            : null;
+
+    private static Proto.GroupState Encode(GroupState state, int otherBytesMax) => new()
+    {
+        Exists = state.Exists,
+        Epoch = (ulong)state.Epoch.Number,
+        EpochId = state.Epoch.Id,
+        HasParent = state.Epoch.Parent is not null,
+        ParentId = state.Epoch.Parent ?? 0,
+        Reopened = Encode(state.Epoch.Reopened, int.MaxValue),
+        SentBack = Encode(state.Epoch.SentBack, otherBytesMax),
+        Progress = Encode(state.Progress, int.MaxValue),
+        Lost = Encode(state.Lost, otherBytesMax),
+        LostEntries = (ulong)Math.Min(state.LostEntries, NumberMax),
+        Duplicates = (ulong)Math.Min(state.Duplicates, NumberMax),
+    };
+
+    private static ByteString Encode(MessageFrontier frontier, int bytesMax)
+    {
+        if (frontier.IsEmpty)
+        {
+            return ByteString.Empty;
+        }
+
+        var bytes = FrontierFormat.Encode(frontier);
+        return UnsafeByteOperations.UnsafeWrap(bytes.Length <= bytesMax
+            ? bytes
+            : FrontierFormat.Encode(FrontierFormat.Truncate(frontier, bytesMax)));
+    }
+
+    private static GroupStatus Decode(Proto.GroupStatus status)
+    {
+        var name = LinkMessageDecoder.Text(status.Group.Memory, GroupId.NameLengthMax);
+        if (!GroupId.IsName(name) || status.Role > (uint)WorkerRole.Leaving
+            || status.Seen.Length % 16 != 0)
+        {
+            throw new FormatException("A group's status is malformed.");
+        }
+
+        return new(
+            name, Did.FromKey(status.Node.Span), Number(status.Version),
+            status.State is { } state ? Decode(state) : GroupState.None)
+        {
+            Lifetime = Duration(status.LifetimeMs),
+            Role = (WorkerRole)status.Role,
+            WorkerName = LinkMessageDecoder.Text(status.Worker.Memory, WorkerNameBytesMax),
+            Rules = status.Rules,
+            Claims = status.Claims,
+            Granted = status.Granted,
+            Declined = status.Declined,
+            Asks = status.Asks,
+            Seen =
+            [
+                .. Unpack(status.Seen.Span, 2 * WireLimits.GroupNodesMax).Chunk(2)
+                    .Select(pair => (pair[0], Number(pair[1]))),
+            ],
+            Recipients = [.. Unpack(status.Recipients.Span, WireLimits.GroupNodesMax)],
+            Missing = FrontierFormat.Decode(status.Missing.Span),
+        };
+    }
+
+    private static GroupState Decode(Proto.GroupState state) => new()
+    {
+        Exists = state.Exists,
+        Epoch = new(Number(state.Epoch), state.EpochId)
+        {
+            Parent = state.HasParent ? state.ParentId : null,
+            Reopened = FrontierFormat.Decode(state.Reopened.Span),
+            SentBack = FrontierFormat.Decode(state.SentBack.Span),
+        },
+        Progress = FrontierFormat.Decode(state.Progress.Span),
+        Lost = FrontierFormat.Decode(state.Lost.Span),
+        LostEntries = Number(state.LostEntries),
+        Duplicates = Number(state.Duplicates),
+    };
+
+    private static long Number(ulong number) => number <= NumberMax
+        ? (long)number
+        : throw new FormatException("A number in a group's status is too large.");
+
+    private static TimeSpan Duration(ulong milliseconds) => TimeSpan.FromMilliseconds(
+        Math.Min(milliseconds, WorkerSettings.TimeoutMax.TotalMilliseconds));
+
+    private static ByteString Pack(ImmutableArray<ulong> numbers)
+    {
+        var bytes = new byte[8 * numbers.Length];
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            BinaryPrimitives.WriteUInt64BigEndian(bytes.AsSpan(8 * i), numbers[i]);
+        }
+
+        return UnsafeByteOperations.UnsafeWrap(bytes);
+    }
+
+    private static ulong[] Unpack(ReadOnlySpan<byte> bytes, int countMax)
+    {
+        var numbers = bytes.Length % 8 == 0 && bytes.Length / 8 <= countMax
+            ? new ulong[bytes.Length / 8]
+            : throw new FormatException("A list of nodes in a group's status is malformed.");
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            numbers[i] = BinaryPrimitives.ReadUInt64BigEndian(bytes[(8 * i)..]);
+        }
+
+        return numbers;
+    }
+}
