@@ -21,6 +21,7 @@ public sealed class CaseTests
     [InlineData(
         "compare --count 50 --against pubsub,baseline", "system payloads_per_second p50_ms ratio")]
     [InlineData("typed-reading --count 200", "typed_cpu_ns by_hand_cpu_ns ratio")]
+    [InlineData("groups --count 50 --against none", "messages_per_second duplicates memory_bytes")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]
     [InlineData(

@@ -23,6 +23,7 @@ internal static class BenchmarkCommand
         ["reconcile"] = () => new Reconcile(),
         ["verify"] = () => new Verify(),
         ["entities"] = () => new Entities(),
+        ["groups"] = () => new ConsumerGroupRate(),
         ["repair"] = () => new Repair(),
         ["scale"] = () => new Scale(),
         ["faults"] = () => new NetworkFaults(),

@@ -75,6 +75,12 @@ internal static class ClaimCases
             First = 1,
             Ranges = { Enumerable.Range(1, 65).Select(ErasedUpTo) },
         }),
+        Malformed("a group's status of 512 KiB", "and one byte", f => f.GroupReport = new()
+        {
+            Topic = f.PullRequest.Topic,
+            Status = Zeros((512 * 1024) + 1),
+            Signature = Zeros(64),
+        }),
         Malformed("ranges of erasures", "in descending order", f => f.ErasureRequest = new()
         {
             Topic = f.PullRequest.Topic,

@@ -51,6 +51,26 @@ internal static class SenderCases
         Unshared("request for erasures", _ =>
             new GossipMessage.ErasureRequest(Nowhere, 1, null, 0, [])),
         Unshared("page of erasures", _ => new GossipMessage.ErasureResponse(Nowhere, 1, [], [], 0)),
+        Unshared("group's status", _ =>
+            new GossipMessage.GroupReport(Nowhere, default, new byte[64], default)),
+        WireCase.Refused("a stranger's progress", "says that a consumer group has handled all",
+            "access-refused", async s =>
+            {
+                var log = LogKey.Of((await s.HonestEntryAsync()).Header.Log);
+                var all = MessageFrontier.Of(MessageRange.Of(log, new SeqRange(1, Dot.SeqMax)));
+                var state = new GroupState { Exists = true, Progress = all };
+                var (status, _) = GroupStatusFormat.Encode(
+                    new GroupStatus("g", s.Peer.Keys.Self, 1, state)
+                    {
+                        Lifetime = TimeSpan.FromHours(1),
+                    });
+                var signature = s.Peer.Keys.Sign(GroupStatus.StatementOf(
+                    s.Ground.Target.Options.Network, HostilePeer.Topic, status));
+                await s.Peer.SayAsync(
+                    new GossipMessage.GroupReport(HostilePeer.Topic, status, signature, default));
+                await s.Peer.FlushAsync();
+                s.Expect(s.Ground.Target.Groups.List().Count == 0, "the group was created");
+            }),
         Unshared("heads", _ => new GossipMessage.Heads(Nowhere, [])),
         WireCase.Refused("a topic by another link's name", "the name that a second link gave it",
             "topic-unknown", async s =>

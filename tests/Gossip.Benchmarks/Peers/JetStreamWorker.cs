@@ -15,7 +15,7 @@ internal sealed class JetStreamWorker : WorkerLoop
     protected override async Task<string> StartAsync(string[] others, JsonObject question)
     {
         _streams = new(NatsWorker.Connect(others[0]));
-        var stream = await CreateAsync();
+        var stream = await CreateStreamAsync(_streams);
         var consumer = await stream.CreateOrderedConsumerAsync();
         Receiver.Following = Task.Run(async () =>
         {
@@ -32,16 +32,16 @@ internal sealed class JetStreamWorker : WorkerLoop
 
     /// <summary>A cluster that has only just elected its leader may leave this unanswered.
     /// </summary>
-    private async Task<INatsJSStream> CreateAsync(int tries = 3)
+    public static async Task<INatsJSStream> CreateStreamAsync(NatsJSContext streams, int tries = 3)
     {
         try
         {
-            return await _streams.CreateStreamAsync(
+            return await streams.CreateStreamAsync(
                 new(NatsWorker.Subject, [NatsWorker.Subject]) { NumReplicas = 3 });
         }
         catch (NatsJSApiNoResponseException) when (tries > 1)
         {
-            return await CreateAsync(tries - 1);
+            return await CreateStreamAsync(streams, tries - 1);
         }
     }
 }

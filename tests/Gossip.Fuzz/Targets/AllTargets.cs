@@ -19,6 +19,7 @@ internal static class AllTargets
         new PolicyTarget(),
         new ErasureTarget(),
         new AttestationTarget(),
+        new GroupStatusTarget(),
         new DidTarget(),
         new KeyTarget(),
         new Base58Target(),

@@ -73,6 +73,16 @@ public sealed class RollingUpgradeTests : IDisposable
 
         await old.ExpectAsync(RunningBuild.PublicTopic, ["from the new node", "from the old node"]);
         await Cluster.ConvergeAsync(2, current);
+
+        // The old node is a member, but a consumer group neither waits for it nor writes to it.
+        var worker = await current.Groups.JoinAsync(
+            RunningBuild.PublicTopic, "g", new() { JoinTimeout = default, LeaveTimeout = default });
+        Assert.Equal(2, (await worker.FetchAsync(10, TimeSpan.FromMinutes(2))).Count);
+        await Cluster.PublishAsync(current, "later");
+        await old.ExpectAsync(
+            RunningBuild.PublicTopic, ["from the new node", "from the old node", "later"]);
+        var counters = (await old.GetAsync("/status"))["counters"]!;
+        Assert.Equal(0, (long)counters["refused.message-unexpected"]!);
     }
 
     private static async Task ExpectFlowDespiteOtherRightsAsync(

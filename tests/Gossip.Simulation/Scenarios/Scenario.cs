@@ -75,6 +75,8 @@ public abstract class Scenario
             ["entities"] = new EntityPartitions(),
             ["agreement"] = new Agreement(),
             ["forgetting"] = new Forgetting(),
+            ["groups"] = new GroupScenario(hasFaults: false),
+            ["groups-faults"] = new GroupScenario(hasFaults: true),
             ["two-faced"] = new TwoFaced(),
             ["stale-restore"] = new StaleRestore(),
             ["faults"] = new FaultMix(Storm.Everything),

@@ -24,6 +24,8 @@ public sealed class SeedTests(ITestOutputHelper output)
     [InlineData("policy", 5, 1, 20)]
     [InlineData("entities", 4, 1, 6)]
     [InlineData("forgetting", 5, 1, 2)]
+    [InlineData("groups", 5, 1, 42)]
+    [InlineData("groups-faults", 5, 1, 42)]
     public void Many_seeds_all_converge(string scenario, int nodes, int first, int last) =>
         AssertHeld(scenario, nodes, Run(scenario, nodes, first, last));
 

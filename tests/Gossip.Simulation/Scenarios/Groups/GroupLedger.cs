@@ -1,0 +1,146 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Simulation.Scenarios;
+
+/// <summary>Records what handlers do in a <see cref="GroupWorld"/>, and checks the promises.
+/// </summary>
+internal sealed class GroupLedger(GroupWorld world)
+{
+    /// <summary>Progress is reported every 100 ms, plus a little for a status's size.</summary>
+    private static readonly TimeSpan Unreported = TimeSpan.FromMilliseconds(105);
+
+    /// <summary>For the two sides of a new link to agree, if each hop takes its longest.</summary>
+    private static readonly TimeSpan Meeting = TimeSpan.FromMilliseconds(300);
+
+    private readonly List<(GroupNode Node, ModelMessage Message)> _running = [];
+
+    public List<ModelEntry> Entries { get; } = [];
+
+    public SortedDictionary<string, double> Counts { get; } = new(StringComparer.Ordinal);
+
+    public IEnumerable<ModelMessage> Messages => Entries.SelectMany(entry => entry.Messages);
+
+    public void Count(string name, long amount = 1)
+    {
+        if (amount > 0)
+        {
+            Counts[name] = Counts.GetValueOrDefault(name) + amount;
+        }
+    }
+
+    public ModelEntry Write(LogId log, ulong past)
+    {
+        var random = world.Draw.Random;
+        Payload[] payloads =
+        [
+            .. Enumerable.Range(0, random.Next(1, 4)).Select(_ => random.Next(12) is var key and < 8
+                ? new Payload(new byte[1], [new(Buckets.KeyHeader, $"key-{key}")])
+                : new Payload(new byte[1])),
+        ];
+        var header = new Header
+        {
+            Network = "",
+            Topic = GroupWorld.Group.Topic,
+            Log = log,
+            Seq = Entries.Count(other => other.Dot.Log == log) + 1,
+            Prev = EntryId.None,
+            Clock = [],
+            Time = 0,
+            PayloadCount = payloads.Length,
+            PayloadBytes = 0,
+            PayloadHash = default,
+        };
+        var id = new EntryId(new(world.Draw.Number(), 0, 0, (ulong)Entries.Count));
+        var entry = new ModelEntry(
+            new(new(header, id, default, default), PayloadCodec.Encode(payloads)),
+            1UL << Entries.Count,
+            past);
+        entry.Messages.AddRange(payloads.Select((payload, i) =>
+            new ModelMessage(entry, i, Buckets.Of(id, i, payload))
+            {
+                Failures = random.Next(30) switch { 0 => int.MaxValue, 1 or 2 => 1, _ => 0 },
+            }));
+        Entries.Add(entry);
+        Count("messages", payloads.Length);
+        return entry;
+    }
+
+    public ModelMessage MessageOf(GroupDelivery delivery) =>
+        Entries[(int)delivery.Entry.Entry.Id.Hash.D].Messages[delivery.Index];
+
+    public void Begin(GroupNode node, ModelMessage message)
+    {
+        foreach (var (other, _) in _running.Where(r => SharesOrder(r.Message, message)))
+        {
+            Broken.Unless(
+                other != node && !world.IsPinned && IsExcused(node, n => n == other),
+                $"nodes {node.Number} and {other.Number} both run the bucket of {message}");
+        }
+
+        if (message.FinishedBy is { } first)
+        {
+            Broken.Unless(
+                (world.HasFaults && message.IsSentBack) || IsExcused(node, n => n.Machine == first
+                    || (message.IsIn(n.State.Progress) && n.State.Epoch.Is(node.State.Epoch))),
+                $"node {node.Number} handles {message} again at {world.Time.Now}");
+            Count("duplicates");
+        }
+
+        if (!world.HasFaults)
+        {
+            var skipped = Messages.FirstOrDefault(other => other.FinishedBy is null
+                && !other.IsSentBack && SharesOrder(other, message)
+                && ((message.Entry.Past & other.Entry.Bit) != 0
+                    || (other.Entry == message.Entry && other.Index < message.Index)));
+            Broken.Unless(skipped is null, $"{message} is handled before {skipped}");
+        }
+
+        _running.Add((node, message));
+    }
+
+    public void End(GroupNode node, ModelMessage message) => _running.Remove((node, message));
+
+    /// <summary>Called when the state machine is told that the message is done.</summary>
+    public void Finish(GroupNode node, ModelMessage message) =>
+        (message.FinishedBy, message.FinishedAt) = (node.Machine, world.Time.Now);
+
+    public void Crash(GroupNode node)
+    {
+        _running.RemoveAll(running => running.Node == node);
+        var late = Messages.FirstOrDefault(m => m.FinishedBy == node.Machine && !m.IsSentBack
+            && world.Time.Now - m.FinishedAt > Unreported && !m.IsIn(node.State.Progress));
+        Broken.Unless(late is null, $"node {node.Number} never reported {late}");
+    }
+
+    /// <summary>Says what is left to do; null if nothing is.</summary>
+    public string? Unfinished()
+    {
+        foreach (var message in Messages)
+        {
+            var isHeld = world.Nodes.Any(node => node.Replica.Holds(message.Entry));
+            var isFinished = message.FinishedBy is not null
+                || (world.HasFaults && message.IsSentBack);
+            if (isHeld && !(isFinished && world.Nodes.All(n => message.IsIn(n.State.Progress))))
+            {
+                return $"{message} is {(isFinished ? "not in every node's progress" : "lost")}";
+            }
+
+            // A restore can destroy the only copy of an entry, and then nobody knows of it.
+            if (!isHeld && !isFinished && world.Nodes.Any(n => n.Replica.Lacks(message.Entry))
+                && !world.Nodes.All(n => message.IsIn(n.State.Lost)))
+            {
+                return $"{message} was deleted, and its loss is not reported";
+            }
+        }
+
+        return null;
+    }
+
+    private bool SharesOrder(ModelMessage one, ModelMessage other) =>
+        world.RunsOnOneNode || one.Bucket == other.Bucket;
+
+    /// <summary>Whether a fault keeps the node from hearing any that knows better.</summary>
+    private bool IsExcused(GroupNode node, Func<GroupNode, bool> knows) => world.HasFaults
+        && (world.Time.Now - world.LinksChangedAt < Meeting || !world.ComponentOf(node).Any(knows));
+}

@@ -1,0 +1,273 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Simulation.Scenarios;
+
+/// <summary>
+/// A node of a <see cref="GroupWorld"/>: performs the effects of its state machine, and runs
+/// handlers as the library does.
+/// </summary>
+internal sealed class GroupNode
+{
+    private const int Handlers = 2;
+
+    private static readonly GroupId Group = GroupWorld.Group;
+
+    private readonly GroupWorld _world;
+    private readonly SimulatedKeys _keys;
+    private readonly Outbox _outbox = new();
+    private readonly Dictionary<CallId, Action> _calls = [];
+    private (ModelReplica Replica, GroupState State)? _backup;
+    private GroupState _stored = GroupState.None;
+    private long? _watchedAfter;
+    private long _clockOffset;
+    private long _lastCall;
+    private bool _isLeaving;
+
+    public GroupNode(GroupWorld world, int number)
+    {
+        (_world, Number, _keys) = (world, number, new(number));
+        Replica = new(world, this);
+    }
+
+    public int Number { get; }
+
+    public Did Did => _keys.Self;
+
+    public ModelReplica Replica { get; private set; }
+
+    /// <summary>Each process has its own; null while the node is down.</summary>
+    public GroupCoordinator? Machine { get; private set; }
+
+    public GroupState State { get; private set; } = GroupState.None;
+
+    public bool IsUp => Machine is not null;
+
+    public bool HasWorker { get; private set; }
+
+    public bool IsWorking => HasWorker && !_isLeaving;
+
+    private GroupLedger Ledger => _world.Ledger;
+
+    public void Start()
+    {
+        // The wall clock may have been set back since the last start.
+        _clockOffset = 1_000_000 + _world.Draw.Random.Next(10_000);
+        Machine = new(new(Did, 0, "", ""), _keys, _world.Draw.Number);
+        Notice(isMissingChanged: true);
+        if (_stored.Exists)
+        {
+            var bytes = GroupStatusFormat.EncodeStored(_stored);
+            Tell(new GroupSignal.Restored(Group, GroupStatusFormat.DecodeStored(bytes)!));
+        }
+
+        _world.UpdateLinks();
+    }
+
+    public void Join()
+    {
+        if (!IsUp)
+        {
+            Start();
+        }
+
+        if (!HasWorker)
+        {
+            HasWorker = true;
+            Ledger.Count("joins");
+            Tell(new GroupCall.Join(Group, default, _world.SettingsOf(Number)));
+            Enumerable.Range(0, Handlers).ToList().ForEach(_ => Fetch());
+        }
+    }
+
+    public void Leave(bool shutsDown)
+    {
+        if (IsWorking)
+        {
+            _isLeaving = true;
+            var (call, began) = (new CallId(++_lastCall), _world.Time.Now);
+            _calls[call] = () =>
+            {
+                Broken.Unless(
+                    _world.Time.Now - began < TimeSpan.FromSeconds(_world.HasFaults ? 2 : 0.5),
+                    $"node {Number} took {_world.Time.Now - began} to leave");
+                (HasWorker, _isLeaving) = (false, false);
+                if (shutsDown)
+                {
+                    _stored = State;
+                    Stop();
+                }
+            };
+            Ledger.Count("leaves");
+            Tell(new GroupCall.Leave(Group, call, TimeSpan.FromSeconds(1)));
+        }
+    }
+
+    public void Crash()
+    {
+        if (IsUp)
+        {
+            Ledger.Count("crashes");
+            Ledger.Crash(this);
+            Stop();
+        }
+    }
+
+    public void BackUp() => _backup = (Replica.Copy(), _stored);
+
+    /// <summary>Without a backup, the node starts again with an empty disk.</summary>
+    public void Restore()
+    {
+        Crash();
+        Ledger.Count("restores");
+        (Replica, _stored) = (
+            _backup?.Replica.Copy() ?? new(_world, this), _backup?.State ?? GroupState.None);
+    }
+
+    public void SendDeadLettersBack()
+    {
+        var letters = Ledger.Messages.Where(m => m.IsDeadLetter && IsUp).ToList();
+        if (letters.Count > 0)
+        {
+            letters.ForEach(m => (m.FinishedBy, m.IsSentBack, m.Failures) = (null, true, 0));
+            Ledger.Count("sent_back", letters.Count);
+            var messages = MessageFrontier.Of(letters.Select(m => m.Range));
+            Tell(new GroupCall.Reopen(Group, default, messages, MessageFrontier.Empty));
+        }
+    }
+
+    /// <summary>Tells the state machine what has changed in the topic.</summary>
+    public void Notice(bool isMissingChanged)
+    {
+        if (isMissingChanged)
+        {
+            Tell(new GroupSignal.SlotsMissing(Group.Topic, Replica.Missing));
+        }
+
+        if (_watchedAfter < Replica.Position)
+        {
+            _watchedAfter = null;
+            Answer(new GroupSignal.Grown(Group, Replica.Position));
+        }
+    }
+
+    public void Tell(Signal signal)
+    {
+        var now = _world.Time.Now;
+        Machine?.Handle(signal, new(now, _clockOffset + (long)now.TotalMilliseconds), _outbox);
+        Array.ForEach(_outbox.Drain(), Perform);
+    }
+
+    private void Perform(Effect effect)
+    {
+        switch (effect)
+        {
+            case Effect.Tell(Signal.Send(var link, var message)):
+                _world.Send(this, link, message);
+                break;
+            case Effect.After(var delay, var signal):
+                Broken.Unless(delay > TimeSpan.Zero, $"a timer of {delay}");
+                Later(delay, () => Tell(signal));
+                break;
+            case GroupEffect.Changed({ State: var state }) when !ReferenceEquals(state, State):
+                State = state;
+                Later(TimeSpan.FromMilliseconds(50), () => _stored = state);
+                break;
+            case GroupEffect.Locate(_, var request, var buckets, var progress):
+                Answer(new GroupSignal.Located(Group, request, Replica.Locate(buckets, progress)));
+                break;
+            case GroupEffect.Read(_, var request, var after):
+                Answer(new GroupSignal.PageRead(Group, request, Replica.Read(after)));
+                break;
+            case GroupEffect.Watch(_, var after):
+                _watchedAfter = after;
+                Notice(isMissingChanged: false);
+                break;
+            case GroupEffect.WriteDeadLetter(_, var delivery, _):
+                Later(_world.Delay(5), () => WriteDeadLetter(delivery));
+                break;
+            case GroupEffect.ReportLoss(_, var entries):
+                Broken.Unless(_world.HasFaults, "a loss was reported without a fault");
+                Ledger.Count("entries_reported_lost", entries);
+                break;
+            case GroupEffect.Fetched(_, var deliveries) when !deliveries.IsEmpty:
+                Later(TimeSpan.Zero, () => Handle(deliveries, 0));
+                break;
+            case GroupEffect.Done(var call, _) when _calls.Remove(call, out var then):
+                Later(TimeSpan.Zero, then);
+                break;
+            case Effect.Refuse(var code, var detail):
+                throw new BrokenException($"node {Number} refused {detail}: {code}");
+        }
+    }
+
+    private void Fetch() => Tell(
+        new GroupCall.Fetch(Group, default, 3, TimeSpan.FromHours(1)) { IsForOneBucket = true });
+
+    /// <summary>Handles a batch in order, and returns the rest after a failure.</summary>
+    private void Handle(ImmutableArray<GroupDelivery> batch, int next)
+    {
+        var message = Ledger.MessageOf(batch[next]);
+        Ledger.Begin(this, message);
+        Later(_world.Delay(20), () =>
+        {
+            Ledger.End(this, message);
+            var hasFailed = message.Failures-- > 0;
+            if (!hasFailed)
+            {
+                Ledger.Finish(this, message);
+            }
+
+            var goesOn = !hasFailed && !_isLeaving && next + 1 < batch.Length;
+            Tell(new GroupCall.Settle(
+                Group,
+                default,
+                [
+                    new(batch[next].Token, hasFailed ? DeliveryOutcome.Failed : default),
+                    .. batch.Skip(goesOn ? batch.Length : next + 1)
+                        .Select(rest => new Settlement(rest.Token, DeliveryOutcome.Returned)),
+                ]));
+            if (goesOn)
+            {
+                Handle(batch, next + 1);
+            }
+            else if (IsWorking)
+            {
+                Fetch();
+            }
+        });
+    }
+
+    private void WriteDeadLetter(GroupDelivery delivery)
+    {
+        var message = Ledger.MessageOf(delivery);
+        message.IsDeadLetter = true;
+        Ledger.Finish(this, message);
+        Ledger.Count("dead_letters");
+        Tell(new GroupCall.Settle(Group, default, [new(delivery.Token, DeliveryOutcome.Handled)]));
+    }
+
+    private void Stop()
+    {
+        (Machine, State, _watchedAfter) = (null, GroupState.None, null);
+        (HasWorker, _isLeaving) = (false, false);
+        _calls.Clear();
+        _world.UpdateLinks();
+    }
+
+    private void Answer(Signal signal) => Later(_world.Delay(3), () => Tell(signal));
+
+    /// <summary>Does nothing if this process has ended by then.</summary>
+    private void Later(TimeSpan delay, Action action)
+    {
+        var process = Machine;
+        _world.Time.In(delay, () =>
+        {
+            if (Machine == process)
+            {
+                action();
+            }
+        });
+    }
+}

@@ -1,0 +1,52 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Simulation.Scenarios;
+
+/// <summary>An entry of a <see cref="GroupWorld"/>.</summary>
+/// <param name="entry">As the state machine gets it.</param>
+/// <param name="bit">Stands for the entry in sets.</param>
+/// <param name="past">The entries that precede it causally.</param>
+internal sealed class ModelEntry(Entry entry, ulong bit, ulong past)
+{
+    public Entry Entry => entry;
+
+    public Dot Dot => entry.Dot;
+
+    public LogKey Log { get; } = LogKey.Of(entry.Dot.Log);
+
+    public ulong Bit => bit;
+
+    public ulong Past => past;
+
+    public List<ModelMessage> Messages { get; } = [];
+}
+
+/// <summary>A message, and what has happened to it.</summary>
+internal sealed class ModelMessage(ModelEntry entry, int index, int bucket)
+{
+    public ModelEntry Entry => entry;
+
+    public int Index => index;
+
+    public int Bucket => bucket;
+
+    public MessageRange Range => MessageRange.Of(entry.Log, Slot, entry.Messages.Count);
+
+    /// <summary>The number of attempts that will still fail.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>The process that last handled it or wrote its dead letter; else null.</summary>
+    public GroupCoordinator? FinishedBy { get; set; }
+
+    public TimeSpan FinishedAt { get; set; }
+
+    public bool IsDeadLetter { get; set; }
+
+    public bool IsSentBack { get; set; }
+
+    private MessageSlot Slot => new(entry.Dot.Seq, index);
+
+    public bool IsIn(MessageFrontier set) => set.Contains(entry.Log, Slot, Buckets.Bit(bucket));
+
+    public override string ToString() => $"{entry.Dot}.{index} in bucket {bucket}";
+}

@@ -1,0 +1,209 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
+using Gossip.Simulation;
+using Gossip.Tests.Protocol;
+
+namespace Gossip.Tests.Groups;
+
+/// <summary>The cases of the group protocol that its simulator scenario does not draw.</summary>
+public sealed class GroupCoordinatorTests
+{
+    private static readonly GroupId Group = new(TopicId.OfPublic(new("news")), "g");
+    private static readonly SimulatedKeys Keys = new(1);
+    private static readonly SimulatedKeys Peer = new(2);
+    private static readonly LogKey Log = LogKey.Of(Some.Log(1));
+
+    private readonly GroupCoordinator _machine = new(new(Keys.Self, 0, "test", ""), Keys, () => 7);
+    private readonly Outbox _outbox = new();
+    private TimeSpan _now = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public void A_node_without_groups_sets_no_timer_and_sends_nothing() => Assert.Empty(Tell(
+        new Signal.Started(),
+        new Signal.Subscribed(new(1), Peer.Self, Group.Topic, true) { TakesPartInGroups = true },
+        new Signal.PeerDown(new(1), "")));
+
+    [Theory]
+    [InlineData(2, "news", "test", true)]
+    [InlineData(3, "news", "test", false)]
+    [InlineData(2, "other", "test", false)]
+    [InlineData(2, "news", "other", false)]
+    public void A_status_counts_only_if_its_node_signed_it_for_this_topic_and_network(
+        int signer, string topic, string network, bool counts)
+    {
+        var (bytes, _) = GroupStatusFormat.Encode(StatusOfPeer(1));
+        var signature = new SimulatedKeys(signer)
+            .Sign(GroupStatus.StatementOf(network, TopicId.OfPublic(new(topic)), bytes));
+
+        var report = new GossipMessage.GroupReport(Group.Topic, bytes, signature, default);
+        var effects = Tell(new Signal.Received(new(1), Peer.Self, report, 9));
+
+        Assert.Equal(counts, effects.OfType<GroupEffect.Changed>().Any());
+        Assert.Equal(!counts, effects.OfType<Effect.Refuse>().Any());
+        Assert.Contains(new Effect.Credit(new(1), 9), effects);
+    }
+
+    [Fact]
+    public void A_suspended_worker_neither_goes_on_nor_takes_the_others_for_dead()
+    {
+        var joining = StatusOfPeer(1) with { Granted = 0, Claims = 0, Role = WorkerRole.Joining };
+        Tell(Join(), Heard(joining));
+        Assert.Equal(MessageRange.AllBuckets, OwnStatus(Wait(1)).Granted);
+
+        var effects = Wait(60);
+
+        Assert.Equal(0UL, OwnStatus(effects).Granted);
+        Assert.Equal(2, effects.OfType<GroupEffect.Changed>().Last().View.Workers.Length);
+    }
+
+    [Fact]
+    public void Messages_that_the_other_side_of_a_partition_handled_too_are_counted()
+    {
+        var locate = Tell(Join()).OfType<GroupEffect.Locate>().Single();
+        var read = Tell(
+            new GroupSignal.Located(Group, locate.Request, 0), new GroupSignal.Grown(Group, 5))
+            .OfType<GroupEffect.Read>().Single();
+        var deliveries = Tell(
+            new GroupSignal.PageRead(
+                Group, read.Request, new(0, 5, [.. Enumerable.Range(1, 5).Select(EntryAt)])),
+            new GroupCall.Fetch(Group, default, 10, default))
+            .OfType<GroupEffect.Fetched>().Single().Deliveries;
+        Tell(new GroupCall.Settle(
+            Group, default, [.. deliveries.Select(d => new Settlement(d.Token, default))]));
+
+        var effects = Tell(Heard(StatusOfPeer(3)));
+
+        Assert.Equal(3, effects.OfType<GroupEffect.Changed>().Last().View.State.Duplicates);
+    }
+
+    [Fact]
+    public void Progress_from_before_a_reset_counts_only_if_dead_letters_were_sent_back()
+    {
+        var (before, concurrent) = (StateUpTo(5), StateUpTo(9));
+        var third = MessageFrontier.Of(MessageRange.Of(Log, new SeqRange(3, 3)));
+
+        var reset = before.Reset(1, MessageFrontier.Empty);
+        var reopened = before.Reopen(1, third, MessageFrontier.Empty);
+
+        Assert.Same(reset, reset.Merge(concurrent));
+        Assert.Equal(concurrent.Progress.Except(third), concurrent.Merge(reopened).Progress);
+        Assert.Equal(concurrent.Merge(reopened), reopened.Merge(concurrent));
+    }
+
+    [Fact]
+    public void Stored_progress_with_any_flipped_bit_is_not_believed()
+    {
+        var bytes = GroupStatusFormat.EncodeStored(StateUpTo(5));
+        Assert.Equal(StateUpTo(5), GroupStatusFormat.DecodeStored(bytes));
+        for (var bit = 0; bit < 8 * bytes.Length; bit++)
+        {
+            var damaged = bytes.ToArray();
+            damaged[bit / 8] ^= (byte)(1 << (bit % 8));
+            Assert.Null(GroupStatusFormat.DecodeStored(damaged));
+        }
+    }
+
+    [Fact]
+    public void The_status_of_a_topic_with_very_many_logs_still_fits_a_frame()
+    {
+        var many = MessageFrontier.Of(Enumerable.Range(1, 40_000)
+            .Select(i => MessageRange.Of(new((ulong)i, 0), new SeqRange(1, i))));
+        var state = new GroupState { Progress = many, Lost = many };
+
+        var (bytes, isTruncated) =
+            GroupStatusFormat.Encode(StatusOfPeer(1) with { State = state, Missing = many });
+
+        Assert.True(isTruncated);
+        Assert.InRange(bytes.Length, 1, WireLimits.GroupStatusBytesMax);
+    }
+
+    /// <summary>If these changed, workers of two versions would pass over each other's messages.
+    /// </summary>
+    [Fact]
+    public void The_bucket_of_a_message_never_changes() => Assert.Equal(
+        (18, 48),
+        (Buckets.Of(default, 0, new(default, [new("partition-key", "customer-ä")])),
+            Buckets.Of(new(new(1, 0, 0, 0)), 2, new(new byte[1]))));
+
+    [Theory]
+    [InlineData(true, true, true)]
+    [InlineData(false, true, false)]
+    [InlineData(true, false, false)]
+    public void Only_a_member_whose_hello_announces_groups_takes_part(
+        bool hasGroups, bool isMember, bool takesPart)
+    {
+        var options = new GossipOptions();
+        var session = new PeerSession(
+            new(1), Peer.Self, null, new(1), new(Keys.Self, 0, "test", ""), options,
+            isMember: isMember);
+        var hello = Handshake.Own(new(Peer.Self, 0, "test", ""), new(2), options);
+        var (topic, deadLetters) = (new TopicRef("news"), Group.DeadLetterTopic);
+        Signal[] signals =
+        [
+            new Signal.Started(),
+            new Signal.TopicCarried(deadLetters.Id, deadLetters.Name),
+            new Signal.TopicCarried(topic.Id, topic.Name),
+            FrameOf(hello with { HasGroups = hasGroups }),
+            FrameOf(new GossipMessage.Subscribe(TopicToken.Of(new(1), new(2), topic.Id))),
+            FrameOf(new GossipMessage.Subscribe(TopicToken.Of(new(1), new(2), deadLetters.Id))),
+        ];
+
+        Array.ForEach(signals, signal => session.Handle(signal, default, _outbox));
+
+        var shared = _outbox.Drain().OfType<Effect.Tell>().Select(tell => tell.Signal)
+            .OfType<Signal.Subscribed>().ToDictionary(subscribed => subscribed.Topic);
+        Assert.Equal(takesPart, shared[topic.Id].TakesPartInGroups);
+        Assert.Equal(takesPart, shared.ContainsKey(deadLetters.Id));
+
+        static Signal FrameOf(GossipMessage message) =>
+            new Signal.Frame(new(1), MessageCodec.Encode(message, null));
+    }
+
+    private static GroupCall.Join Join() => new(
+        Group, default, new ConsumerGroupOptions { JoinTimeout = default }.ToSettings(Keys.Self));
+
+    private static GroupState StateUpTo(long seq) => new()
+    {
+        Exists = true,
+        Progress = MessageFrontier.Of(MessageRange.Of(Log, new SeqRange(1, seq))),
+    };
+
+    private static GroupStatus StatusOfPeer(long seq) => new("g", Peer.Self, 1, StateUpTo(seq))
+    {
+        Lifetime = TimeSpan.FromSeconds(10),
+        Role = WorkerRole.Working,
+        Claims = MessageRange.AllBuckets,
+        Granted = MessageRange.AllBuckets,
+    };
+
+    private static Signal.Received Heard(GroupStatus status)
+    {
+        var (bytes, _) = GroupStatusFormat.Encode(status);
+        var signature = Peer.Sign(GroupStatus.StatementOf("test", Group.Topic, bytes));
+        var report = new GossipMessage.GroupReport(Group.Topic, bytes, signature, default);
+        return new(new(1), Peer.Self, report, 0);
+    }
+
+    private static GroupEntry EntryAt(int seq)
+    {
+        var header = Some.Header(Some.Log(1), seq) with { PayloadCount = 1 };
+        var payloads = PayloadCodec.Encode([new(new byte[1])]);
+        return new(seq, Log, new(new(header, Some.Id(seq), default, default), payloads));
+    }
+
+    private static GroupStatus OwnStatus(Effect[] effects) => effects.OfType<GroupEffect.Changed>()
+        .Last().View.Workers.Single(worker => worker.Node == Keys.Self);
+
+    private Effect[] Wait(int seconds)
+    {
+        _now += TimeSpan.FromSeconds(seconds);
+        return Tell(new GroupSignal.Due(Group, _now));
+    }
+
+    private Effect[] Tell(params Signal[] signals)
+    {
+        Array.ForEach(signals, signal => _machine.Handle(signal, new(_now, 1000), _outbox));
+        return _outbox.Drain();
+    }
+}
