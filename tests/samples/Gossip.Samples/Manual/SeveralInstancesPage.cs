@@ -1,0 +1,64 @@
+using Akka.Hosting;
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Samples.Manual.SeveralInstances;
+
+/// <summary>The examples of docs/several-instances.md.</summary>
+public static class SeveralInstancesPage
+{
+    public static void Register(HostApplicationBuilder builder)
+    {
+        builder.Services.AddGossipNode();
+        builder.Services.AddAkka("shop", akka => akka
+            .WithGossip(builder.Configuration.GetSection("Gossip"), gossip => gossip
+                .AddMessage<OrderPlaced>("order-placed")
+                .PartitionBy<OrderPlaced>(order => order.Customer))
+            .WithConsumerGroup<Invoicer, OrderPlaced>("orders", "invoicing"));
+    }
+
+    public static async Task<int> OperateAsync(
+        GossipNode node, Invoicer invoicer, CancellationToken token)
+    {
+        await using var worker = await node.Groups.JoinAsync<OrderPlaced>(
+            "orders", "invoicing", invoicer.HandleAsync, cancellationToken: token);
+
+        await node.Groups.ResetAsync("orders", "invoicing", StartAt.Beginning, token);
+
+        var result = await node.Groups.RetryDeadLettersAsync("orders", "invoicing", token);
+        return result.SentBack;
+    }
+
+    public static async Task ExportAsync(GossipNode node, IExport export, CancellationToken token)
+    {
+        var options = new ConsumerGroupOptions
+        {
+            WorkerName = Environment.MachineName,
+            PinnedWorkers = ["shop-0", "shop-1", "shop-2"],
+        };
+
+        await using var worker = await node.Groups.JoinAsync("orders", "export", options, token);
+        var batch = await worker.FetchAsync(100, wait: TimeSpan.FromSeconds(30), token);
+        await export.WriteAsync(batch.Select(fetched => fetched.Message.Value), token);
+        await worker.AcknowledgeAsync(batch.Select(fetched => fetched.Token), token);
+    }
+}
+
+public sealed record OrderPlaced(string Id, string Customer);
+
+public interface IInvoices
+{
+    Task CreateIfAbsentAsync(string key, OrderPlaced order, CancellationToken cancellationToken);
+}
+
+public interface IExport
+{
+    Task WriteAsync(IEnumerable<ReadOnlyMemory<byte>> rows, CancellationToken cancellationToken);
+}
+
+public sealed class Invoicer(IInvoices invoices) : IMessageHandler<OrderPlaced>
+{
+    public Task HandleAsync(Message<OrderPlaced> message, CancellationToken cancellationToken) =>
+        invoices.CreateIfAbsentAsync(message.Id, message.Value, cancellationToken);
+}
