@@ -9,7 +9,7 @@ internal abstract record GroupEffect : Effect.OfGroups
     public sealed record Changed(GroupView View) : GroupEffect;
 
     /// <summary>
-    /// Finds a position in this node's order of delivery up to which the progress covers every entry
+    /// Finds a position in the order of delivery up to which the progress covers every entry
     /// for these buckets. Answered by <see cref="GroupSignal.Located"/>.
     /// </summary>
     public sealed record Locate(
