@@ -25,7 +25,7 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         await using var cities = await Cities.StartAsync();
         var page = await browser.OpenAsync(cities.Address);
         var problems = Watch(page, cities.Address);
-        await SaysAsync(page, "All 5 nodes hold the same entries.");
+        await SaysAsync(page, "All 5 nodes are in sync.");
 
         await cities.PublishAsync("bergen", "notes", "<b>hello</b>");
         await Expect(page.Locator("#entries ol")).ToContainTextAsync("<b>hello</b>");
@@ -37,33 +37,33 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
             {
                 // One that is pulled, on a busy machine, tells nothing of who is first.
                 await cities.PublishAsync("bergen", "notes", "again");
-                return (await bergen.TextContentAsync())!.Contains("first with 1 log");
+                return (await bergen.TextContentAsync())!.Contains("first to deliver 1 log");
             },
             () => "bergen is not first");
         await Expect(page.Locator(".links .first")).ToHaveCountAsync(1);
         await page.Locator(".rows button", new() { HasText = "notes" }).ClickAsync();
 
         cities.Network.Cut("oslo", "lima");
-        await SaysAsync(page, "lima is cut off.");
+        await SaysAsync(page, "lima is unreachable.");
         cities.Network.Heal("oslo", "lima");
-        await SaysAsync(page, "All 5 nodes hold the same entries.");
+        await SaysAsync(page, "All 5 nodes are in sync.");
 
         await page.Locator("#network [aria-label^=turin]").PressAsync("Enter");
-        await ClickAsync(page, "Compare now");
-        await Expect(page.Locator("#said")).ToHaveTextAsync("Compared: both sides hold the same.");
+        await ClickAsync(page, "Sync now");
+        await Expect(page.Locator("#said")).ToHaveTextAsync("The nodes are in sync.");
         await ClickAsync(page, "Block…");
-        await page.GetByLabel("Why?").FillAsync("too loud");
+        await page.GetByLabel("Reason").FillAsync("too loud");
         await page.Locator("#block").GetByText("Block", new() { Exact = true }).ClickAsync();
         var turin = page.Locator("#nodes tr", new() { HasText = "turin" });
         await Expect(turin).ToContainTextAsync("blocked");
         await Expect(turin).ToContainTextAsync("too loud");
         await ClickAsync(page, "Unblock");
-        await Expect(turin).ToContainTextAsync("nothing");
+        await Expect(turin).ToContainTextAsync("none");
 
         await cities.PublishAsync("oslo", "orders", "poison");
         await SaysAsync(page, "Topic actor taster is parked.");
         await ClickAsync(page, "Skip the entry");
-        await SaysAsync(page, "All 5 nodes hold the same entries.");
+        await SaysAsync(page, "All 5 nodes are in sync.");
 
         await cities.PictureAsync(page);
         await page.SetViewportSizeAsync(360, 800);
@@ -83,18 +83,18 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         {
             api = first.Api;
             page = await browser.OpenAsync(api);
-            await SaysAsync(page, "This node is alone.");
-            await page.GetByPlaceholder("Say something").FillAsync("before");
+            await SaysAsync(page, "This node has no connected peers.");
+            await page.GetByPlaceholder("Type a message").FillAsync("before");
             await ClickAsync(page, "Publish");
             await Expect(page.Locator("#entries ol")).ToContainTextAsync("before");
             await first.KillAsync();
         }
 
-        await SaysAsync(page, "This node does not answer.");
+        await SaysAsync(page, "This node is unreachable.");
         await Expect(page.Locator("#entries ol")).ToContainTextAsync("before");
         using var second = await GossipProcess.StartReadyAsync([.. node, new Uri(api).Authority]);
-        await SaysAsync(page, "This node is alone.");
-        await page.GetByPlaceholder("Say something").FillAsync("after");
+        await SaysAsync(page, "This node has no connected peers.");
+        await page.GetByPlaceholder("Type a message").FillAsync("after");
         await ClickAsync(page, "Publish");
         await Expect(page.Locator("#entries ol")).ToContainTextAsync("after");
     }
@@ -106,15 +106,15 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         var (path, tokens) = ApiRig.Tokens(_folder);
         await using var rig = await ApiRig.StartAsync(new() { Tokens = path });
         var page = await browser.OpenAsync(rig.Server.Address);
-        await SaysAsync(page, "This node asks for a token.");
+        await SaysAsync(page, "This node requires a token.");
         await Expect(page.Locator("#topics .rows")).ToBeEmptyAsync();
         await GiveAsync("gossip_wrong");
-        await SaysAsync(page, "It does not know this token.");
+        await SaysAsync(page, "This token is not valid for this node.");
         await GiveAsync(tokens["publish"]);
-        await SaysAsync(page, "This token may not look.");
+        await SaysAsync(page, "This token cannot view the dashboard.");
 
         await GiveAsync(tokens["read"]);
-        await SaysAsync(page, "This node is alone.");
+        await SaysAsync(page, "This node has no connected peers.");
         await Expect(page.Locator("#topics .rows")).ToContainTextAsync("news");
         await page.Locator("#network .me").PressAsync("Enter");
         await Expect(page.Locator(".chosen")).ToBeVisibleAsync();
@@ -122,15 +122,15 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         await Expect(page.Locator("#entries form")).ToBeHiddenAsync();
 
         new TokenFile(path).Remove("read");
-        await SaysAsync(page, "It does not know this token.");
+        await SaysAsync(page, "This token is not valid for this node.");
         await GiveAsync(tokens["read,publish,admin"]);
-        await Expect(page.Locator(".chosen button.command")).ToHaveTextAsync("Compare now");
+        await Expect(page.Locator(".chosen button.command")).ToHaveTextAsync("Sync now");
         await Expect(page.Locator("#entries form")).ToBeVisibleAsync();
 
         async Task GiveAsync(string token)
         {
             await page.GetByLabel("Token").FillAsync(token);
-            await ClickAsync(page, "Look");
+            await ClickAsync(page, "Sign in");
         }
     }
 
@@ -157,8 +157,8 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         foreach (var path in new[] { "/ops/gossip", "/ops/gossip/" })
         {
             await page.GotoAsync(app.Address + path);
-            await SaysAsync(page, "This node is alone.");
-            await page.GetByPlaceholder("Say something").FillAsync($"from {path}.");
+            await SaysAsync(page, "This node has no connected peers.");
+            await page.GetByPlaceholder("Type a message").FillAsync($"from {path}.");
             await ClickAsync(page, "Publish");
             await Expect(page.Locator("#entries ol")).ToContainTextAsync($"from {path}.");
         }

@@ -79,9 +79,10 @@ function lost() {
   document.body.className = 'lost';
   headline({
     state: 'away',
-    title: 'This node does not answer.',
-    detail: `Since ${clock(model.lostAt)}. ${model.node ? 'Below is what it told last. ' : ''}`
-      + 'The page goes on by itself as soon as it is back.',
+    title: 'This node is unreachable.',
+    detail: `The connection was lost at ${clock(model.lostAt)}. `
+      + (model.node ? 'The last known state is shown below. ' : '')
+      + 'The page reconnects automatically.',
   });
 }
 
@@ -91,13 +92,13 @@ function refused({ error, message }) {
   const isSignedOut = error === 'signed-out';
   $('#access').hidden = isSignedOut;
   const asks = {
-    'token-needed': 'This node asks for a token.',
-    'token-unknown': 'It does not know this token.',
+    'token-needed': 'This node requires a token.',
+    'token-unknown': 'This token is not valid for this node.',
   }[error];
   headline({
     state: 'away',
-    title: asks ?? (isSignedOut ? 'You are signed out.' : 'This token may not look.'),
-    detail: asks ? 'Whoever runs the node makes one: gossip token create --scope view' : message,
+    title: asks ?? (isSignedOut ? 'You are signed out.' : 'This token cannot view the dashboard.'),
+    detail: asks ? 'The operator can create one with: gossip token create --scope view' : message,
   });
 }
 

@@ -8,16 +8,16 @@ const resume = ({ topic, name }, query = '') => post(
   `topics/${encodeURIComponent(topic)}/actors/${encodeURIComponent(name)}/resume${query}`);
 
 const commands = {
-  sync: ['Compare now', async (peer) => {
+  sync: ['Sync now', async (peer) => {
     const { results } = await post('sync', peer?.did && JSON.stringify({ peer: peer.did }));
     const sum = (field) => results.reduce((all, result) => all + result[field], 0);
-    return !results.length ? 'No node is connected.'
-      : results.every((result) => result.equal) ? 'Compared: both sides hold the same.'
-      : `Compared: sent ${plural(sum('sent'), 'entry', 'entries')}, received ${sum('received')}.`;
+    return !results.length ? 'No peer is connected.'
+      : results.every((result) => result.equal) ? 'The nodes are in sync.'
+      : `Sent ${plural(sum('sent'), 'entry', 'entries')} and received ${sum('received')}.`;
   }],
   pardon: ['Pardon', async (peer, name) => {
     await judge(peer, 'pardon');
-    return `${name} is pardoned.`;
+    return `The penalties of ${name} were cleared.`;
   }],
   block: ['Block…', async (peer, name) => {
     const reason = await askReason(name);
@@ -27,15 +27,15 @@ const commands = {
   }],
   unblock: ['Unblock', async (peer, name) => {
     await judge(peer, 'unblock');
-    return `${name} may connect again.`;
+    return `${name} can connect again.`;
   }],
-  retry: ['Try again', async (actor) => {
+  retry: ['Retry', async (actor) => {
     await resume(actor);
-    return `${actor.name} tries the entry again.`;
+    return `${actor.name} is retrying.`;
   }],
   skip: ['Skip the entry', async (actor) => {
     await resume(actor, '?skip=true');
-    return `${actor.name} goes on without entry ${actor.parkedAt}.`;
+    return `${actor.name} continues past the failure at position ${actor.parkedAt}.`;
   }],
 };
 

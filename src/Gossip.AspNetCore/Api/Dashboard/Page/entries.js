@@ -14,7 +14,7 @@ export class Entries {
     hold.addEventListener('click', () => {
       this.held = !this.held;
       set(hold, { 'aria-pressed': String(this.held) });
-      say(hold, this.held ? 'Go on' : 'Hold');
+      say(hold, this.held ? 'Resume' : 'Pause');
     });
     $('form', root).addEventListener('submit', (event) => {
       event.preventDefault();
@@ -26,7 +26,7 @@ export class Entries {
   async #publish(topic, input) {
     const { receipts } = await post(`topics/${encodeURIComponent(topic)}/entries`, input.value);
     input.value = '';
-    return `On disk here as entry ${receipts[0].seq} of this node’s log.`;
+    return `The message is stored in entry ${receipts[0].seq} of this node’s log.`;
   }
 
   draw(model) {
@@ -45,6 +45,6 @@ export class Entries {
 }
 
 function textOf({ payloads, text }) {
-  if (!payloads) return 'no payload';
+  if (!payloads) return 'no messages';
   return `${text ?? 'binary'}${payloads > 1 ? `  and ${payloads - 1} more` : ''}`;
 }

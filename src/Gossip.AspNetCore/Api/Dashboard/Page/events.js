@@ -11,20 +11,20 @@ const TICKS = [10, 20, 30, 60, 120, 180, 240].map((seconds) => seconds * 1000);
 
 const says = {
   'peer-added': ['well', (e, who) => `${who} connected`],
-  'peer-removed': ['away', (e, who) => `${who} left: ${e.reason}`],
-  'dial-failed': ['away', (e) => `${e.address} cannot be reached: ${e.reason}`],
-  'partition-suspected': ['mends', (e, who) => `${who} fell silent`],
+  'peer-removed': ['away', (e, who) => `${who} disconnected: ${e.reason}`],
+  'dial-failed': ['away', (e) => `${e.address} is unreachable: ${e.reason}`],
+  'partition-suspected': ['mends', (e, who) => `${who} stopped responding`],
   'partition-healed': ['well', (e, who) => `${who} caught up after ${span(e.seconds * 1000)}`],
   'peer-judged': ['mends', (e, who) =>
-    `${who} is ${e.standing === 'good' ? 'trusted again' : e.standing}: ${e.reason}`],
+    `${who} is ${e.standing === 'good' ? 'in good standing again' : e.standing}: ${e.reason}`],
   'actor-parked': ['needs', (e) => `${e.actor} was parked at an entry of ${e.topic}: ${e.error}`],
   closed: ['mends', (e) => `a log of ${e.topic} was closed: ${e.kind}`],
-  rotated: ['well', (e) => `${shortDid(e.author)} has a new key in ${e.topic}`],
-  'key-replaced': ['mends', () => 'this node has a new key: restart it'],
+  rotated: ['well', (e) => `${shortDid(e.author)} has a new node key in ${e.topic}`],
+  'key-replaced': ['mends', () => 'this node has a new node key and must be restarted'],
   erased: ['well', (e) => `an entry of ${e.topic} was erased`],
-  twin: ['needs', () => 'another process runs with this node’s key'],
-  attested: ['well', (e) => `${shortDid(e.author)} vouched for ${shortDid(e.subject)}`],
-  'forgetting-suspended': ['mends', (e) => `nothing is deleted for its age: ${e.reason}`],
+  twin: ['needs', () => 'another process is using this node’s key'],
+  attested: ['well', (e) => `${shortDid(e.author)} attested trust in ${shortDid(e.subject)}`],
+  'forgetting-suspended': ['mends', (e) => `retention by age is suspended: ${e.reason}`],
 };
 
 export function events(root, model) {
@@ -73,7 +73,7 @@ function absences(group, model, x, width) {
     () => svg('g', {}, svg('rect', { y: 4, height: 18, rx: 2 }), svg('text', { y: 17 })),
     (g, { did, from, to }) => {
       const [left, right] = [Math.max(0, x(from)), Math.min(width, x(to))];
-      const text = `${model.name(did)} away`;
+      const text = `${model.name(did)} unreachable`;
       const fits = right - left > text.length * 7 + 12;
       set(g.firstChild, { x: left.toFixed(1), width: Math.max(2, right - left).toFixed(1) });
       set(g.lastChild, {

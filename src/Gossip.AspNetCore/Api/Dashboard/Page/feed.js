@@ -110,7 +110,7 @@ export const post = (path, body) => ask('POST', path, body);
 async function ask(method, path, body) {
   const options = { method, headers: headers(), body, redirect: 'manual' };
   const answer = await fetch(new URL(path, API), options)
-    .catch(() => { throw new Error('The node does not answer.'); });
+    .catch(() => { throw new Error('The node is unreachable.'); });
   if (isRefused(answer)) throw new Error((await refusalOf(answer)).message);
   const said = await answer.json();
   if (!answer.ok) throw new Error(said.message);

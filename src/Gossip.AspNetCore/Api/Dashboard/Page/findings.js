@@ -13,7 +13,7 @@ export function findings(model) {
 }
 
 const unready = ({ node }) => node.notReady.map((reason) => ({
-  level: 'needs', key: reason, title: 'This node takes no entries.', detail: reason,
+  level: 'needs', key: reason, title: 'This node is not ready.', detail: reason,
 }));
 
 const parked = (model) => model.all('actors/').filter((actor) => actor.state === 'parked')
@@ -22,7 +22,7 @@ const parked = (model) => model.all('actors/').filter((actor) => actor.state ===
     key: `${actor.topic}/${actor.name}`,
     title: `Topic actor ${actor.name} is parked.`,
     detail: (actor.parkedAt
-      ? `It fails on entry ${actor.parkedAt} of ${actor.topic}: `
+      ? `It fails at position ${actor.parkedAt} of ${actor.topic}: `
       : 'It cannot start: ') + actor.lastError,
     commands: actor.parkedAt ? ['retry', 'skip'] : ['retry'],
     target: actor,
@@ -31,8 +31,8 @@ const parked = (model) => model.all('actors/').filter((actor) => actor.state ===
 const twins = ({ node }) => node.twins === 0 ? [] : [{
   level: 'needs',
   key: 'twins',
-  title: 'Another process runs with this node’s key.',
-  detail: 'Stop one of them, or give it a data directory of its own. gossip status names it.',
+  title: 'Another process is using this node’s key.',
+  detail: 'Stop one of them, or give it its own data directory. For details, run gossip status.',
 }];
 
 /** A block is the operator's own decision: no finding. */
@@ -61,10 +61,10 @@ function apart(model) {
       level: since > LONG ? 'needs' : 'mends',
       key: 'silent',
       about: silent.map((p) => p.did),
-      title: `${names(silent)} ${silent.length === 1 ? 'is' : 'are'} cut off.`,
-      detail: `Silent for ${span(since)}. ` + (since > LONG
-        ? 'Look at the machine, and at the network between.'
-        : 'Both sides go on, and exchange what they missed when they meet again.'),
+      title: `${names(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable.`,
+      detail: `There has been no response for ${span(since)}. ` + (since > LONG
+        ? 'Check the machine and the network.'
+        : 'Both sides keep working, and catch up automatically when they reconnect.'),
     });
   if (back.length)
     found.push({
@@ -72,8 +72,8 @@ function apart(model) {
       key: 'back',
       about: back.map((p) => p.did),
       title: `${names(back)} ${back.length === 1 ? 'is' : 'are'} back and catching up.`,
-      detail: `${plural(Math.max(0, ...back.map(({ did }) => lateBy.get(did) ?? 0)),
-        'entry', 'entries')} to go at most.`,
+      detail: `The lag is at most ${plural(
+        Math.max(0, ...back.map(({ did }) => lateBy.get(did) ?? 0)), 'entry', 'entries')}.`,
       commands: ['sync'],
     });
   return found;
@@ -91,11 +91,11 @@ function behind(model) {
         level: grows ? 'needs' : 'mends',
         key: `behind ${did}`,
         about: [did],
-        title: `${model.name(did)} ${grows ? 'falls behind' : 'is catching up'}: `
-          + `${count(entries)} entries to go.`,
+        title: `${model.name(did)} ${grows ? 'is falling behind' : 'is catching up'}: `
+          + `${count(entries)} entries remain.`,
         detail: grows
-          ? 'It takes entries more slowly than they are written: look at its processor and disk.'
-          : 'It gets what it missed, oldest first.',
+          ? 'It receives entries more slowly than they are written. Check its CPU and disk.'
+          : 'It is receiving the entries that it missed, oldest first.',
         commands: ['sync'],
         target: { did },
       };
@@ -106,15 +106,15 @@ const blocked = ({ topics }) => topics.filter((topic) => topic.blocked > 0).map(
   level: 'mends',
   key: `blocked ${topic.name}`,
   title: `${plural(topic.blocked, 'entry', 'entries')} of ${topic.name} ${
-    topic.blocked === 1 ? 'waits' : 'wait'} for an earlier one.`,
-  detail: 'It is asked for at every node.',
+    topic.blocked === 1 ? 'is waiting' : 'are waiting'} for an earlier one.`,
+  detail: 'This node is requesting the missing entry from its peers.',
   commands: ['sync'],
 }));
 
 const clock = ({ node }) => node.forgettingSuspended ? [{
   level: 'mends',
   key: 'clock',
-  title: 'Nothing is deleted for its age now.',
+  title: 'Retention by age is suspended.',
   detail: node.forgettingSuspended,
 }] : [];
 
@@ -130,21 +130,21 @@ function calm(model) {
   const shared = model.topics.filter((topic) => topic.peers);
   if (!connected.length)
     return {
-      title: 'This node is alone.',
-      detail: 'It keeps what is published, for when others come. Start one: gossip member',
+      title: 'This node has no connected peers.',
+      detail: 'It stores messages until peers connect. To start a peer, run: gossip member',
     };
   const nodes = connected.length + 1;
   const detail = gone.length
     ? `Not connected: ${list(gone.map((peer) => model.name(peer.did ?? peer.address)))}.`
-    : `${plural(shared.length, 'shared topic')}. Nothing needs you.`;
+    : `They replicate ${plural(shared.length, 'topic')}. No action is needed.`;
   if (!shared.length)
     return {
       title: `${nodes} nodes are connected.`,
-      detail: 'They share no topic yet. On the others: gossip topics join NAME',
+      detail: 'They have no topic in common yet. On the other nodes, run: gossip topics join NAME',
     };
   if (shared.some((topic) => topic.compared < topic.peers))
-    return { title: `${nodes} nodes compare what they hold.`, detail };
-  if (model.lateBy.size) return { title: 'Entries are on their way.', detail };
+    return { title: `${nodes} nodes are comparing their entries.`, detail };
+  if (model.lateBy.size) return { title: 'Entries are being replicated.', detail };
   return { title: `${gone.length ? 'The' : 'All'} ${nodes} ${
-    gone.length ? 'connected ' : ''}nodes hold the same entries.`, detail };
+    gone.length ? 'connected ' : ''}nodes are in sync.`, detail };
 }

@@ -27,11 +27,11 @@ export const kindOf = (lane) => !lane ? 'none'
 
 export function laneText(lane) {
   const logs = (n) => plural(n, 'log');
-  if (!lane) return 'does not carry it';
-  if (!lane.isInMesh) return 'compares only';
+  if (!lane) return 'has not joined the topic';
+  if (!lane.isInMesh) return 'anti-entropy only';
   return [
-    lane.first && `first with ${logs(lane.first)}`,
-    lane.entries && `gets ${logs(lane.entries)}`,
-    lane.heads && `hears of ${logs(lane.heads)}`,
-  ].filter(Boolean).join(', ') || 'nothing yet';
+    lane.first && `first to deliver ${logs(lane.first)}`,
+    lane.entries && `receives ${logs(lane.entries)}`,
+    lane.heads && `is notified of ${logs(lane.heads)}`,
+  ].filter(Boolean).join(', ') || 'no traffic yet';
 }

@@ -9,7 +9,7 @@ export const shapes = {
 };
 
 export const words = {
-  well: 'well', mends: 'mending by itself', needs: 'needs you', away: 'cut off',
+  well: 'healthy', mends: 'recovering', needs: 'needs attention', away: 'unreachable',
 };
 
 export const mark = (state) =>

@@ -7,6 +7,9 @@ import { compact, count, span } from './words.js';
 const FIRST = 10;
 const ORDER = ['needs', 'away', 'mends', 'well'];
 
+/** The API's value for a partial repair is not a word to show. */
+const outcomeOf = ({ outcome }) => (outcome === 'mended in part' ? 'partly repaired' : outcome);
+
 export class Nodes {
   constructor(root, pick) {
     this.root = root;
@@ -49,12 +52,13 @@ export class Nodes {
     say(name.lastChild, model.name(idOf(peer)));
     say(how, standing !== 'good' ? standing
       : state !== 'away' ? words[state]
-      : peer.lastSeen ? `away for ${span(model.now - peer.lastSeen)}` : 'not reached');
+      : peer.lastSeen ? `unreachable for ${span(model.now - peer.lastSeen)}`
+      : 'never connected');
     say(lacks, state === 'away' ? '?' : compact(model.lateBy.get(peer.did) ?? 0));
     say(compared, round ? `${span(model.now - round.time)} ago: ${
-      round.equal ? 'equal' : round.outcome}` : '–');
+      round.equal ? 'in sync' : outcomeOf(round)}` : '–');
     say(score, peer.reputation.score);
-    say(against, blocked ?? reasons[0]?.evidence ?? 'nothing');
+    say(against, blocked ?? reasons[0]?.evidence ?? 'none');
     set(against, { class: `wide against${blocked || reasons.length ? ' some' : ''}` });
   }
 }

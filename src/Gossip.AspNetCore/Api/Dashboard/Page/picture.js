@@ -8,8 +8,9 @@ import { compact, span } from './words.js';
 const still = matchMedia('(prefers-reduced-motion: reduce)');
 const CROWD = 14;
 const WAVE_PAUSE = 1200;
-const LANES = 'Thick lines bring new entries first, thin ones take them on. Dashed: the node hears '
-  + 'that there are some, and asks for what it lacks.';
+const LANES = 'Thick line: the peer is the first to deliver new entries to this node. Thin line: '
+  + 'this node pushes entries to the peer. Dashed line: the peer is only notified, and requests '
+  + 'the entries that it lacks.';
 
 export class Picture {
   at = new Map();
@@ -37,8 +38,8 @@ export class Picture {
         : model.lateBy.has(peer.did) ? 'late' : null,
     }));
     say($('h2', this.root), model.lanes
-      ? `How entries of ${model.lanes.topic} travel` : 'Connections of this node');
-    say($('.legend', this.root), model.lanes ? LANES : 'Pick a node to see what it lacks.');
+      ? `Replication of ${model.lanes.topic}` : 'Connections of this node');
+    say($('.legend', this.root), model.lanes ? LANES : 'Select a node to see its details.');
     keyed(circles, nodes, idOf, (node) => this.#node(node), (g, node) => this.#update(g, node));
     this.stage.classList.toggle('dense', nodes.length > 2 * CROWD);
     this.#explain(nodes.find((node) => idOf(node) === this.selected));
@@ -80,7 +81,7 @@ export class Picture {
     set(label, { ...anchor, y: side ? 5 : above ? -19 : 36 });
     set(note, { ...anchor, y: side ? 21 : above ? -34 : 51 });
     say(label, name);
-    say(note, late ? `−${compact(late)}` : state === 'away' ? 'cut off' : '');
+    say(note, late ? `−${compact(late)}` : state === 'away' ? 'unreachable' : '');
   }
 
   #explain(node) {
@@ -90,7 +91,7 @@ export class Picture {
     if (!node) return;
     say($('strong', panel), this.model.name(idOf(node)));
     say($('code', panel), node.did ?? node.address);
-    say($('p', panel), node.isMe ? 'This node. What you see is what it knows.'
+    say($('p', panel), node.isMe ? 'This is the node that serves this page.'
       : sentences(node, this.model).join(' '));
     buttons($('.commands', panel), node.isMe ? ['sync'] : about(node), node.isMe ? null : node,
       this.model);
@@ -143,13 +144,13 @@ function sentences(peer, model) {
     .filter(([, behind]) => behind);
   return [
     model.isConnected(peer) ? `Connected for ${span(model.now - peer.lastSeen)}.`
-      : peer.lastSeen ? `Gone for ${span(model.now - peer.lastSeen)}.`
-      : 'Never met.',
-    peer.address && `It is at ${peer.address}.`,
+      : peer.lastSeen ? `Unreachable for ${span(model.now - peer.lastSeen)}.`
+      : 'It has never been connected.',
+    peer.address && `Its address is ${peer.address}.`,
     model.isConnected(peer) ? '' : peer.lastError,
     lacks.length
-      ? `It lacks ${lacks.slice(0, 3).map(([name, n]) => `${compact(n)} of ${name}`).join(', ')}.`
-      : model.isConnected(peer) ? 'It lacks nothing that this node holds.' : '',
+      ? `Its lag is ${lacks.slice(0, 3).map(([name, n]) => `${compact(n)} in ${name}`).join(', ')}.`
+      : model.isConnected(peer) ? 'It has all entries that this node has.' : '',
   ].filter(Boolean);
 }
 

@@ -44,7 +44,7 @@ export class Topics {
     $('input', this.root).hidden = model.topics.length < 6;
     const differ = model.topics.filter((topic) => model.late(topic).length).length;
     say($('.summary', this.root), differ
-      ? `${count(differ)} of ${plural(model.topics.length, 'topic')} not yet the same everywhere`
+      ? `${count(differ)} of ${plural(model.topics.length, 'topic')} not in sync yet`
       : '');
   }
 
@@ -72,8 +72,8 @@ export class Topics {
     redraw(chart, [...this.model.lagsOf(topic).values()]);
     set(li, { class: { well: null, mends: 'late', needs: 'late stuck' }[state] });
     remark(same.firstChild, topic.peers ? state : 'away');
-    say(same.lastChild, !topic.peers ? 'only here'
-      : !late.length ? `${topic.peers + 1} nodes, equal`
+    say(same.lastChild, !topic.peers ? 'this node only'
+      : !late.length ? `${topic.peers + 1} nodes in sync`
       : `${this.model.name(late[0][0])} −${compact(late[0][1])}${
         late.length > 1 ? `, ${late.length - 1} more` : ''}`);
     say(entries, compact(topic.entries));
@@ -109,25 +109,25 @@ export class Topics {
         const parked = actor.state === 'parked';
         remark(li.firstChild, parked ? 'needs' : 'well');
         say(li.children[1], `Topic actor ${actor.name}: ${actor.state}${parked
-          ? `: ${actor.lastError}` : actor.lag ? `, ${compact(actor.lag)} to go` : ''}`);
+          ? `: ${actor.lastError}` : actor.lag ? `, lag ${compact(actor.lag)}` : ''}`);
         buttons(li.lastChild, parked ? ['retry', 'skip'] : [], actor, this.model);
       });
   }
 }
 
 const factsOf = (topic) => [
-  topic.peers ? '' : `No connected node carries it. On the others: ${topic.joinCommand}`,
+  topic.peers ? '' : `No connected peer replicates it. On other nodes, run: ${topic.joinCommand}`,
   `${plural(topic.logs, 'log')}, ${bytes(topic.bytes)}, root ${topic.root.slice(0, 12)}…`,
-  topic.scope === 'global' ? '' : `Shared only within this node's ${topic.scope}`,
-  topic.lost ? `${plural(topic.lost, 'log')} with entries that no node has any more` : '',
+  topic.scope === 'global' ? '' : `Replicated only within this node's ${topic.scope}`,
+  topic.lost ? `${plural(topic.lost, 'log')} with entries that no connected peer can serve` : '',
   ...topic.closures.map(({ log, kind, slot }) =>
     `Closed log of ${shortDid(log.split('/')[0])}, from entry ${slot}: ${ends[kind]}`),
 ].filter(Boolean);
 
 const ends = {
   end: 'its author ended it',
-  fork: 'it has two histories; a copied data directory can be the reason',
-  rotation: 'its author has a new key',
+  fork: 'it has two histories, possibly because a data directory was copied',
+  rotation: 'its author has a new node key',
 };
 
 /** Order by the power of ten only: rows that swap places every second cannot be read. */
