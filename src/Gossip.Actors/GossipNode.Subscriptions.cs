@@ -72,6 +72,27 @@ public sealed partial class GossipNode
         return all.DrainToImmutable();
     }
 
+    /// <summary>
+    /// Returns the durable subscriptions of all topics, and how far each is behind. The metric of
+    /// their lag then has these values.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<ImmutableArray<SubscriptionStatus>> AllSubscriptionsAsync(
+        CancellationToken cancellationToken = default)
+    {
+        var all = new List<SubscriptionStatus>();
+        foreach (var (_, topic) in _node.Topics.All.ToArray())
+        {
+            all.AddRange(await SubscriptionsAsync(topic, cancellationToken).ConfigureAwait(false));
+        }
+
+        // The holds of entity classes are stored like subscriptions, but nobody reads them.
+        return _meter.Consumers.Subscriptions =
+        [
+            .. all.Where(s => !s.Name.StartsWith(RetentionHolds.Prefix, StringComparison.Ordinal)),
+        ];
+    }
+
     /// <summary>Deletes a named subscription; does nothing when there is none.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public Task UnsubscribeAsync(TopicName topic, string name, CancellationToken stop = default)

@@ -6,16 +6,6 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors;
 
 /// <summary>
-/// State of a named subscription: position, number of unacknowledged entries, current reader.
-/// </summary>
-public sealed record SubscriptionStatus(
-    TopicName Topic, string Name, long Position, long Lag, SubscriptionReader? Reader = null)
-{
-    /// <inheritdoc cref="Subscription.AcknowledgedPayloads"/>
-    public int AcknowledgedPayloads { get; init; }
-}
-
-/// <summary>
 /// Named consumer of a topic, whose position the node stores: acknowledged entries are not
 /// delivered again, also after a restart; all others are. One reader at a time.
 /// </summary>

@@ -44,7 +44,7 @@ public abstract class TopicActor : ReceiveActor
     protected MessageTypes Messages => _context.Messages;
 
     /// <summary>
-    /// Reference that <see cref="GossipNode.AttachAsync"/> returned: forwards messages to the
+    /// Reference that <c>GossipNode.AttachAsync</c> returned: forwards messages to the
     /// current instance.
     /// </summary>
     protected IActorRef StableSelf => _context.StableSelf;
@@ -68,6 +68,10 @@ public abstract class TopicActor : ReceiveActor
 
     /// <summary>Whether it is parked when retention has removed entries that it needs.</summary>
     internal virtual bool NeedsWholePast => true;
+
+    /// <summary>Ties services to the instance that is being created on this thread.</summary>
+    internal static void DisposeWithInstance(IAsyncDisposable services) =>
+        TopicActorContext.Current!.Own(services);
 
     /// <summary>
     /// Handles the next entry, whose payloads are in <c>entry.Payloads</c>. No other message is

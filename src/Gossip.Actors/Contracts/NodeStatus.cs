@@ -30,6 +30,18 @@ public sealed record NodeStatus(
     /// </summary>
     public ImmutableArray<string> AccessWarnings { get; init; } = [];
 
+    /// <summary>
+    /// Describes the topic actors that are parked or wait for their database, and the subscriptions
+    /// that wait at an unreadable message; null if there are none.
+    /// </summary>
+    public string? ConsumerFault { get; init; }
+
+    /// <summary>
+    /// The topic actors and entity classes, as <c>topic/name</c>, that stored data in the last run
+    /// and were not started in this one. See <c>GossipNode.ReportAbsentActors</c>.
+    /// </summary>
+    public ImmutableArray<string> AbsentActors { get; init; } = [];
+
     /// <summary>Why retention by age is suspended; null when it is not.</summary>
     public string? ForgettingSuspended { get; init; }
 

@@ -17,7 +17,7 @@ public sealed record TopicActorOptions
     public FailurePolicy OnFailure
     {
         get;
-        init => field = value ?? throw new ArgumentNullException(nameof(OnFailure));
+        init => field = value ?? throw new ArgumentNullException(nameof(value));
     } = FailurePolicy.Retry;
 
     /// <summary>

@@ -84,6 +84,16 @@ public sealed class GossipBuilder
         return this;
     }
 
+    /// <inheritdoc cref="GossipTopicActors.WithTopicActor"/>
+    public GossipBuilder WithTopicActor<T>(string topic, string name, TopicActorOptions options)
+        where T : TopicActor
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        _actors.Add((node, services, stop) =>
+            TopicActorServices.AttachAsync<T>(node, services, topic, name, options, stop));
+        return this;
+    }
+
     /// <exception cref="ArgumentException">The name of a message is invalid or taken.</exception>
     internal GossipDependencies PartsOf(IServiceProvider services)
     {

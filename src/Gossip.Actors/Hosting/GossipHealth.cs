@@ -6,7 +6,8 @@ namespace Gossip.Actors.Hosting;
 
 /// <summary>
 /// Two health checks. <c>gossip</c>: whether the node accepts publishes, tested by a write to the
-/// store; degraded if peers cannot connect to it, or an event of an entity failed.
+/// store; degraded if peers cannot connect to it, an event of an entity failed, or a consumer is
+/// stuck. Its data is the lag of each topic actor and durable subscription.
 /// <c>gossip-caught-up</c>: whether it has been equal with each connected peer since that
 /// connected; otherwise degraded. Healthy without peers.
 /// </summary>
@@ -62,10 +63,27 @@ internal static class GossipHealth
         GossipNode node, CancellationToken stop)
     {
         var reasons = await node.CheckAsync(stop).ConfigureAwait(false);
-        return !reasons.IsEmpty ? HealthCheckResult.Unhealthy(string.Join("; ", reasons))
-            : (node.Status().NotListening ?? node.EntityFault) is { } fault
-                ? HealthCheckResult.Degraded(fault)
-            : HealthCheckResult.Healthy();
+        if (!reasons.IsEmpty)
+        {
+            return HealthCheckResult.Unhealthy(string.Join("; ", reasons));
+        }
+
+        var status = node.Status();
+        string?[] faults = [status.NotListening, node.EntityFault, status.ConsumerFault];
+        var lags = new Dictionary<string, object>(StringComparer.Ordinal);
+        foreach (var actor in node.Actors())
+        {
+            lags[$"actor-lag:{actor.Topic}:{actor.Name}"] = actor.Lag;
+        }
+
+        foreach (var subscription in await node.AllSubscriptionsAsync(stop).ConfigureAwait(false))
+        {
+            lags[$"subscription-lag:{subscription.Topic}:{subscription.Name}"] = subscription.Lag;
+        }
+
+        return string.Join(' ', faults.OfType<string>()) is { Length: > 0 } fault
+            ? HealthCheckResult.Degraded(fault, data: lags)
+            : HealthCheckResult.Healthy(data: lags);
     }
 
     private static Task<HealthCheckResult> IsCaughtUpAsync(GossipNode node, CancellationToken stop)

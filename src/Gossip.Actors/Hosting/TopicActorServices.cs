@@ -1,7 +1,6 @@
 using System.Reflection;
 using Akka.Actor;
 using Akka.Hosting;
-using Gossip.Actors.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Actors.Hosting;
@@ -47,7 +46,7 @@ internal static class TopicActorServices
     private static T Create<T>(IServiceProvider services)
     {
         var scope = services.CreateAsyncScope();
-        TopicActorContext.Current!.Own(scope);
+        TopicActor.DisposeWithInstance(scope);
         return ActivatorUtilities.CreateInstance<T>(scope.ServiceProvider);
     }
 

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Hosting;
 /// </summary>
 public static class ObsoleteGossipBuilderExtensions
 {
-    /// <inheritdoc cref="GossipBuilder.WithTopicActor"/>
+    /// <inheritdoc cref="GossipBuilder.WithTopicActor{T}(string, string)"/>
     [Obsolete("Use WithTopicActor.")]
     public static GossipBuilder AddTopicActor<T>(
         this GossipBuilder builder, string topic, string? name = null)

@@ -7,7 +7,10 @@ namespace Gossip.Actors.Protocol;
 /// Input of a state machine, from outside or from another state machine. Signals between state
 /// machines carry complete facts: the newest replaces older ones, and a stale one is no error.
 /// </summary>
-public abstract record Signal
+/// <remarks>
+/// The node handles the signals that reach a stopped actor, so they are not logged as dead letters.
+/// </remarks>
+public abstract record Signal : Akka.Event.IDeadLetterSuppression
 {
     private Signal()
     {

@@ -23,6 +23,13 @@ internal sealed record ActorShape(
 
     /// <summary>Null in the answer of a node of release 50a6274.</summary>
     public MessagePosition[]? SkippedMessages { get; init; }
+
+    [JsonIgnore(Condition = WhenWritingDefault)]
+    public int Retries { get; init; }
+
+    /// <summary>In Unix milliseconds.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public long? NextRetry { get; init; }
 }
 
 internal sealed record ActorsShape(ActorShape[] Actors);

@@ -94,6 +94,8 @@ internal static class ResponseMapper
         ParkedAtIndex = actor.ParkedAtIndex,
         MessagesToSkip = actor.MessagesToSkip,
         SkippedMessages = [.. actor.SkippedMessages],
+        Retries = actor.Retries,
+        NextRetry = actor.NextRetry?.ToUnixTimeMilliseconds(),
     };
 
     public static ClosureShape Shape(LogClosure closure) => new(
@@ -129,6 +131,8 @@ internal static class ResponseMapper
         [.. status.RecentRefusals], status.ForgettingSuspended, status.Cluster, status.Region)
         {
             AccessWarnings = [.. status.AccessWarnings],
+            AbsentActors = [.. status.AbsentActors],
+            ConsumerFault = status.ConsumerFault,
         };
 
     public static SyncShape Shape(SyncResult result) => new(

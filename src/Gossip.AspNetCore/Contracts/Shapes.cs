@@ -133,6 +133,16 @@ internal sealed record StatusShape(
     string Cluster, string? Region)
 {
     public string[]? AccessWarnings { get; init; }
+
+    public ActorShape[]? Actors { get; init; }
+
+    public string[]? AbsentActors { get; init; }
+
+    /// <summary>Null if the store has not answered.</summary>
+    public SubscriptionShape[]? Subscriptions { get; init; }
+
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? ConsumerFault { get; init; }
 }
 
 internal sealed record ActorTreeShape(ActorStatus[] Actors);

@@ -32,6 +32,12 @@ internal static partial class MetricSurface
         await using var api = await ApiServer.StartAsync(
             node, new(Options, "127.0.0.1:0"), logs, time, stop);
 
+        // Consumers have metrics of their own.
+        await node.AttachAsync("news", "idle", () => new Idle(), null, stop);
+        var subscription = await node.SubscribeAsync(new TopicName("news"), "reader", stop);
+        await node.PublishAsync("news", "text", null, stop);
+        await subscription.AcknowledgeAsync(1, stop);
+
         // The size of the store is reported only after retention has measured it.
         while (node.Limits().Any(limit => limit is
             { Limit: LimitKind.StoredBytes or LimitKind.StoredBytesPerTopic, Use: null }))
@@ -88,4 +94,10 @@ internal static partial class MetricSurface
 
     [GeneratedRegex("\\w+=\"[^\"]*\"")]
     private static partial Regex Label();
+
+    private sealed class Idle : TopicActor<string>
+    {
+        protected override Task OnMessageAsync(string message, CancellationToken stop) =>
+            Task.CompletedTask;
+    }
 }

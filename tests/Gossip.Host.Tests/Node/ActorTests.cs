@@ -54,6 +54,9 @@ public sealed class ActorTests : IDisposable
             + "InvalidOperationException: this is poison", list, StringComparison.Ordinal);
         Assert.Contains($"gossip actor resume news Taster --data {_data} --skip", list,
             StringComparison.Ordinal);
+        Assert.Contains("next retry", list, StringComparison.Ordinal);
+        var (_, status, _) = await InProcess.RunAsync("status", "--data", _data);
+        Assert.Contains("actor    news/Taster parked, lag 2", status, StringComparison.Ordinal);
 
         var (resumed, text, _) = await InProcess.RunAsync(
             "actor", "resume", "news", "Taster", "--skip", "--data", _data);

@@ -40,7 +40,6 @@ public sealed partial class SamplesTests
         { "events", "Received an entry of the seed" },
         { "hosting", "2 words in the host" },
         { "manual", """
-            5 words, {"Total":2}
             2 lines in the cart
             """ },
         { "mediator", "Order { What = soup, Count = 1 } in orders" },
@@ -75,6 +74,7 @@ public sealed partial class SamplesTests
         { "sync", "equal with the seed: True" },
         { "three-nodes", "blue, green, red\nblue, green, red\nblue, green, red" },
         { "topic-actor", "5 words" },
+        { "topic-actors-page", "mail about tea\n1 sold" },
         { "topic-feed", """
             1: one
             2: two

@@ -172,7 +172,8 @@ public sealed class KeyRecoveryTests : IAsyncLifetime, IDisposable
             node.ReportAbsentActors();
 
             Assert.StartsWith(
-                "topic actor news/renamed ", Assert.Single(_warnings.With("was not started")));
+                "Topic actor news/renamed ", Assert.Single(_warnings.With("was not started")));
+            Assert.Equal(start == 0 ? ["news/renamed"] : [], node.Status().AbsentActors.ToArray());
         }
     }
 

@@ -92,7 +92,7 @@ public sealed class UnknownTypeTests
         book = await script.AttachAsync(node);
         if (!fits)
         {
-            Assert.Contains("unknown types (cancelled)", (await ParkedAsync(node)).LastError);
+            Assert.Contains("were unknown (cancelled)", (await ParkedAsync(node)).LastError);
             await node.ResumeActorAsync(Cluster.Topic, "book", skip: true, default);
         }
 

@@ -39,6 +39,7 @@ public static class Samples
         ["sync"] = SyncSample.RunAsync,
         ["three-nodes"] = ThreeNodesSample.RunAsync,
         ["topic-actor"] = TopicActorSample.RunAsync,
+        ["topic-actors-page"] = Manual.TopicActors.TopicActorsPage.RunAsync,
         ["topic-feed"] = TopicFeedSample.RunAsync,
         ["trust"] = TrustSample.RunAsync,
         ["typed-actor"] = TypedActorSample.RunAsync,

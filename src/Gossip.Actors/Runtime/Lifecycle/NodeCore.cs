@@ -89,7 +89,7 @@ internal sealed class NodeCore : IAsyncDisposable
         TopicStatus = new(Storage, Outputs.Status, Outputs.Watermarks, Topics);
         Status = new(
             node, Store, Outputs, Topics, Readiness, ground.Listener, () => _system.IsMember,
-            CountersOfParts);
+            CountersOfParts, Actors);
 
         var parts = new ActorParts
         {

@@ -17,6 +17,10 @@ internal sealed class SubscriptionReaders(TimeProvider time)
 
     private readonly ConcurrentDictionary<(TopicId Topic, string Name), Lease> _leases = new();
 
+    /// <summary>The subscriptions whose reader waits at an unreadable message.</summary>
+    public IEnumerable<(TopicId Topic, string Name)> Blocked => _leases
+        .Where(lease => lease.Value.Reader.BlockedAt is not null).Select(lease => lease.Key);
+
     public SubscriptionReader? Of((TopicId, string) subscription) =>
         _leases.GetValueOrDefault(subscription)?.Reader;
 

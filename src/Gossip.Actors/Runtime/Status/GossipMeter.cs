@@ -64,6 +64,7 @@ internal sealed class GossipMeter : IDisposable
         Measure(store, time);
         MeasureLag(outputs);
 
+        Consumers = new(_meter, node, _status.Reader(), time);
         Gauge("ready", "Whether the node is ready: 1 or 0.",
             status => status.NotReady.IsEmpty ? 1 : 0);
         Gauge("peers.connected", "Peers that are connected.", status => status.PeersConnected);
@@ -72,6 +73,8 @@ internal sealed class GossipMeter : IDisposable
         Gauge("limit.used", "How much of a limit is used now, by whom uses most.", l => l.Use);
         Gauge("limit.max", "How much may be used of it; 0 is no bound.", l => l.Max);
     }
+
+    public ConsumerMeter Consumers { get; }
 
     public void Dispose() => _meter.Dispose();
 

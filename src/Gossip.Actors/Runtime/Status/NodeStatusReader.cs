@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class NodeStatusReader(
     NodeContext node, IEntryStore store, NodeOutputs outputs, CarriedTopics topics,
     NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
-    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters)
+    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors)
 {
     public NodeStatus Read()
     {
@@ -32,6 +32,17 @@ internal sealed class NodeStatusReader(
             AccessWarnings =
                 [.. AccessWarnings.Of(topics, shown).Distinct().Order(StringComparer.Ordinal)],
             NotListening = (listener as LateListener)?.Fault,
+            ConsumerFault = ConsumerFault(),
+            AbsentActors = [.. actors.Stored.Absent],
         };
+    }
+
+    private string? ConsumerFault()
+    {
+        var blocked = outputs.Readers.Blocked.Select(reader =>
+            $"Subscription '{reader.Name}' of '{topics.NameOf(reader.Topic)}' is waiting at an "
+            + "unreadable message.");
+        var faults = string.Join(' ', blocked.Prepend(actors.Fault).OfType<string>());
+        return faults.Length > 0 ? faults : null;
     }
 }

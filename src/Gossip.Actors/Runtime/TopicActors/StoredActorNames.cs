@@ -19,6 +19,12 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
     /// <summary>Stored actors that have not been attached since the start.</summary>
     private readonly ConcurrentDictionary<string, bool> _absent = new(StringComparer.Ordinal);
 
+    /// <summary>Absent actors that have been logged.</summary>
+    private readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
+
+    /// <summary>The actors that were reported as absent and are still not attached.</summary>
+    public IEnumerable<string> Absent => _reported.Keys.Order(StringComparer.Ordinal);
+
     private SqlStore? Store => entries as SqlStore;
 
     /// <summary>Reads the names, and reports absent actors after a while.</summary>
@@ -37,8 +43,11 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
         }
     }
 
-    public void NoteAttached(TopicActorRegistration actor) =>
+    public void NoteAttached(TopicActorRegistration actor)
+    {
         _absent.TryRemove(NameOf(actor), out _);
+        _reported.TryRemove(NameOf(actor), out _);
+    }
 
     /// <summary>Records an actor that stores something. The actor does not wait for it.</summary>
     public void Record(TopicActorRegistration actor)
@@ -57,6 +66,7 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
         {
             if (_absent.TryRemove(name, out _))
             {
+                _reported[name] = true;
                 node.Logger.ActorAbsent(name);
                 _ = WriteAsync(name, isStored: false);
                 _recorded.TryRemove(name, out _);

@@ -302,6 +302,12 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     {
         _isBusy = true;
         _node.Logger.ActorReplays(_progress.Registration.Name, reason);
+        if (!_isRunning && _beginning.From is not null && _history.Forgotten > _beginning.Forgotten)
+        {
+            // Only the rewind point is unusable, so the stored state need not be given up.
+            throw new SkippedMessagesLostException(_beginning.Refusal!);
+        }
+
         var beginning = new TopicActorBeginning(IsAnew: true, _past.History.Forgotten)
         {
             Refusal = reason,

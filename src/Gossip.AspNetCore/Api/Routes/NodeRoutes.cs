@@ -11,11 +11,12 @@ internal sealed class NodeRoutes(
     GossipNode node, GossipOptions options, ApiRefusals refusals, HistogramListener histograms,
     Func<bool> isStopping)
 {
+    /// <summary>Status and metrics are needed most when the store does not answer.</summary>
+    private static readonly TimeSpan StoreWaitMax = TimeSpan.FromSeconds(2);
+
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/status", Json(_ => Task.FromResult(
-            ResponseMapper.Shape(node.Status(), options, refusals.Counters))))
-            .Needs(Scope.Read);
+        routes.MapGet("/status", Json(StatusAsync)).Needs(Scope.Read);
         routes.MapGet("/status/actors", Json(_ => Task.FromResult(
             new ActorTreeShape([.. node.ActorTree()])))).Needs(Scope.Read);
         routes.MapGet("/limits", Json(_ => Task.FromResult(
@@ -47,8 +48,37 @@ internal sealed class NodeRoutes(
     private static Task AnswerLive(HttpContext context) =>
         WriteAsync(context, StatusCodes.Status200OK, new HealthShape("live", []));
 
-    private Task MetricsAsync(HttpContext context)
+    private async Task<StatusShape> StatusAsync(HttpContext context)
     {
+        var subscriptions = await SubscriptionsAsync(context);
+        return ResponseMapper.Shape(node.Status(), options, refusals.Counters) with
+        {
+            Actors = [.. node.Actors().Select(ResponseMapper.Shape)],
+            Subscriptions = subscriptions?.Select(SubscriptionRoutes.Shape).ToArray(),
+        };
+    }
+
+    /// <summary>Returns null if the store fails or is slow.</summary>
+    private async Task<SubscriptionStatus[]?> SubscriptionsAsync(HttpContext context)
+    {
+        try
+        {
+            return
+            [
+                .. await node.AllSubscriptionsAsync(context.RequestAborted)
+                    .WaitAsync(StoreWaitMax, TimeProvider.System, context.RequestAborted),
+            ];
+        }
+        catch (Exception e) when (e is GossipException or TimeoutException)
+        {
+            return null;
+        }
+    }
+
+    private async Task MetricsAsync(HttpContext context)
+    {
+        // This updates the gauge of their lag.
+        await SubscriptionsAsync(context);
         var text = new MetricsText().Observe(node);
         histograms.All.ToList().ForEach(histogram => text.Add(histogram));
         foreach (var (limit, count) in refusals.All)
@@ -58,7 +88,7 @@ internal sealed class NodeRoutes(
         }
 
         context.Response.ContentType = MetricsText.ContentType;
-        return context.Response.WriteAsync(text.ToString(), context.RequestAborted);
+        await context.Response.WriteAsync(text.ToString(), context.RequestAborted);
     }
 
     /// <summary>Answers whether the node is ready; the reasons need the scope read.</summary>
@@ -67,9 +97,11 @@ internal sealed class NodeRoutes(
         string[] reasons = isStopping()
             ? ["stopping"]
             : [.. await node.CheckAsync(context.RequestAborted)];
+        string[] faults =
+            [.. new[] { node.EntityFault, node.Status().ConsumerFault }.OfType<string>()];
         var (code, state, why) = reasons.Length > 0
                 ? (StatusCodes.Status503ServiceUnavailable, "not-ready", reasons)
-            : node.EntityFault is { } fault ? (StatusCodes.Status200OK, "degraded", new[] { fault })
+            : faults.Length > 0 ? (StatusCodes.Status200OK, "degraded", faults)
             : (StatusCodes.Status200OK, "ready", reasons);
         await WriteAsync(
             context, code, new HealthShape(state, Caller.IsKnown(context) ? why : []));

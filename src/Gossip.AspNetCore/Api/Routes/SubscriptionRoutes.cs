@@ -77,7 +77,7 @@ internal sealed class SubscriptionRoutes(GossipNode node)
         .ThenBy(s => s.Name, StringComparer.Ordinal)
         .Select(Shape)]);
 
-    private static SubscriptionShape Shape(SubscriptionStatus subscription) => new(
+    public static SubscriptionShape Shape(SubscriptionStatus subscription) => new(
         subscription.Topic.Value, subscription.Name, subscription.Position, subscription.Lag,
         subscription.Reader?.Name, subscription.Reader?.Since.ToUnixTimeMilliseconds(),
         subscription.AcknowledgedPayloads,

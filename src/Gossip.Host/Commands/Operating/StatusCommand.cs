@@ -89,6 +89,13 @@ internal static class StatusCommand
                 ? [$"kept     nothing is forgotten for its age: {reason}"]
                 : Array.Empty<string>(),
             .. (status.AccessWarnings ?? []).Select(warning => $"access   {warning}"),
+            .. (status.Actors ?? []).Select(actor =>
+                $"actor    {actor.Topic}/{actor.Name} {actor.State}, lag {actor.Lag}"),
+            .. (status.AbsentActors ?? []).Select(
+                actor => $"actor    {actor} has stored data but was not started"),
+            .. (status.Subscriptions ?? []).Select(reader =>
+                $"reader   {reader.Topic}/{reader.Name} lag {reader.Lag}"),
+            .. status.ConsumerFault is { } fault ? [$"degraded {fault}"] : Array.Empty<string>(),
             $"ready    {ready}",
             .. status.Counters.Where(counter => counter.Value != 0)
                 .Select(counter => $"count    {counter.Key} {counter.Value}"),

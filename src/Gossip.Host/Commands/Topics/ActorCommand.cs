@@ -3,6 +3,7 @@ using Gossip.Actors.Diagnostics;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -24,7 +25,7 @@ internal static class ActorCommand
     private static Command List() => new Command("list",
         CommandHelp.Of(
             "Lists the topic actors that the node runs.",
-            "Exits with 1 if an actor is parked: it has stopped and waits for an operator.",
+            "Exits with 1 if an actor is parked, also if it will try again by itself.",
             "gossip actor list")).Asks(async call =>
         {
             var answer = await call.ShowAsync<ActorsShape>(
@@ -62,6 +63,11 @@ internal static class ActorCommand
         call.Terminal.Print(
             $"{actor.Topic}/{actor.Name} is parked {Place(actor)} after {actor.Failures} failures: "
             + actor.LastError);
+        if (actor.NextRetry is { } time)
+        {
+            call.Terminal.Print($"  next retry     {Terminal.Time(time)}");
+        }
+
         call.Terminal.Print(actor.ParkedAt is { } position
             ? "  see the entry  "
                 + ShellCommand.Format(
@@ -88,6 +94,8 @@ internal static class ActorCommand
     /// <summary>An actor that is not parked at an entry gives up its state instead.</summary>
     internal static string DescribeSkip(ActorShape actor) => actor.ParkedAt is not null
         ? $"{actor.Topic}/{actor.Name} goes on without {Loss(actor)}"
+        : actor.MessagesToSkip == 0
+        ? $"{actor.Topic}/{actor.Name} keeps its state and continues without the deleted messages"
         : $"{actor.Topic}/{actor.Name} discards its saved state and starts again from the oldest "
             + "entry that is left";
 

@@ -13,14 +13,7 @@ public static class ManualSample
         await HostingPage.WithoutHostAsync(
             new() { Listen = null, Bootstrap = [peer.Address!] },
             new() { Messages = new MessageTypes().Add<Order>("order") },
-            async node =>
-            {
-                var topic = new TopicName("orders");
-                await node.PublishManyAsync<object>(
-                    topic.Value, ["hello", "one", "two", new Order("beer", 2), "paid"], stop);
-                await TopicActorsPage.AttachAsync(node, topic, output, stop);
-                await EntitiesPage.SendAsync(node, output, stop);
-            },
+            node => EntitiesPage.SendAsync(node, output, stop),
             stop);
     }
 }

@@ -48,11 +48,11 @@ internal sealed class PastLostException(string reason)
         + "--skip.");
 
 /// <summary>An actor knows a type now whose messages it skipped, and cannot get them.</summary>
-internal sealed class SkippedMessagesLostException(string types)
+internal sealed class SkippedMessagesLostException(string reason)
     : Exception(
-        $"An earlier version of the actor skipped messages of unknown types ({types}). This "
-        + "version knows them, but retention has removed entries that it needs to handle them. "
-        + "To keep the state and continue without these messages, resume with --skip.");
+        $"The actor needs a replay because {reason}, but retention has removed entries that the "
+        + "replay needs. To keep the state and continue without these messages, resume with "
+        + "--skip.");
 
 /// <summary>The process has repeatedly ended while an actor handled one entry.</summary>
 internal sealed class ProcessEndedException(long times)

@@ -17,7 +17,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class BookmarkFile(string? directory, IEntryStore store, ILogger logger)
     : IDisposable
 {
-    public const string FileName = "actors.progress";
+    public const string FileName = "actor-bookmarks";
 
     private static readonly int SlotBytes = Unsafe.SizeOf<Bookmark.Slot>();
 

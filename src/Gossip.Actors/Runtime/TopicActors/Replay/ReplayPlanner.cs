@@ -118,9 +118,10 @@ internal sealed class ReplayPlanner(TopicActorParts parts, TopicActorProgress pr
     private TopicActorBeginning Rewind(ActorSnapshot current, string types, DeliveryHistory history)
     {
         var from = _unknown.RewindPoint(history);
+        var refusal = $"it has skipped messages of types that were unknown ({types})";
         if (from is null && history.Forgotten > (long)current.Forgotten)
         {
-            throw new SkippedMessagesLostException(types);
+            throw new SkippedMessagesLostException(refusal);
         }
 
         parts.Node.Logger.ActorRewinds(progress.Registration.Name, types, from?.Position ?? 0);
@@ -128,7 +129,7 @@ internal sealed class ReplayPlanner(TopicActorParts parts, TopicActorProgress pr
         {
             From = from,
             Unknown = _unknown.Stored,
-            Refusal = $"it lacks messages of these types: {types}",
+            Refusal = refusal,
         };
     }
 

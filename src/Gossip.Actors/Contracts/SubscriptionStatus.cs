@@ -1,0 +1,13 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// State of a named subscription: position, number of unacknowledged entries, current reader.
+/// </summary>
+public sealed record SubscriptionStatus(
+    TopicName Topic, string Name, long Position, long Lag, SubscriptionReader? Reader = null)
+{
+    /// <inheritdoc cref="Subscription.AcknowledgedPayloads"/>
+    public int AcknowledgedPayloads { get; init; }
+}
