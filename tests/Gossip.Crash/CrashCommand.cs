@@ -44,6 +44,9 @@ internal static class CrashCommand
     private static readonly Option<int> Entities = Number("--entities", 0, 0, 100_000,
         "Instead kill one process with entities, their effects and checkpoints so often");
 
+    private static readonly Option<int> Groups = Number("--groups", 0, 0, 100_000,
+        "Instead kill a worker of a consumer group so often, and shut one down as often");
+
     private static readonly Option<int> Nodes = Number("--nodes", 3, 2, CrashSettings.NodesMax,
         "How many node processes");
 
@@ -90,7 +93,7 @@ internal static class CrashCommand
             + "0 passed, 1 failed, 2 usage, 3 void: too little load to show anything.")
         {
             Kills, Destroys, Nodes, Rate, Seed, Keep, Control, NoPush, TopicActors, PowerCuts,
-            Entities, CommandRun.Json,
+            Entities, Groups, CommandRun.Json,
         };
         ((Command)root).Does(RunAsync);
         var parsed = root.Parse(args);
@@ -118,6 +121,13 @@ internal static class CrashCommand
         {
             var found = await new EntityRun(kills, result.GetValue(Seed)).RunAsync(stop);
             terminal.Print(JsonSerializer.Serialize(found, CrashJson.Shared.EntityRunReport));
+            return found.IsFaultless ? ExitCode.Done : ExitCode.Failed;
+        }
+
+        if (result.GetValue(Groups) is > 0 and var workerKills)
+        {
+            var found = await new GroupRun(workerKills, result.GetValue(Seed)).RunAsync(stop);
+            terminal.Print(JsonSerializer.Serialize(found, CrashJson.Shared.GroupRunReport));
             return found.IsFaultless ? ExitCode.Done : ExitCode.Failed;
         }
 

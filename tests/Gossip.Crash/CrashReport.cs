@@ -104,6 +104,7 @@ internal sealed record CrashReport(
 [JsonSerializable(typeof(CrashReport))]
 [JsonSerializable(typeof(ActorReport))]
 [JsonSerializable(typeof(EntityRunReport))]
+[JsonSerializable(typeof(GroupRunReport))]
 [JsonSerializable(typeof(PowerCutReport))]
 internal sealed partial class CrashJson : JsonSerializerContext
 {

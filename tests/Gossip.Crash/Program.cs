@@ -4,6 +4,8 @@ return args switch
 {
     [ActorRun.Victim, ..] => await ActorRun.SufferAsync(args),
     [EntityRun.Victim, var data] => await EntityRun.SufferAsync(data),
+    [GroupVictim.Verb, var data, var listen, .. var others] =>
+        await GroupVictim.RunAsync(data, listen, others),
     [PowerCutRun.Victim, var data, var isControl] =>
         await PowerCutRun.SufferAsync(data, bool.Parse(isControl)),
     _ => await CrashCommand.RunAsync(args),

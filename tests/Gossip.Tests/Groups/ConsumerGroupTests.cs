@@ -63,13 +63,13 @@ public sealed class ConsumerGroupTests
         _rig.Before = (text, _) => text[0] == '0' ? unblocked.Task : Task.CompletedTask;
 
         // More than a bucket reads ahead, so that it has to read again.
-        var slow = GroupRig.Numbers(0, 60).Select(number => number + filler).ToArray();
+        var slow = GroupRig.Numbers(0, 80).Select(number => number + filler).ToArray();
         await node.PublishManyAsync("news", slow, new PublishOptions { PartitionKey = "slow" });
         await node.PublishAsync("news", "quick", new PublishOptions { PartitionKey = "quick" });
         await _rig.JoinAsync(node, "a");
         await _rig.FinishedAsync(1);
         unblocked.SetResult();
-        await _rig.FinishedAsync(61, node);
+        await _rig.FinishedAsync(81, node);
 
         Assert.Equal(["quick", .. slow], _rig.Messages);
     }

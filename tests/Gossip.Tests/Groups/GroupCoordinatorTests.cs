@@ -64,9 +64,9 @@ public sealed class GroupCoordinatorTests
         var read = Tell(
             new GroupSignal.Located(Group, locate.Request, 0), new GroupSignal.Grown(Group, 5))
             .OfType<GroupEffect.Read>().Single();
+        var page = new GroupPage(0, 5, [.. Enumerable.Range(1, 5).Select(seq => EntryAt(seq, 1))]);
         var deliveries = Tell(
-            new GroupSignal.PageRead(
-                Group, read.Request, new(0, 5, [.. Enumerable.Range(1, 5).Select(EntryAt)])),
+            new GroupSignal.PageRead(Group, read.Request, page),
             new GroupCall.Fetch(Group, default, 10, default))
             .OfType<GroupEffect.Fetched>().Single().Deliveries;
         Tell(new GroupCall.Settle(
@@ -75,6 +75,46 @@ public sealed class GroupCoordinatorTests
         var effects = Tell(Heard(StatusOfPeer(3)));
 
         Assert.Equal(3, effects.OfType<GroupEffect.Changed>().Last().View.State.Duplicates);
+    }
+
+    /// <summary>Each entry has 100 kB, so the backlog is far more than is read ahead.
+    /// </summary>
+    [Fact]
+    public void A_backlog_is_read_once_and_only_a_little_ahead_of_the_handlers()
+    {
+        const int Backlog = 500;
+        var locate = Tell(Join()).OfType<GroupEffect.Locate>().Single();
+        var effects = new Queue<Effect>(Tell(
+            new GroupSignal.Located(Group, locate.Request, 0),
+            new GroupSignal.Grown(Group, Backlog)));
+        var (read, handled) = (0, 0);
+        while (handled < Backlog)
+        {
+            // Reading is faster than handling: it goes on until the worker asks for no more.
+            while (effects.TryDequeue(out var effect))
+            {
+                if (effect is GroupEffect.Read(_, var request, var after))
+                {
+                    Assert.Equal(read++, after);
+                    var page = new GroupPage(after, read, [EntryAt(read, 100_000)]);
+                    Run(new GroupSignal.PageRead(Group, request, page));
+                }
+            }
+
+            Assert.InRange(read - handled, 1, 64);
+            var fetch = new GroupCall.Fetch(Group, default, 9, default) { IsForOneBucket = true };
+            var batch = Run(fetch).OfType<GroupEffect.Fetched>().Single().Deliveries;
+            handled += batch.Length;
+            Run(new GroupCall.Settle(
+                Group, default, [.. batch.Select(d => new Settlement(d.Token, default))]));
+        }
+
+        Effect[] Run(Signal signal)
+        {
+            var caused = Tell(signal);
+            Array.ForEach(caused, effects.Enqueue);
+            return caused;
+        }
     }
 
     [Fact]
@@ -185,11 +225,12 @@ public sealed class GroupCoordinatorTests
         return new(new(1), Peer.Self, report, 0);
     }
 
-    private static GroupEntry EntryAt(int seq)
+    private static GroupEntry EntryAt(int seq, int bytes)
     {
         var header = Some.Header(Some.Log(1), seq) with { PayloadCount = 1 };
-        var payloads = PayloadCodec.Encode([new(new byte[1])]);
-        return new(seq, Log, new(new(header, Some.Id(seq), default, default), payloads));
+        var id = new EntryId(new((ulong)seq, 0, 0, 0));
+        var payloads = PayloadCodec.Encode([new(new byte[bytes])]);
+        return new(seq, Log, new(new(header, id, default, default), payloads));
     }
 
     private static GroupStatus OwnStatus(Effect[] effects) => effects.OfType<GroupEffect.Changed>()

@@ -30,6 +30,9 @@ internal sealed class BucketQueue(int number, GroupEpoch epoch, FinishedRanges f
     /// <summary>The worker is giving the bucket up, and waits only for its leases.</summary>
     public bool IsClosing { get; set; }
 
+    /// <summary>Whether the next fetch may take its messages.</summary>
+    public bool IsReady(TimeSpan now) => !IsClosing && Leases == 0 && RetryAt <= now;
+
     /// <summary>Adds a range whose only unhandled message is the given one, or none.</summary>
     public void Add(LogKey log, MessageSlot from, MessageSlot to, GroupEntry? entry, int index)
     {

@@ -8,10 +8,10 @@ namespace Gossip.Actors.Protocol;
 internal sealed class BucketReader(GroupId group, long firstRequest)
 {
     /// <summary>A bucket with less asks for a page: enough for the time that it takes.</summary>
-    private const long BytesLow = 1024 * 1024;
+    private const long BytesLow = 2 * 1024 * 1024;
 
     /// <summary>A bucket with less takes a page that another one asked for.</summary>
-    private const long BytesHigh = 4 * BytesLow;
+    private const long BytesHigh = 3 * BytesLow;
 
     private BucketQueue[] _locating = [];
     private long _request = firstRequest;
@@ -19,14 +19,15 @@ internal sealed class BucketReader(GroupId group, long firstRequest)
     private bool _isReading;
     private bool _isWatching;
 
-    public void Request(List<BucketQueue> buckets, MessageFrontier progress, Outbox outbox)
+    public void Request(
+        List<BucketQueue> buckets, MessageFrontier progress, TimeSpan now, Outbox outbox)
     {
         if (_isReading)
         {
             return;
         }
 
-        var (after, unlocated) = (long.MaxValue, 0UL);
+        var (after, waiting, unlocated) = (long.MaxValue, long.MaxValue, 0UL);
         foreach (var bucket in buckets)
         {
             if (bucket is { IsClosing: false, Bytes: < BytesLow })
@@ -34,8 +35,15 @@ internal sealed class BucketReader(GroupId group, long firstRequest)
                 after = Math.Min(after, bucket.Position ?? long.MaxValue);
                 unlocated |= bucket.Position is null ? Buckets.Bit(bucket.Number) : 0;
             }
+            else if (bucket.IsReady(now))
+            {
+                waiting = Math.Min(waiting, bucket.First!.Entry!.Position);
+            }
         }
 
+        // Enough older messages wait only for a handler. Reading on for the buckets that were just
+        // emptied would leave theirs behind, and each bucket would end up reading for itself.
+        after = waiting <= after ? long.MaxValue : after;
         _isReading = unlocated != 0 || after < _newest;
         if (unlocated != 0)
         {

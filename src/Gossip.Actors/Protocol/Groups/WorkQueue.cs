@@ -129,7 +129,7 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
             due = until < due ? until : due;
         }
 
-        _reader.Request(_buckets, progress, outbox);
+        _reader.Request(_buckets, progress, now, outbox);
         foreach (var bucket in _buckets)
         {
             due = bucket.LeaseDeadline < due ? bucket.LeaseDeadline : due;
@@ -146,7 +146,7 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
         if (settings.RunsOnOneNode)
         {
             // All buckets act as one, so none may overtake another.
-            last = _buckets.Count < Buckets.Count || !_buckets.All(bucket => IsReady(bucket, now))
+            last = _buckets.Count < Buckets.Count || !_buckets.All(bucket => bucket.IsReady(now))
                 ? 0
                 : _buckets.Min(bucket => bucket.Position ?? 0);
         }
@@ -154,7 +154,7 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
         var oldest = new PriorityQueue<BucketQueue.Item, (long, int)>();
         foreach (var bucket in _buckets)
         {
-            if (bucket.First is { } first && IsReady(bucket, now))
+            if (bucket.First is { } first && bucket.IsReady(now))
             {
                 oldest.Enqueue(first, first.Order);
             }
@@ -199,9 +199,6 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
 
         return next;
     }
-
-    private static bool IsReady(BucketQueue bucket, TimeSpan now) =>
-        bucket is { IsClosing: false, Leases: 0 } && bucket.RetryAt <= now;
 
     private GroupDelivery Lease(BucketQueue.Item item)
     {

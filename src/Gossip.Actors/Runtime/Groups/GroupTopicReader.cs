@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class GroupTopicReader(
     StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts)
 {
-    /// <summary>A quarter of what a bucket reads ahead.</summary>
+    /// <summary>A small part of what a bucket reads ahead.</summary>
     private const int PageBytes = 256 * 1024;
 
     /// <exception cref="GossipException">store-…, stopped.</exception>

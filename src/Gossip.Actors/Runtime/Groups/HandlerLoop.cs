@@ -26,6 +26,7 @@ internal sealed class HandlerLoop<T>(
     {
         // The loop must not continue the trace of whoever started the worker.
         Activity.Current = null;
+        var settled = Task.CompletedTask;
         while (!worker.IsLeaving && !node.Stopping.IsCancellationRequested)
         {
             try
@@ -33,10 +34,12 @@ internal sealed class HandlerLoop<T>(
                 var batch = await worker
                     .FetchAsync(BatchMax, TimeSpan.FromMinutes(1), isForHandler: true)
                     .ConfigureAwait(false);
+
+                // Awaited only now, which saves a round trip. It fails only with the actor.
+                await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!batch.IsEmpty)
                 {
-                    await worker.SettleAsync(await HandleAsync(batch).ConfigureAwait(false))
-                        .ConfigureAwait(false);
+                    settled = worker.SettleAsync(await HandleAsync(batch).ConfigureAwait(false));
                 }
             }
             catch (GossipException)
