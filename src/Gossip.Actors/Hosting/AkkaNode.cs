@@ -33,11 +33,12 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
         var setup = GossipSetup
             .PrepareAsync(source.Options, parts, TimeProvider.System, CancellationToken.None)
             .GetAwaiter().GetResult();
+        var starter = new AkkaNode(source, expectsServices);
         akka.AddSetup(setup)
-            .AddSetup(new AkkaNode(source, expectsServices))
+            .AddSetup(starter)
             .AddHocon(setup.Config, HoconAddMode.Append)
             .WithActors(async (system, registry) => registry.Register<GossipNode>(
-                (await StartAsync(system).ConfigureAwait(false)).Supervisor))
+                (await starter.StartOnceAsync(system).ConfigureAwait(false)).Supervisor))
             .AddStartup(async (system, _) =>
             {
                 var node = await setup.Node.ConfigureAwait(false);
@@ -50,12 +51,11 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
         return GossipHealth.AddTo(akka);
     }
 
-    /// <summary>Only waits if the application starts the node itself, without WithGossip.</summary>
-    /// <exception cref="GossipException">system-unfit: the system will have no node.</exception>
-    public static Task<GossipNode> StartAsync(ActorSystem system) =>
+    /// <summary>Null if the application starts the node itself, without WithGossip.</summary>
+    public static Task<GossipNode>? TryStartAsync(ActorSystem system) =>
         system.Settings.Setup.Get<AkkaNode>() is { HasValue: true, Value: var starter }
             ? starter.StartOnceAsync(system)
-            : GossipSetup.Get(system).Node;
+            : null;
 
     private static IServiceProvider ServicesOf(ActorSystem system) =>
         DependencyResolver.For(system).Resolver.GetService<IServiceProvider>();

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Hosting;
 
 /// <summary>
 /// Runs a node in an actor system of its own. It starts with the host, or when a service needs it
-/// earlier, and shuts down after all other hosted services.
+/// earlier, and shuts down after the hosted services that have injected it.
 /// </summary>
 internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
 {
@@ -59,10 +59,14 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>A host that calls this method also calls <see cref="StoppedAsync"/>.</summary>
+    /// <summary>
+    /// A host that calls this method also calls <see cref="StoppedAsync"/>. Services that use only
+    /// <see cref="HostedGossip"/> keep the order of registration, because one of them may be
+    /// waiting for the node to stop.
+    /// </summary>
     public Task StoppingAsync(CancellationToken cancellationToken)
     {
-        _stopsLast = true;
+        _stopsLast = _services.GetRequiredService<HostedGossip>().IsUsedInAnyOrder;
         return Task.CompletedTask;
     }
 

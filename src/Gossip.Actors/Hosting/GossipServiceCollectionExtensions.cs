@@ -49,7 +49,7 @@ public static class GossipServiceCollectionExtensions
     public static IServiceCollection AddGossipNode(this IServiceCollection services) => services
         .AddNode(provider => new(
             () => GossipSetup.Get(SystemOf(provider)).Node,
-            () => AkkaNode.StartAsync(SystemOf(provider))))
+            () => AkkaNode.TryStartAsync(SystemOf(provider))))
         .AddSingleton(typeof(IReplicatedEntities<>), typeof(HostedEntities<>));
 
     private static ActorSystem SystemOf(IServiceProvider provider) =>
@@ -77,12 +77,16 @@ public static class GossipServiceCollectionExtensions
     private static IServiceCollection AddNode(
         this IServiceCollection services, Func<IServiceProvider, HostedGossip> hosted)
     {
-        // A factory cannot await. Code that must not block injects one of the interfaces.
-        services.AddSingleton(hosted).AddSingleton(p => p.GetRequiredService<HostedGossip>()
-            .StartAsync(CancellationToken.None).GetAwaiter().GetResult());
+        services.AddSingleton(hosted)
+            .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve());
 
         // A fake that a test has registered before stays in place.
-        services.TryAddSingleton<HostedMessaging>();
+        services.TryAddSingleton(p =>
+        {
+            var node = p.GetRequiredService<HostedGossip>();
+            node.IsUsedInAnyOrder = true;
+            return new HostedMessaging(node, p.GetService<IHostApplicationLifetime>());
+        });
         services.TryAddSingleton<IGossipPublisher>(p => p.GetRequiredService<HostedMessaging>());
         services.TryAddSingleton<IGossipSubscriber>(p => p.GetRequiredService<HostedMessaging>());
         return services;

@@ -7,7 +7,7 @@ namespace Gossip.Actors.Hosting;
 /// The publisher and subscriber that services get. It exists before the node does, and a call that
 /// the host's shutdown interrupts is canceled, which the host does not log as a failure.
 /// </summary>
-internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifetime? host = null)
+internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifetime? host)
     : IGossipPublisher, IGossipSubscriber
 {
     private readonly SubscriberDrain _drain = new();

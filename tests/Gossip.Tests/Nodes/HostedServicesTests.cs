@@ -164,6 +164,47 @@ public sealed class HostedServicesTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_that_the_application_starts_itself_is_not_waited_for()
+    {
+        var setup = await GossipSetup.PrepareAsync(
+            new() { Listen = null }, new(), TimeProvider.System, default);
+        AddAkka(akka => akka.AddSetup(setup).AddHocon(setup.Config, HoconAddMode.Append));
+        using var host = _builder.Build();
+        await host.StartAsync();
+
+        var error = await Assert.ThrowsAsync<GossipException>(() =>
+            Task.Run(host.Services.GetRequiredService<GossipNode>).WaitAsync(Deadline));
+        Assert.Equal("not-started", error.Code);
+
+        var publish = host.Services.GetRequiredService<IGossipPublisher>()
+            .PublishAsync("orders", "early");
+        var node = await GossipNode.StartAsync(
+            host.Services.GetRequiredService<ActorSystem>(), _log, default);
+        await publish.WaitAsync(Deadline);
+        Assert.Same(node, host.Services.GetRequiredService<GossipNode>());
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_node_keeps_its_place_in_the_shutdown_unless_a_publisher_was_injected(
+        bool hasPublisher)
+    {
+        _builder.Services.AddHostedService<StopWitness>();
+        _builder.Services.AddGossip(new GossipOptions { Listen = null });
+        using var host = _builder.Build();
+        await host.StartAsync();
+        _ = host.Services.GetRequiredService(
+            hasPublisher ? typeof(IGossipPublisher) : typeof(GossipNode));
+
+        await host.StopAsync();
+
+        var witness = host.Services.GetServices<IHostedService>().OfType<StopWitness>().Single();
+        Assert.Equal(!hasPublisher, witness.HasNodeStopped);
+    }
+
+    [Fact]
     public async Task HOCON_that_is_added_after_WithGossip_fails_the_start()
     {
         AddAkka(akka => akka
@@ -208,6 +249,19 @@ public sealed class HostedServicesTests : IDisposable
 
         public void Dispose()
         {
+        }
+    }
+
+    private sealed class StopWitness(HostedGossip hosted) : IHostedService
+    {
+        public bool? HasNodeStopped { get; private set; }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken)
+        {
+            HasNodeStopped = hosted.Node.System.WhenTerminated.IsCompleted;
+            return Task.CompletedTask;
         }
     }
 
