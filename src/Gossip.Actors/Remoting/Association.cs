@@ -41,7 +41,7 @@ internal sealed class Association : AssociationHandle
     {
         (_connections, Number, _connection) = (connections, number, connection);
         IsMember = isMember;
-        _filter = new(connections.Self, remote, isMember && connections.MembersReachActors);
+        _filter = new(connections.Self, remote, ReachesActors);
         _writer = new(connection, why => _ = OnWriteFailedAsync(why));
         Window = new(connections.Sizes.CreditBytes, connections.Received);
         Bodies = new(Window);
@@ -58,6 +58,9 @@ internal sealed class Association : AssociationHandle
 
     /// <summary>See <see cref="Membership"/>.</summary>
     public bool IsMember { get; }
+
+    /// <summary>Whether the peer may use all of Akka.Remote, and not only sessions.</summary>
+    private bool ReachesActors => IsMember && _connections.MembersReachActors;
 
     /// <summary>Whether the peer opened the connection.</summary>
     public required bool IsAccepted { get; init; }
@@ -352,11 +355,11 @@ internal sealed class Association : AssociationHandle
         Bodies.CountTaken();
         await WhenAllTaken().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // For a member Akka keeps what it must send again. For other peers there is nothing to
-        // keep, yet it would keep an actor for days, log an error with a stack trace, and refuse
-        // the address in the end. After a shutdown it does none of that.
+        // For a peer that reaches actors, Akka keeps what it must send again. For others there is
+        // nothing to keep, yet it would keep an actor for days, log an error with a stack trace,
+        // and refuse the address in the end. After a shutdown it does none of that.
         listener.Notify(new Disassociated(
-            IsMember ? DisassociateInfo.Unknown : DisassociateInfo.Shutdown));
+            ReachesActors ? DisassociateInfo.Unknown : DisassociateInfo.Shutdown));
         _ = CloseAsync(reason);
     }
 
