@@ -1,6 +1,9 @@
 using System.ComponentModel;
+using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
+using Microsoft.Extensions.Configuration;
 using Npgsql;
 
 namespace Gossip.Actors;
@@ -62,6 +65,31 @@ public sealed record GossipOptions
 
     /// <summary>host:port of peers to connect to, and to stay connected to.</summary>
     public IReadOnlyList<string> Bootstrap { get; init; } = [];
+
+    /// <summary>
+    /// For the configuration binder of .NET only, which would ignore a <see cref="Bootstrap"/> that
+    /// is a single text, and skip an element that is an object. Always null.
+    /// </summary>
+    // The other lists have a converter. One for lists of strings would affect the whole process.
+    [ConfigurationKeyName(nameof(Bootstrap))]
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [JsonIgnore]
+    [IgnoreDataMember]
+    public IConfigurationSection? BootstrapSection
+    {
+        get => null;
+        init
+        {
+            if (value?.Value is { Length: > 0 } text)
+            {
+                Bootstrap = text.Split(',', StringSplitOptions.TrimEntries);
+            }
+            else if (value?.GetChildren().FirstOrDefault(e => e.GetChildren().Any()) is { } wrong)
+            {
+                Bootstrap = [.. Bootstrap, $"{{ … }} at index {wrong.Key}"];
+            }
+        }
+    }
 
     /// <summary>
     /// Whether the node's actor system joins an Akka cluster, whose members are peers to be
@@ -180,6 +208,10 @@ public sealed record GossipOptions
             "retention.protected", Retention.Protected, topic => topic.Name != default, TopicForm);
         CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");
         Check(!MembersOnly || HasMembers, $"members-only: {NoMembers}");
+        Check(!MembersOnly || !TrustsLoopback || Advertise is null
+                || Address.TryParse(Advertise) is not { IsOnLoopback: false },
+            $"members-only: every peer that is forwarded from {Advertise} to loopback would be a "
+            + "cluster member; set gossip.members or gossip.member-secret-file");
         Check(Transport is TransportKind.Tcp or TransportKind.WebSocket,
             "transport: QUIC is not supported on this platform, because this build does not "
             + "include libmsquic. Use tcp or websocket");

@@ -203,10 +203,12 @@ public sealed partial class ReferenceTests
     }
 
     private static IEnumerable<string> Knobs(Type type, string prefix) =>
-        type.GetProperties(BindingFlags.Public | BindingFlags.Instance).SelectMany(property =>
-            property.PropertyType.Name.EndsWith("Options", StringComparison.Ordinal)
-                ? Knobs(property.PropertyType, $"{prefix}.{Kebab(property.Name)}")
-                : [$"{prefix}.{Kebab(property.Name)}"]);
+        type.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+            .Where(property => property.Name != nameof(GossipOptions.BootstrapSection))
+            .SelectMany(property =>
+                property.PropertyType.Name.EndsWith("Options", StringComparison.Ordinal)
+                    ? Knobs(property.PropertyType, $"{prefix}.{Kebab(property.Name)}")
+                    : [$"{prefix}.{Kebab(property.Name)}"]);
 
     private static string Kebab(string name) =>
         Capital().Replace(name, "-$0").TrimStart('-').ToLowerInvariant();

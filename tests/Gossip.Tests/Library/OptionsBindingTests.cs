@@ -1,5 +1,7 @@
+using System.ComponentModel;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Configuration;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Protocol;
 using Microsoft.Extensions.Configuration;
@@ -34,6 +36,7 @@ public sealed class OptionsBindingTests
     [InlineData(""" "Retention": { "Protected": ["a", "my orders"] }""", "protected", "index 1")]
     [InlineData(""" "Retention": { "Protected": "a,b" }""", "protected", "index 0")]
     [InlineData(""" "Topics": ["plans@me"]""", "topics", "index 0")]
+    [InlineData(""" "Bootstrap": ["a:1", { "Host": "b" }]""", "address", "index 1")]
     [InlineData(""" "Members": ["did:key:zz"]""", "members", "DID")]
     [InlineData(""" "TopicScopes": ["orders=clustr"]""", "orders", "region or cluster")]
     [InlineData(""" "TopicScopes": ["orders"]""", "orders", "region or cluster")]
@@ -64,6 +67,28 @@ public sealed class OptionsBindingTests
         Assert.Equal("orders=cluster", $"{Assert.Single(options.TopicScopes)}");
         Assert.Equal(new TopicRef("orders"), Assert.Single(options.Retention.Protected));
     }
+
+    [Theory]
+    [InlineData(""" "a:1, b:2" """, false)]
+    [InlineData(""" ["a:1", "b:2"] """, false)]
+    [InlineData(""" ["a:1", "b:2"] """, true)]
+    public void Bootstrap_is_read_from_a_text_or_an_array(string json, bool isStrict) =>
+        Assert.Equal(["a:1", "b:2"], Bind($"\"Bootstrap\": {json}", isStrict).Bootstrap);
+
+    [Fact]
+    public void The_binder_can_set_every_other_option_from_text() => Assert.All(
+        OptionKeys.All.Where(key => key.Name != "bootstrap"),
+        key =>
+        {
+            var path = OptionsBinder.DotNetName(key.Name).Split(':');
+            var owner = path[..^1].Aggregate(
+                new GossipOptions().GetType(),
+                (type, name) => type.GetProperty(name)!.PropertyType);
+            var property = owner.GetProperty(path[^1])!;
+            Assert.True(property.SetMethod!.IsPublic);
+            Assert.True(
+                TypeDescriptor.GetConverter(property.PropertyType).CanConvertFrom(typeof(string)));
+        });
 
     [Fact]
     public void Json_NET_still_writes_a_scoped_topic_as_an_object() => Assert.Equal(

@@ -1,5 +1,7 @@
+using System.Reflection;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Remote.Transport;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
@@ -130,6 +132,40 @@ public sealed class MembersOnlyTests : IAsyncLifetime
         Assert.Empty(new GossipOptions { MembersOnly = true }.Refusals());
     }
 
+    [Fact]
+    public void A_node_behind_a_proxy_on_loopback_needs_a_secret_or_keys()
+    {
+        var options = new GossipOptions { Advertise = "shop.example:7700", MembersOnly = true };
+
+        Assert.Contains("forwarded", Assert.Single(options.Refusals()), StringComparison.Ordinal);
+        Assert.Empty((options with { MemberSecretFile = Secret }).Refusals());
+        Assert.Empty((options with { Advertise = "localhost:7701" }).Refusals());
+    }
+
+    /// <summary>Otherwise Akka.Remote logs an error, and blocks the address for a time.</summary>
+    [Fact]
+    public async Task A_lost_member_is_no_failure_in_the_actor_system_of_the_application()
+    {
+        var node = await StartAsync(new() { Members = [_peer.Self] });
+        await using var listener = await Transport.ListenAsync("127.0.0.1:0", default);
+        var greeting = new LocalGreeting(_peer.Self, listener.Address, 1);
+        var dialing = PeerConnections.Of(node.System)!.AssociateAsync(greeting.Address, default);
+        var connection = await listener.AcceptAsync(default);
+        await Greeting.ExchangeAsync(connection, greeting, new([], null, isOpen: false), default);
+        var association = await dialing;
+        var akka = new Listener();
+        association.Start();
+        association.ReadHandlerSource.SetResult(akka);
+
+        await connection.DisposeAsync();
+
+        Assert.True(association.IsMember);
+        var end = await akka.Heard.Task.WaitAsync(TimeSpan.FromMinutes(1));
+        var info = typeof(Disassociated)
+            .GetField("Info", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(end);
+        Assert.Equal(DisassociateInfo.Shutdown, info);
+    }
+
     private static Task RefusedAsync(GossipNode node, int times) => Cluster.UntilAsync(
         () => Task.FromResult(node.Status().Counters[Refusals] >= times),
         () => $"{node.Status().Counters[Refusals]} connections were refused.");
@@ -153,5 +189,13 @@ public sealed class MembersOnlyTests : IAsyncLifetime
             .WithFallback(setup.Config);
         _system = ActorSystem.Create("app", BootstrapSetup.Create().WithConfig(config).And(setup));
         return await GossipNode.StartAsync(_system, _log, default);
+    }
+
+    private sealed class Listener : IHandleEventListener
+    {
+        public TaskCompletionSource<IHandleEvent> Heard { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Notify(IHandleEvent ev) => Heard.TrySetResult(ev);
     }
 }
