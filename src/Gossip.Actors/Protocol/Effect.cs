@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -21,6 +22,7 @@ public enum SendPriority
 /// Everything a state machine can request. The effects of one step are carried out in order;
 /// answers (<see cref="Signal"/>s) arrive at any time.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Effect
 {
     private Effect()

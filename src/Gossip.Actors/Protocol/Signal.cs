@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -10,6 +11,7 @@ namespace Gossip.Actors.Protocol;
 /// <remarks>
 /// The node handles the signals that reach a stopped actor, so they are not logged as dead letters.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Signal : Akka.Event.IDeadLetterSuppression
 {
     private Signal()

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -6,6 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// Latest state of a state machine, complete, so that the newest replaces the last. Status commands
 /// show it, and the node decides by it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record StatusView
 {
     private StatusView()

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace Gossip.Actors.Wire;
 
 /// <summary>Limits for one message. Senders stay below, receivers refuse what is above.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class WireLimits
 {
     /// <summary>

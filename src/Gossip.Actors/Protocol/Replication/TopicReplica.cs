@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace Gossip.Actors.Protocol;
 
@@ -6,6 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// Replicates one topic: admits what arrives, writes what is published, and gives both a place in
 /// the order of delivery. One commit is stored at a time, and nothing is told before it is durable.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class TopicReplica : IStateMachine
 {
     private readonly GossipOptions _options;

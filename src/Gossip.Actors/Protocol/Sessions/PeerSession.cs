@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Protocol;
@@ -6,6 +7,7 @@ namespace Gossip.Actors.Protocol;
 /// Session with one peer over one link. After hellos both ways, every message comes from the
 /// identity that the connection proved, and speaks only of topics both sides carry.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PeerSession(
     Link link,
     Did proven,
