@@ -84,27 +84,4 @@ public sealed class BenchmarkCommandTests
         Assert.Equal((2, ""), (code, output));
         Assert.Contains(hint, error, StringComparison.Ordinal);
     }
-
-    [Fact]
-    public async Task A_peer_without_figures_is_shown_with_its_error()
-    {
-        var folder = Directory.CreateTempSubdirectory("gossip-peers-");
-        try
-        {
-            File.CreateSymbolicLink(Path.Combine(folder.FullName, "one.sh"), "/bin/false");
-            var (code, output, error) = await BenchmarkProcess.RunAsync(
-                "throughput", "--count", "20", "--nodes", "2", "--warm-up", "0", "--json",
-                "--peers", folder.FullName, "--against", "nats");
-
-            Assert.True(code == 0, error);
-            var peer = BenchmarkProcess.Figures(output)[^1];
-            Assert.Equal("nats-core", peer.GetProperty("peer").GetString());
-            Assert.Contains(
-                "no figures", peer.GetProperty("error").GetString(), StringComparison.Ordinal);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
 }

@@ -11,8 +11,8 @@ internal static class BenchmarkCommand
     private static readonly Dictionary<string, Func<ICase>> Cases = new(StringComparer.Ordinal)
     {
         ["throughput"] = () => new Throughput(),
-        ["latency"] = () => new Latency("latency", "w2"),
-        ["disseminate"] = () => new Latency("disseminate", "w3"),
+        ["latency"] = () => new Latency("latency"),
+        ["disseminate"] = () => new Latency("disseminate"),
         ["catch-up"] = () => new CatchUp(),
         ["slow-link"] = () => new SlowLink(),
         ["restart"] = () => new Restart(),
@@ -55,7 +55,7 @@ internal static class BenchmarkCommand
 
     private static readonly Option<int> Repetitions = new("--repetitions")
     {
-        Description = "How often it is measured, in turn with the peers.",
+        Description = "How many times the measurement is repeated.",
         DefaultValueFactory = _ => 1,
     };
 
@@ -111,14 +111,9 @@ internal static class BenchmarkCommand
         Description = "throughput, latency: say where CPU and bytes go, by stage.",
     };
 
-    private static readonly Option<DirectoryInfo?> PeersFolder = new("--peers")
-    {
-        Description = "A folder of comparison programs with a one.sh.",
-    };
-
     private static readonly Option<string> Against = new("--against")
     {
-        Description = "compare, or with --peers: the other systems, by name.",
+        Description = "compare, groups: the other systems, by name.",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")
@@ -141,7 +136,7 @@ internal static class BenchmarkCommand
         var root = new RootCommand("Measures nodes in processes of their own.")
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
-            Publishers, Profile, PeersFolder, Against, Data, PictureFile, Json, Kilobits, RoundTrip,
+            Publishers, Profile, Against, Data, PictureFile, Json, Kilobits, RoundTrip,
         };
         root.Validators.Add(result =>
         {
@@ -222,7 +217,6 @@ internal static class BenchmarkCommand
         IsOneByOne = result.GetValue(OneByOne),
         Publishers = result.GetValue(Publishers),
         IsProfiled = result.GetValue(Profile),
-        Peers = result.GetValue(PeersFolder)?.FullName,
         Against = (result.GetValue(Against)
             ?? $"nats,jetstream,redis{(result.GetValue(Case) == "compare" ? ",pubsub" : "")}")
             .Split(',', StringSplitOptions.RemoveEmptyEntries),

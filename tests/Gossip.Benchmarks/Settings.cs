@@ -41,14 +41,11 @@ internal sealed record Settings
     /// <summary>Each payload in an entry of its own: the next call waits for the last.</summary>
     public required bool IsOneByOne { get; init; }
 
-    /// <summary>Nodes that publish; the comparison programs publish at one.</summary>
+    /// <summary>The number of nodes that publish.</summary>
     public required int Publishers { get; init; }
 
     /// <summary>Says where CPU and bytes go.</summary>
     public required bool IsProfiled { get; init; }
-
-    /// <summary>The folder of the comparison programs; null compares with nothing.</summary>
-    public required string? Peers { get; init; }
 
     public required IReadOnlyList<string> Against { get; init; }
 

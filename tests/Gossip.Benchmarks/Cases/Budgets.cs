@@ -23,7 +23,7 @@ internal sealed class Budgets : ICase
     public async Task RunAsync(Settings settings, Report report)
     {
         var warm = settings with { WarmUp = settings.WarmUp ?? JitSeconds };
-        var p99 = await FigureAsync(new Latency("disseminate", "w3"), warm, "p99_ms");
+        var p99 = await FigureAsync(new Latency("disseminate"), warm, "p99_ms");
         Add($"p99_ms of {settings.Nodes} processes at {settings.Rate}/s", p99, 1000);
 
         var pair = settings with { Nodes = 2, WarmUp = 0 };

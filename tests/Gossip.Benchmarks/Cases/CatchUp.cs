@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Benchmarks.Cluster;
-using Gossip.Benchmarks.Peers;
 
 namespace Gossip.Benchmarks.Cases;
 
@@ -19,7 +18,6 @@ internal sealed class CatchUp : ICase
     {
         using var cluster = await NodeCluster.StartAsync(settings);
         var load = new Load(cluster, settings);
-        var peers = ComparisonPrograms.Of(settings);
         var work = new Work(settings.IsOneByOne ? 1 : settings.Concurrency ?? Publishers);
         var away = cluster.Nodes.Count - 1;
         await load.RunAsync(work with { Seconds = settings.WarmUpSeconds });
@@ -40,7 +38,6 @@ internal sealed class CatchUp : ICase
             var received = await ReceivedAsync(back, written.Published);
             var taken = usage.Stop();
             report.Add(Figures(settings, written, entries, back, taken, received));
-            await peers.RunCatchUpAsync(report, settings.Count ?? Payloads, taken.Seconds);
             await cluster.ConnectedAsync();
         }
     }

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Benchmarks.Cluster;
-using Gossip.Benchmarks.Peers;
 
 namespace Gossip.Benchmarks.Cases;
 
@@ -9,8 +8,7 @@ namespace Gossip.Benchmarks.Cases;
 /// hops that takes.
 /// </summary>
 /// <param name="name">The case.</param>
-/// <param name="workload">What the comparison programs call the same.</param>
-internal sealed class Latency(string name, string workload) : ICase
+internal sealed class Latency(string name) : ICase
 {
     /// <summary>Nobody waits for an answer before the next is due.</summary>
     private const int Concurrency = 1024;
@@ -25,7 +23,6 @@ internal sealed class Latency(string name, string workload) : ICase
         var work = new Work(settings.Concurrency ?? Concurrency);
         await load.RunAsync(
             work with { Seconds = settings.WarmUp ?? JitSeconds, Rate = settings.Rate });
-        var peers = ComparisonPrograms.Of(settings);
         for (var i = 0; i < settings.Repetitions; i++)
         {
             var before = await ArrivedAsync(cluster);
@@ -38,7 +35,6 @@ internal sealed class Latency(string name, string workload) : ICase
                 (arrived.All - before.All) / (arrived.New - before.New), 3);
             figures["hops_p99"] = Load.Percentile(await load.HopsAsync(), 0.99);
             report.Add(figures);
-            await peers.RunAsync(workload, report, Load.Percentile(sorted, 0.5), "p50_ms");
         }
 
         if (settings.IsProfiled)

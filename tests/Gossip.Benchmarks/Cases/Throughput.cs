@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Gossip.Benchmarks.Cluster;
-using Gossip.Benchmarks.Peers;
 
 namespace Gossip.Benchmarks.Cases;
 
@@ -19,7 +18,6 @@ internal sealed class Throughput : ICase
             flood with { Count = Math.Min(ColdPayloads, settings.Count ?? ColdPayloads) });
         await load.RunAsync(flood with { Seconds = settings.WarmUpSeconds });
 
-        var peers = ComparisonPrograms.Of(settings);
         for (var i = 0; i < settings.Repetitions; i++)
         {
             var phase = await load.RunAsync(flood with
@@ -28,7 +26,6 @@ internal sealed class Throughput : ICase
                 Count = settings.Count ?? int.MaxValue,
             });
             report.Add(await FiguresAsync(settings, cluster, cold, phase));
-            await peers.RunAsync("w1", report, phase.PerSecond, "payloads_per_second");
         }
 
         if (settings.IsProfiled)
