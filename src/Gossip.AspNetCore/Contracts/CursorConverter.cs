@@ -26,7 +26,8 @@ internal sealed class CursorConverter : JsonConverter<Cursor>
         };
         return Cursor.TryParse(text, out var cursor)
             ? cursor.Value
-            : throw new JsonException("A position is a number, or an event's id such as \"17.0\".");
+            : throw new JsonException(
+                "A position must be a number, or the id of a stream event such as \"17.0\".");
     }
 
     public override void Write(Utf8JsonWriter writer, Cursor value, JsonSerializerOptions options)

@@ -83,7 +83,7 @@ internal static class EventMapper
         },
         NodeEvent.Missed(var events) => new("missed", time) { Missed = events },
         _ => throw new UnreachableException(
-            $"BUG! Nobody names {happened.GetType().Name}."),
+            $"No name is defined for the event {happened.GetType().Name}."),
     };
 
     private static EventShape Shape(

@@ -30,7 +30,8 @@ internal static class PublishQuery
         return options.AcksTimeout is null || options.Acks.PeerCount > 0
             ? options
             : throw ApiException.Invalid("acks-timeout-invalid",
-                $"{AcksTimeout} is for {Acks}=peers(k): nobody else is waited for.");
+                $"The parameter {AcksTimeout} requires {Acks}=peers(k). Without it, a publish does "
+                + "not wait for peers.");
     }
 
     internal static Acks ParseAcks(string text)
@@ -42,8 +43,8 @@ internal static class PublishQuery
             : int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
                 && count is >= 1 and <= Actors.Acks.PeersMax ? Actors.Acks.Peers(count)
             : throw ApiException.Invalid("acks-invalid",
-                $"{Acks}: local, or peers(k) with k from 1 to {Actors.Acks.PeersMax}, not "
-                + $"'{text}'.");
+                $"The parameter {Acks} must be local, or peers(k) with k from 1 to "
+                + $"{Actors.Acks.PeersMax}, not '{text}'.");
     }
 
     internal static TimeSpan ParseTimeout(string text)
@@ -61,18 +62,21 @@ internal static class PublishQuery
             && value * factor is >= 1 and <= TimeoutMaxMilliseconds
             ? TimeSpan.FromMilliseconds(value * factor)
             : throw ApiException.Invalid("acks-timeout-invalid",
-                $"{AcksTimeout}: 1ms to 60m, for example 500ms, 5s or 2m, not '{text}'.");
+                $"The parameter {AcksTimeout} must be from 1ms to 60m, for example 500ms, 5s or "
+                + $"2m, not '{text}'.");
     }
 
     private static PublishKey ParseKey(string text) => PublishKey.IsValid(text)
         ? new(text)
         : throw ApiException.Invalid("key-invalid",
-            $"{Key}: 1 to {PublishKey.BytesMax} bytes of UTF-8, not {text.Length} characters.");
+            $"The idempotency key (parameter {Key}) must have 1 to {PublishKey.BytesMax} bytes of "
+            + $"UTF-8, but has {text.Length} characters.");
 
     private static string? One(IQueryCollection query, string name) => query[name] switch
     {
         [] => null,
         [var text] => text,
-        _ => throw ApiException.Invalid($"{name}-invalid", $"{name} stands there twice."),
+        _ => throw ApiException.Invalid($"{name}-invalid",
+            $"The parameter {name} is duplicated. Specify it only once."),
     };
 }

@@ -21,10 +21,11 @@ internal sealed record ApiEndpoint(
     public Uri Uri => !Uri.TryCreate(Address, UriKind.Absolute, out var uri)
         || uri.Scheme is not ("http" or "https")
             ? throw CommandException.Usage(
-                $"API address '{Address}': expected http://host:port, as the node prints it.")
+                $"The API address '{Address}' is invalid. Use http://host:port, as the node prints "
+                + "it at startup.")
         : uri.Scheme == "http" && Token is not null && !uri.IsLoopback
             ? throw CommandException.Usage(
-                $"API address '{Address}': a token would travel in clear; ask with https://.")
+                $"The API address '{Address}' would send the token unencrypted. Use https://.")
         : uri;
 
     /// <summary>Returns the token that the environment gives; null if there is none.</summary>
@@ -41,7 +42,7 @@ internal sealed record ApiEndpoint(
             var token = PrivateFile.Read(path, BytesMax).Trim();
             return Ascii.IsValid(token)
                 ? token
-                : throw new IOException("It has characters that are not ASCII.");
+                : throw new IOException("It contains characters that are not ASCII.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -94,12 +95,14 @@ internal sealed record ApiEndpoint(
         {
             var known = new X509Certificate2Collection();
             known.ImportFromPemFile(path);
-            return known.Count > 0 ? known : throw new CryptographicException("it holds none.");
+            return known.Count > 0 ? known : throw new CryptographicException(
+                "The file contains no certificate.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException
             or CryptographicException or ArgumentException)
         {
-            throw CommandException.Usage($"--ca {path}: expected certificates in PEM; {e.Message}");
+            throw CommandException.Usage(
+                $"--ca {path} must be a file with certificates in PEM format. {e.Message}");
         }
     }
 }

@@ -101,8 +101,9 @@ internal sealed class LinePublisher(
             if (terms.Key is not null)
             {
                 throw CommandException.Failed("payloads-too-many",
-                    $"With --key the input is one publish: at most {LineBatch.LinesMax} lines and "
-                    + $"{LineBatch.BytesMax} bytes. Split it, with a key for each part.");
+                    $"With --key, the input is one publish of at most {LineBatch.LinesMax} lines "
+                    + $"and {LineBatch.BytesMax} bytes. Split the input, and use a different "
+                    + "idempotency key for each part.");
             }
 
             await SendAsync(stop);
@@ -127,6 +128,6 @@ internal sealed class LinePublisher(
     }
 
     private CommandException TooLong() => CommandException.Failed("payload-too-large",
-        $"Line {_line + 1} has more than {lineBytesMax} bytes, the node's limit for a payload; "
-        + "shorten it, or raise sizes.payload-bytes-max.");
+        $"Line {_line + 1} has more than {lineBytesMax} bytes, the node's limit for a message. "
+        + "Shorten the line, or raise sizes.payload-bytes-max.");
 }

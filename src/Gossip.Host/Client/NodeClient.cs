@@ -50,9 +50,10 @@ internal sealed class NodeClient : IDisposable
 
     public static string Path(string topic, string rest = "") =>
         topic is "." or ".."
-            ? throw CommandException.Usage($"Topic '{topic}' cannot be named in a URL.")
+            ? throw CommandException.Usage($"The topic name '{topic}' cannot be used in a URL.")
             : topic.Contains('%', StringComparison.Ordinal)
-            ? throw CommandException.Usage("A topic's name has no %.") // It may be decoded twice.
+            ? throw CommandException.Usage(
+                "A topic name cannot contain %.") // It may be decoded twice.
             : $"/topics/{Uri.EscapeDataString(topic)}{rest}";
 
     public Task<byte[]> GetAsync(string path, CancellationToken stop) =>
@@ -96,7 +97,7 @@ internal sealed class NodeClient : IDisposable
                 new(HttpMethod.Post, Path(topic, "/join")), stop);
             if (joined.Joined)
             {
-                terminal.Note($"joined topic '{topic}', which this node did not carry before"
+                terminal.Note($"joined topic '{topic}', which this node did not replicate before"
                     + (topic.Contains('@', StringComparison.Ordinal)
                         ? ""
                         : "; it is public, so any node can read it"));
@@ -107,6 +108,19 @@ internal sealed class NodeClient : IDisposable
         catch (CommandException e) when (e.Code == "scope-missing")
         {
             return new(topic, false, ProtocolLimits.PayloadListBytesMax);
+        }
+    }
+
+    /// <summary>Returns a topic's last position, or 0 if the token may not read it.</summary>
+    public async Task<long> PositionIfMayAsync(string topic, CancellationToken stop)
+    {
+        try
+        {
+            return (await SendAsync<TopicShape>(new(HttpMethod.Get, Path(topic)), stop)).Position;
+        }
+        catch (CommandException e) when (e.ExitCode == ExitCode.Refused)
+        {
+            return 0;
         }
     }
 
@@ -157,15 +171,16 @@ internal sealed class NodeClient : IDisposable
     public CommandException Unreachable(Exception e) =>
         e.InnerException is AuthenticationException doubt ? Doubtful(doubt) : new(
         ExitCode.Unreachable, "unreachable",
-        $"No answer from a node at {_root} ({e.Message}); "
-        + "start one with: gossip seed, or name its API with --api, --data or GOSSIP_API.",
+        $"No node is reachable at {_root} ({e.Message}). Start one with gossip seed, or specify "
+        + "its API with --api, --data or GOSSIP_API.",
         e);
 
     /// <summary>Error for a failed TLS handshake, before the token was sent.</summary>
     private CommandException Doubtful(AuthenticationException e) => new(
         ExitCode.Refused, "certificate-refused",
-        $"{Address.GetLeftPart(UriPartial.Authority)} did not prove to be the node ({e.Message}) "
-        + "Name the node's certificate, or its issuer's, as its owner gave it to you: --ca FILE.",
+        $"The certificate of {Address.GetLeftPart(UriPartial.Authority)} could not be verified "
+        + $"({e.Message}) Get the certificate of the node or of its issuer from the node's "
+        + "operator, and pass it with --ca FILE.",
         e);
 
     public static CommandException Refused(int status, ReadOnlySpan<byte> body)
@@ -208,7 +223,8 @@ internal sealed class NodeClient : IDisposable
         catch (JsonException e)
         {
             throw CommandException.Failed("answer-unknown",
-                $"The answer is not what this version expects ({e.Message}); compare versions.");
+                $"The node's response has an unexpected format ({e.Message}). Check that the node "
+                + "and this command have the same version.");
         }
     }
 }

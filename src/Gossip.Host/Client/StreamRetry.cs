@@ -30,14 +30,14 @@ internal sealed class StreamRetry(Terminal terminal, TimeProvider time)
                     return;
                 }
 
-                terminal.Note($"the node ended the stream; {resumption()}");
+                terminal.Note($"the node closed the stream; {resumption()}");
             }
             catch (CommandException e) when (e.ExitCode == ExitCode.Unreachable
                 || e.Code is "stopped")
             {
                 if (retry == RetryMin)
                 {
-                    terminal.Note($"no answer from the node; {resumption()}");
+                    terminal.Note($"the node is unreachable; {resumption()}");
                 }
             }
 

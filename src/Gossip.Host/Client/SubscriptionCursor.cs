@@ -70,6 +70,6 @@ internal sealed class SubscriptionCursor(string topic, string name, bool takesOv
         new(HttpMethod.Put, path) { Content = ApiJson.Content(request) };
 
     public static string Path(string topic, string name) => name is "." or ".." or ""
-        ? throw CommandException.Usage($"Subscription '{name}' cannot be named in a URL.")
+        ? throw CommandException.Usage($"The subscription name '{name}' cannot be used in a URL.")
         : NodeClient.Path(topic, $"/subscriptions/{Uri.EscapeDataString(name)}");
 }

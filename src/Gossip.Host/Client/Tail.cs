@@ -199,8 +199,9 @@ internal sealed class Tail(
     {
         if (item.Missed is { } missed)
         {
-            terminal.Note($"missed {missed.Count} entries: retention removed them before they were "
-                + $"read; the oldest left is at position {missed.Oldest}");
+            terminal.Note(
+                $"missed {Plural.Entries(missed.Count)} that retention deleted before this reader "
+                + $"got there; the oldest remaining entry is at position {missed.Oldest}");
         }
 
         _isInsideEntry = item.Index + 1 < item.Of;
@@ -228,8 +229,9 @@ internal sealed class Tail(
         }
         catch (Exception e) when (e is CommandException or OperationCanceledException)
         {
-            terminal.Note($"the last {cursor.Behind(_output)} payloads could not be acknowledged: "
-                + $"they come again ({e.Message})");
+            terminal.Note(
+                $"could not acknowledge the last {Plural.Messages(cursor.Behind(_output))}, which "
+                + $"will be delivered again ({e.Message})");
         }
     }
 }

@@ -10,8 +10,9 @@ internal static class ApiAddress
     /// <summary>Parses <c>host:port</c>; null and a reason when it is invalid.</summary>
     public static IPEndPoint? Parse(string text, out string reason)
     {
-        reason = $"API address '{text}': expected host:port, for example 127.0.0.1:7780; "
-            + "port 0 lets the system choose.";
+        reason =
+            $"The API address '{text}' is invalid. Use host:port, for example 127.0.0.1:7780. Port "
+            + "0 selects a free port.";
         var colon = text.LastIndexOf(':');
         if (colon < 1 || !ushort.TryParse(text.AsSpan(colon + 1), NumberStyles.None,
             CultureInfo.InvariantCulture, out var port))
@@ -30,8 +31,9 @@ internal static class ApiAddress
             return new(address, port);
         }
 
-        reason = $"API address '{text}': '{host}' is neither localhost nor an IP address of this "
-            + "machine; 0.0.0.0 and [::] stand for all of them.";
+        reason =
+            $"The API address '{text}' is invalid, because '{host}' is neither localhost nor an IP "
+            + "address of this machine. To listen on all addresses, use 0.0.0.0 or [::].";
         return null;
     }
 

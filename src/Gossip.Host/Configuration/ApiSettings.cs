@@ -78,21 +78,21 @@ internal sealed record ApiSettings
         if ((Certificate is null) != (CertificateKey is null))
         {
             yield return Certificate is null
-                ? "certificate: needed, with certificate-key"
-                : "certificate-key: needed, with certificate";
+                ? "certificate: must be set together with certificate-key"
+                : "certificate-key: must be set together with certificate";
         }
 
         if (BodiesBytesMax < BodyBytesMax)
         {
-            yield return $"bodies-bytes-max: at least body-bytes-max ({BodyBytesMax}), not "
+            yield return $"bodies-bytes-max: must be at least body-bytes-max ({BodyBytesMax}), not "
                 + $"{BodiesBytesMax}";
         }
 
         if (ApiAddress.Parse(api, out _) is { } address && !ApiAddress.IsLoopback(address)
             && (Tokens is null || Certificate is null))
         {
-            yield return $"api: {api} is not on loopback, so it is only offered with tokens and "
-                + "TLS. Set gossip.http.tokens (make one: gossip token create), "
+            yield return $"api: {api} is not a loopback address, so it requires tokens and TLS. "
+                + "Set gossip.http.tokens (create a token with gossip token create), "
                 + "gossip.http.certificate and gossip.http.certificate-key";
         }
     }

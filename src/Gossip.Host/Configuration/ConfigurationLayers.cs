@@ -87,7 +87,8 @@ internal static class ConfigurationLayers
 
     private static HoconNode.Object ReadFile(HoconReader reader, string file) =>
         Directory.Exists(file)
-            ? throw CommandException.Usage($"'{file}' is a directory; name a file in it.")
+            ? throw CommandException.Usage(
+                $"'{file}' is a directory. Specify a configuration file.")
             : CommandException.Reading(() => reader.ReadFile(file));
 
     /// <summary>Warns of a file without gossip, and of ignored, probably misspelt roots.</summary>
@@ -104,9 +105,9 @@ internal static class ConfigurationLayers
         {
             if (words.Contains(name) || SpellingSuggestions.Nearest(name, ["gossip"]) is not null)
             {
-                yield return $"{assigned[0].KeyPlace}: '{name}' is left alone, as everything "
-                    + $"outside gossip and akka. Did you mean '{(words.Contains(name)
-                        ? $"gossip {{ {name} … }}" : "gossip")}'?";
+                yield return $"{assigned[0].KeyPlace}: '{name}' is ignored, like everything "
+                    + "outside gossip and akka. Did you mean "
+                    + $"'{(words.Contains(name) ? $"gossip {{ {name} … }}" : "gossip")}'?";
             }
         }
     }

@@ -22,6 +22,6 @@ internal sealed record ConfigurationResult(
         ? this
         : throw CommandException.Usage(string.Join("\n", Errors
             .Select(error => $"{error.Location}: {error.Message}")
-            .Prepend($"{Errors.Count} mistakes:")
+            .Prepend($"The configuration has {Errors.Count} errors:")
             .Skip(Errors.Count == 1 ? 1 : 0)));
 }

@@ -56,7 +56,7 @@ internal static partial class EnvironmentAndFlags
             {
                 var meant = SpellingSuggestions.DidYouMean(name, Keys.Select(k => k.Variable));
                 report(new(new(new(Name(name), false), 1, 1),
-                    $"No setting has this variable.{meant} All settings: "
+                    $"This variable does not match any setting.{meant} To list all settings, run "
                     + "gossip config reference."));
             }
         }

@@ -67,7 +67,7 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
         return elements.Count <= HoconLimits.ElementsMax
             ? elements
             : throw new HoconException(value.Location,
-                $"found {elements.Count} elements; at most {HoconLimits.ElementsMax}");
+                $"found {elements.Count} elements, but the limit is {HoconLimits.ElementsMax}");
     }
 
     private static HoconException Unexpected(HoconValue value) => new(value.Location, value switch

@@ -48,7 +48,8 @@ internal sealed record Settings(GossipOptions Options, string Api)
         .. Http.Refusals(Api),
         .. Actors.GroupBy(actor => (actor.Topic, actor.Name))
             .Where(same => same.Count() > 1)
-            .Select(same => $"actors: topic '{same.Key.Topic}' has '{same.Key.Name}' twice; give "
-                + "one of them another name with @NAME"),
+            .Select(same =>
+                $"actors: topic '{same.Key.Topic}' has two actors named '{same.Key.Name}'. Rename "
+                + "one of them with @NAME"),
     ];
 }

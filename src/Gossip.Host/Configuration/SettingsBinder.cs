@@ -47,9 +47,9 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         {
             // Suggestions take time to compute: only the first errors get one.
             var isTold = ++_unknown <= HoconLimits.ErrorsMax;
-            report(new(field.Location, $"Unknown key '{path}'."
+            report(new(field.Location, $"Unknown setting '{path}'."
                 + (isTold ? SpellingSuggestions.DidYouMean(path, Schema.ByPath.Keys) : "")
-                + " All keys: gossip config reference."));
+                + " To list all settings, run gossip config reference."));
         }
         else if (field.Value is HoconValue.Object section)
         {
@@ -61,7 +61,8 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         else
         {
             report(new(field.Value.Location,
-                $"{path}: expected settings, {path} {{ … }}, found a single value or a list."));
+                $"{path}: expected a section, {path} {{ … }}, but found a single value or a "
+                + "list."));
         }
     }
 
@@ -98,7 +99,7 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         report(cause is null
             ? new(new(new("settings", false), 1, 1), $"{refusal}.")
             : new(_set[cause.Path],
-                $"{cause.Path} = {cause.Show(Settings)} does not go with "
+                $"{cause.Path} = {cause.Show(Settings)} conflicts with "
                 + $"{(key is null ? refusal : $"{Section(key)}{refusal}")}."));
     }
 

@@ -17,7 +17,8 @@ internal sealed record TopicActorReference(
     /// </summary>
     public static TopicActorReference? Parse(string text, out string reason)
     {
-        reason = $"Actor '{text}': expected {Form}, for example "
+        reason =
+            $"The topic actor '{text}' is invalid. Use {Form}, for example "
             + "news=bin/Words.dll:Words.WordCount@words.";
         var equals = text.IndexOf('=', StringComparison.Ordinal);
         var colon = text.LastIndexOf(':');

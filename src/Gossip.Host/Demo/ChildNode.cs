@@ -55,7 +55,8 @@ internal sealed class ChildNode : IDisposable
         child._process.OutputDataReceived += (_, line) => child.Hear(line.Data);
         child._process.ErrorDataReceived += (_, line) => child.Remember(line.Data);
         child._process.Exited += (_, _) => child._ready.TrySetException(CommandException.Failed(
-            "node-failed", "A node ended before it was ready; its last lines stand above."));
+            "node-failed",
+            "A node exited before it was ready. Its last log lines are shown above."));
         child._process.Start();
         child._process.BeginOutputReadLine();
         child._process.BeginErrorReadLine();

@@ -66,7 +66,7 @@ internal sealed class DemoRun : IAsyncDisposable
     {
         await StartAsync(stop);
         var twoThirds = _outcomes.Count * 2 / 3;
-        _progress.Say($"publishing {_outcomes.Count} lines through all nodes");
+        _progress.Say($"publishing {Plural.Of(_outcomes.Count, "line")} through all nodes");
         var publishing = _loadGenerator.PublishAsync(..twoThirds, stop);
         await KillOneAsync(publishing, stop);
         await publishing;
@@ -101,7 +101,8 @@ internal sealed class DemoRun : IAsyncDisposable
                 $"Not all nodes were connected within {_settings.ReadyTimeout.TotalSeconds:F0} s.");
         }
 
-        _progress.Say($"{_members.Length} nodes run and are connected");
+        _progress.Say(
+            $"all nodes are running and connected ({Plural.Of(_members.Length, "node")})");
     }
 
     private async Task KillOneAsync(Task publishing, CancellationToken stop)
@@ -121,8 +122,9 @@ internal sealed class DemoRun : IAsyncDisposable
         await victim.KillAsync(stop);
         _progress.Say($"killed node {victim.Index + 1} (SIGKILL) under load");
         await victim.StartAsync(_settings, _time);
-        _progress.Say($"node {victim.Index + 1} is back on its data; "
-            + $"{_outcomes.Unknown} lines have an unknown outcome");
+        _progress.Say(
+            $"node {victim.Index + 1} restarted on its data directory; "
+            + $"{Plural.Of(_outcomes.Unknown, "line")} with an unknown outcome");
     }
 
     private async Task CutOffAsync(CancellationToken stop)
@@ -138,7 +140,7 @@ internal sealed class DemoRun : IAsyncDisposable
             throw NotCutOff();
         }
 
-        _progress.Say("cut all nodes off from one another; publishing on all sides");
+        _progress.Say("partitioned all nodes from one another; publishing on all sides");
     }
 
     /// <summary>Ends the partition. Fails when nodes were connected during it.</summary>
@@ -160,11 +162,11 @@ internal sealed class DemoRun : IAsyncDisposable
         }
 
         Array.ForEach(_relays, tcpProxy => tcpProxy.Heal());
-        _progress.Say("healed the partition; waiting for equal roots");
+        _progress.Say("healed the partition; waiting for the nodes to converge");
     }
 
     private static CommandException NotCutOff() => CommandException.Failed("not-cut-off",
-        "The nodes were not alone while they were cut off, so the partition shows nothing.");
+        "The nodes stayed connected during the partition, so the demo did not test one.");
 
     private async Task<DemoReport> CompareAsync(CancellationToken stop)
     {
@@ -180,7 +182,7 @@ internal sealed class DemoRun : IAsyncDisposable
         if (check.Phantoms > 0)
         {
             throw CommandException.Failed("phantoms",
-                $"{check.Phantoms} payloads turned up that nobody published.");
+                $"The nodes have {Plural.Messages(check.Phantoms)} that the demo did not publish.");
         }
 
         return new(converged, _members.Length, check.Published().LongCount(),
@@ -199,9 +201,10 @@ internal sealed class DemoRun : IAsyncDisposable
         var missing = unknown.Where(line => !check.IsAnywhere(line)).ToArray();
         if (unknown.Length > 0)
         {
-            _progress.Say($"of {unknown.Length} lines with an unknown outcome "
-                + $"{unknown.Length - missing.Length} had been published; "
-                + $"publishing the other {missing.Length} again");
+            _progress.Say(
+                $"of {Plural.Of(unknown.Length, "line")} with an unknown outcome, "
+                + $"{unknown.Length - missing.Length} had been published; publishing the other "
+                + $"{missing.Length} again");
         }
 
         foreach (var line in missing)

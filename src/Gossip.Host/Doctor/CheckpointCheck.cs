@@ -27,7 +27,8 @@ internal static class CheckpointCheck
         }
         catch (CommandException e)
         {
-            return [new(Name, FindingLevel.Warning, $"They were not checked: {e.Message}")];
+            return [new(Name, FindingLevel.Warning,
+                $"The checkpoints could not be checked: {e.Message}")];
         }
     }
 
@@ -41,14 +42,15 @@ internal static class CheckpointCheck
         {
             { State: "withdrawn" } => new(
                 Name, FindingLevel.Warning,
-                $"A fork or a revocation has cut off {name}, and this node has deleted events that "
-                + $"it contains. If you trust {checkpoint.Author}, run on the owner: {accept}"),
+                $"A fork or a revocation has invalidated {name}, and this node has deleted events "
+                + $"that it contains. If you trust {checkpoint.Author}, run on the owner: "
+                + $"{accept}"),
             { State: "offered" } => new(
                 Name, FindingLevel.Warning,
-                $"{checkpoint.Author} has deleted events that only {name} contains, which was cut "
-                + $"off. If you trust that node, run on the owner: {accept}"),
+                $"{checkpoint.Author} has deleted events that exist only in {name}, which was "
+                + $"invalidated. If you trust that node, run on the owner: {accept}"),
             { Missing: [] } => new(
-                Name, FindingLevel.Ok, $"The owner and all successors hold {name}."),
+                Name, FindingLevel.Ok, $"The owner and all successors have {name}."),
             _ => new(
                 Name, FindingLevel.Warning,
                 $"Events are kept until {name} is acknowledged by "

@@ -30,10 +30,10 @@ internal static class ClockCheck
 
         yield return state == TimeError
             ? new(Name, FindingLevel.Warning,
-                $"It says {time.GetUtcNow():yyyy-MM-dd HH:mm:ss} UTC, and nothing keeps it "
-                + "right. No entry is refused for its time, but people read wrong times: start a "
-                + "time service, such as chrony or systemd-timesyncd.")
-            : new(Name, FindingLevel.Ok, "It is synchronised.");
+                $"The clock shows {time.GetUtcNow():yyyy-MM-dd HH:mm:ss} UTC and is not "
+                + "synchronized. Entries still replicate, but their timestamps can be wrong. Start "
+                + "a time service, such as chrony or systemd-timesyncd.")
+            : new(Name, FindingLevel.Ok, "The clock is synchronized.");
     }
 
     private static class Native

@@ -44,8 +44,8 @@ internal static class NetworkCheck
         catch (SocketException e)
         {
             return new(check, FindingLevel.Failure,
-                $"The node cannot listen on {text}: {e.Message}. If another program has the "
-                + $"port, choose one with {flag} HOST:PORT.");
+                $"The node cannot listen on {text}: {e.Message}. If another program uses the port, "
+                + $"choose a different one with {flag} HOST:PORT.");
         }
     }
 
@@ -66,10 +66,10 @@ internal static class NetworkCheck
         {
             var why = e is SocketException
                 ? e.Message
-                : $"no answer within {ConnectTimeout.Seconds} s";
+                : $"no response within {ConnectTimeout.Seconds} s";
             return new("bootstrap", FindingLevel.Warning,
-                $"{text}: {why}. Start that node, or look for a firewall between; this node "
-                + "goes on trying.");
+                $"{text} is unreachable: {why}. Start that node, or check for a firewall. This "
+                + "node keeps trying to connect.");
         }
     }
 

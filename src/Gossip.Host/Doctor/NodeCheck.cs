@@ -36,9 +36,10 @@ internal static class NodeCheck
             var health = NodeClient.Parse<HealthShape>(
                 await response.Content.ReadAsByteArrayAsync(stop));
             return health.Reasons.Length == 0
-                ? new(Name, FindingLevel.Ok, $"It runs and is ready; its API is at {address}.")
+                ? new(Name, FindingLevel.Ok,
+                    $"The node is running and ready. Its API is at {address}.")
                 : new(Name, FindingLevel.Failure,
-                    $"It runs, but is not ready: {string.Join("; ", health.Reasons)}.");
+                    $"The node is running, but is not ready: {string.Join("; ", health.Reasons)}.");
         }
         catch (CommandException e) when (e.ExitCode == ExitCode.Unreachable)
         {
@@ -46,7 +47,8 @@ internal static class NodeCheck
         }
         catch (CommandException e)
         {
-            return new(Name, FindingLevel.Warning, $"It runs, but does not tell more: {e.Message}");
+            return new(Name, FindingLevel.Warning,
+                $"The node is running, but its status could not be read: {e.Message}");
         }
     }
 

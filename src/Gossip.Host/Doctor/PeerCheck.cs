@@ -27,11 +27,11 @@ internal static class PeerCheck
             await using var connection = await transport.DialAsync(address, stop);
             return await connection.ReceiveAsync(stop) switch
             {
-                null => Warning($"{address} closed the connection before it greeted."),
+                null => Warning($"{address} closed the connection before the handshake."),
                 { } frame when IsOfFirstRelease(frame, options) => Warning(
                     $"{address} runs the first release of Gossip (commit 228347b), which cannot "
                     + "replicate with this version. Upgrade that node."),
-                _ => new("bootstrap", FindingLevel.Ok, $"{address} answers."),
+                _ => new("bootstrap", FindingLevel.Ok, $"{address} is reachable."),
             };
         }
         catch (TransportException e)

@@ -40,6 +40,7 @@ internal static class PeerClockCheck
                 + $"{ClockText.OffsetOf(peer)}. Entries still replicate, but one of the two "
                 + "writes wrong timestamps. Run a time service on both machines."))
             .DefaultIfEmpty(new(Name, FindingLevel.Ok,
-                $"All are within {OffsetMillisecondsMax / 1000} seconds of this node's clock."));
+                $"All peer clocks are within {OffsetMillisecondsMax / 1000} seconds of this node's "
+                + "clock."));
     }
 }

@@ -25,8 +25,8 @@ internal static class StorageCheck
         if (directory is null)
         {
             return [new(Name, FindingLevel.Warning,
-                "There is no data directory: key and entries are gone when the node ends. Name one "
-                + "with --data DIR.")];
+                "There is no data directory, so the node key and all messages are lost when the "
+                + "node stops. Specify one with --data DIR.")];
         }
 
         var path = Path.GetFullPath(directory);
@@ -37,8 +37,8 @@ internal static class StorageCheck
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return [new(Name, FindingLevel.Failure,
-                $"{path} cannot be written: {e.Message} Give the node's user the right to write "
-                + "there, or name another directory with --data.")];
+                $"{path} is not writable: {e.Message} Give the node's user write permission, or "
+                + "specify another directory with --data.")];
         }
     }
 
@@ -49,22 +49,23 @@ internal static class StorageCheck
         var (room, system) = (drive.AvailableFreeSpace, drive.DriveFormat);
         yield return new(
             Name, time > WriteTimeMax ? FindingLevel.Warning : FindingLevel.Ok,
-            $"{path} can be written. A synchronous write takes {time.TotalMilliseconds:0.0} ms"
+            $"{path} is writable. A synchronous write takes {time.TotalMilliseconds:0.0} ms"
             + (time > WriteTimeMax
-                ? ", and each publish waits for one: choose a faster disk, or publish many at once."
+                ? ", and each publish waits for one. Use a faster disk, or publish many messages "
+                    + "at once."
                 : "."));
         if (room < RoomMin)
         {
             yield return new(Name, FindingLevel.Warning,
-                $"Only {room >> 20} MiB are free there. A node that cannot write refuses to "
-                + "publish: make room, or limit what is kept with gossip.retention.");
+                $"Only {room >> 20} MiB of disk space is free. A node that cannot write refuses to "
+                + "publish. Free up space, or limit what is stored with gossip.retention.");
         }
 
         if (NetworkFileSystems.Contains(system))
         {
             yield return new(Name, FindingLevel.Failure,
-                $"It lies on a network file system ({system}), where SQLite may damage its data: "
-                + "choose a local disk.");
+                $"The data directory is on a network file system ({system}), where SQLite can "
+                + "corrupt its data. Use a local disk.");
         }
     }
 

@@ -35,7 +35,9 @@ internal static class NodeProcess
                 return code;
             }
 
-            terminal.Note("The cluster removed this node while it ran: it starts anew.");
+            terminal.Note(
+                "The Akka cluster removed this node while it was running, so the node is "
+                + "restarting.");
             settings = settings with { Api = api };
         }
     }
@@ -66,7 +68,7 @@ internal static class NodeProcess
         }
         catch (CommandException e) when (e.Code == Terminal.Unwritable)
         {
-            terminal.Note($"{e.Message} The node runs.");
+            terminal.Note($"{e.Message} The node keeps running.");
         }
 
         await Task.WhenAny(stop.AsTask(), RemovedAsync(node, settings.Options));
@@ -81,7 +83,7 @@ internal static class NodeProcess
         {
             // Exit at once: returning would wait for whatever still runs.
             Environment.Exit(terminal.Fail(new(ExitCode.Unfinished, "stop-timeout",
-                "Stopped before everything was finished; raise times.stop-timeout.")));
+                "The node stopped before it could shut down cleanly. Raise times.stop-timeout.")));
         }
 
         if (node.FileFault is { } fault)
@@ -163,7 +165,8 @@ internal static class NodeProcess
         catch (IOException e)
         {
             throw CommandException.Failed("api-address",
-                $"{e.Message} Choose another with --api 127.0.0.1:PORT (0: any).");
+                $"{e.Message} Choose another address with --api 127.0.0.1:PORT (0 selects a free "
+                + "port).");
         }
         finally
         {
@@ -204,15 +207,15 @@ internal static class NodeProcess
         string[] lines =
         [
             $"did      {node.Did}",
-            $"listen   {node.Address ?? "nowhere: this node only dials"}",
+            $"listen   {node.Address ?? "none (outbound connections only)"}",
             $"network  {settings.Options.Network}",
             $"api      {api}",
             $"browser  {api}{DashboardPage.Path}",
-            $"data     {data ?? "in memory: gone at the end"}",
+            $"data     {data ?? "in memory (lost when the node stops)"}",
             $"store    {node.StoreDescription}",
-            $"topics   {(topics.Length == 0
-                ? "those in the store; join with: gossip topics join NAME"
-                : string.Join(", ", topics))}",
+            topics.Length == 0
+                ? "topics   those in the store; to add one, run: gossip topics join NAME"
+                : $"topics   {string.Join(", ", topics)}",
             .. settings.Actors.Select(actor =>
                 $"actor    {actor.Topic}/{actor.Name}: {actor.Type}"),
             "ready    stop with Ctrl+C",

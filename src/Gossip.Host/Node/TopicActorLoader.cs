@@ -23,8 +23,9 @@ internal sealed class TopicActorLoader
         var path = Path.GetFullPath(source.Assembly);
         if (!File.Exists(path))
         {
-            throw Unusable(source, $"there is no file {path}. Build it first, or name it from "
-                + $"where you are ({Environment.CurrentDirectory}).");
+            throw Unusable(source,
+                $"the file {path} does not exist. Build it first, or give its path relative to the "
+                + $"current directory ({Environment.CurrentDirectory}).");
         }
 
         try
@@ -35,14 +36,15 @@ internal sealed class TopicActorLoader
         }
         catch (Exception e) when (e is BadImageFormatException or InvalidOperationException)
         {
-            throw Unusable(source, $"{path} is no .NET assembly ({e.Message}).");
+            throw Unusable(source, $"{path} is not a .NET assembly ({e.Message}).");
         }
         catch (Exception e) when (e is IOException or TypeLoadException
             or UnauthorizedAccessException or ReflectionTypeLoadException)
         {
-            throw Unusable(source, $"it cannot be loaded: {e.Message} Build it with the "
-                + $"Gossip.Actors of this node ({typeof(TopicActor).Assembly.GetName().Version}), "
-                + "and keep what it needs beside it (dotnet publish).");
+            throw Unusable(source,
+                $"it cannot be loaded: {e.Message} Build it against this node's version of "
+                + $"Gossip.Actors ({typeof(TopicActor).Assembly.GetName().Version}), and put its "
+                + "dependencies next to it (dotnet publish).");
         }
     }
 
@@ -59,11 +61,12 @@ internal sealed class TopicActorLoader
                 ? throw Unusable(source,
                     $"{type} does not extend {typeof(TopicActor)}. {Offer(assembly)}")
             : type.IsAbstract || type.ContainsGenericParameters
-                ? throw Unusable(source, $"{type} is abstract or generic: name a class that can "
-                    + "be made.")
+                ? throw Unusable(source,
+                    $"{type} is abstract or generic. Specify a class that can be instantiated.")
             : type.GetConstructor([]) is null
-                ? throw Unusable(source, $"{type} has no public constructor without parameters: "
-                    + "the node makes it anew after each restart.")
+                ? throw Unusable(source,
+                    $"{type} has no public parameterless constructor, which the node needs to "
+                    + "create it after each restart.")
             : TopicActorRegistration.RefusalOf(type) is { } refusal
                 ? throw Unusable(source, refusal)
             : type;
@@ -80,7 +83,7 @@ internal sealed class TopicActorLoader
         ];
         return names.Length == 0
             ? $"No type of this assembly extends {typeof(TopicActor)}."
-            : $"Its topic actors: {string.Join(", ", names)}.";
+            : $"Its topic actors are: {string.Join(", ", names)}.";
     }
 
     private static CommandException Unusable(TopicActorReference source, string why) => new(

@@ -19,7 +19,7 @@ internal class CommandException(
 
     /// <summary>Reads a file that a user named.</summary>
     /// <exception cref="CommandException">usage: it cannot be read.</exception>
-    public static T Reading<T>(Func<T> read, string advice = "Name a readable file.")
+    public static T Reading<T>(Func<T> read, string advice = "Specify a readable file.")
     {
         try
         {

@@ -34,8 +34,9 @@ internal sealed class ApiServer : IAsyncDisposable
         if (tokens is { IsEmpty: true })
         {
             throw CommandException.Failed("tokens-unusable",
-                $"Token file {http.Tokens} holds no token, so nobody could use the API. Make one "
-                + $"with: gossip token create{ShellCommand.Option("--tokens", http.Tokens!)}");
+                $"The token file {http.Tokens} contains no tokens, so nobody could use the API. "
+                + "Create one with: gossip token "
+                + $"create{ShellCommand.Option("--tokens", http.Tokens!)}");
         }
 
         var authorization = new ApiAuthorization(tokens, new(http, _refusals, time), _refusals);

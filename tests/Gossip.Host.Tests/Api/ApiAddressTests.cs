@@ -18,9 +18,9 @@ public sealed class ApiAddressTests
 
     [Theory]
     [InlineData("example.org:7780", "neither localhost nor an IP address")]
-    [InlineData("127.0.0.1", "expected host:port")]
-    [InlineData("127.0.0.1:70000", "expected host:port")]
-    [InlineData(":1", "expected host:port")]
+    [InlineData("127.0.0.1", "Use host:port")]
+    [InlineData("127.0.0.1:70000", "Use host:port")]
+    [InlineData(":1", "Use host:port")]
     public void Anything_else_is_refused_with_what_to_do(string text, string expected)
     {
         Assert.Null(ApiAddress.Parse(text, out var reason));

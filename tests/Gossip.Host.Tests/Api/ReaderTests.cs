@@ -35,8 +35,8 @@ public sealed class ReaderTests
         }
 
         Assert.Equal(
-            "gossip: missed 2042 entries: retention removed them before they were read; the oldest "
-            + "left is at position 2048\n",
+            "gossip: missed 2042 entries that retention deleted before this reader got there; "
+            + "the oldest remaining entry is at position 2048\n",
             await TailAsync(new(Cursor.AfterEntry(5)), null));
         Assert.Contains(
             "missed 2047 entries", await TailAsync(null, new("news", "mail", takesOver: false)),

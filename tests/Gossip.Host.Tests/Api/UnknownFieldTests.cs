@@ -32,7 +32,7 @@ public sealed partial class UnknownFieldTests
             using var response = await http.SendAsync(request);
 
             Assert.Matches(
-                "body-invalid.*('commandID'|takes no body)",
+                "body-invalid.*('commandID'|does not accept a request body)",
                 $"{pattern} {await response.Content.ReadAsStringAsync()}");
         }
     }

@@ -118,7 +118,7 @@ public sealed class CommandLineTests
         var error = await shell.StandardError.ReadToEndAsync();
         await shell.WaitForExitAsync();
         Assert.Equal(expected, shell.ExitCode);
-        Assert.EndsWith(told, Assert.Single(error.Trim().Split('\n')).Split(" Name ")[0],
+        Assert.EndsWith(told, Assert.Single(error.Trim().Split('\n')).Split(" Specify ")[0],
             StringComparison.Ordinal);
     }
 
@@ -130,7 +130,7 @@ public sealed class CommandLineTests
         var (code, _, error) = await GossipProcess.RunAsync(
             "seed", "--memory", "--listen", "none", "--api", $"{other.LocalEndpoint}");
         Assert.Equal(ExitCode.Failed, code);
-        Assert.Contains("address already in use. Choose another with --api", error,
+        Assert.Contains("address already in use. Choose another address with --api", error,
             StringComparison.Ordinal);
         Assert.DoesNotContain("Exception", error, StringComparison.Ordinal);
     }
@@ -140,7 +140,8 @@ public sealed class CommandLineTests
     {
         using var node = Shell("seed --memory --listen none --api 127.0.0.1:0 >/dev/full");
         var lines = new List<string>();
-        while (!lines.Exists(line => line.Contains("The node runs.", StringComparison.Ordinal)))
+        while (!lines.Exists(line =>
+            line.Contains("The node keeps running.", StringComparison.Ordinal)))
         {
             lines.Add(await node.StandardError.ReadLineAsync()
                 ?? throw new InvalidOperationException(string.Join('\n', lines)));

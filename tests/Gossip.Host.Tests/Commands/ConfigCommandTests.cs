@@ -46,20 +46,20 @@ public sealed class ConfigCommandTests : IDisposable
         Assert.Equal((ExitCode.Usage, ""), (code, output));
         Assert.Equal(
             $"""
-            gossip: 8 mistakes:
-            F:2:3: Unknown key 'gossip.netwrok'. Did you mean 'gossip.network'? All keys: \
-            gossip config reference.
-            F:3:21: ':' inside a value needs quotes: write the value as "…".
+            gossip: The configuration has 8 errors:
+            F:2:3: Unknown setting 'gossip.netwrok'. Did you mean 'gossip.network'? To list all \
+            settings, run gossip config reference.
+            F:3:21: ':' inside a value requires quotes. Write the value as "…".
             F:4:28: gossip.times.round-interval: expected a duration from 1 ms to 1 h; found 2h.
             F:4:45: gossip.times.pull-grace: expected a duration from 1 ms to 1 h; 'parsecs' is \
             not a unit of time: ns, us, ms, s, m, h or d.
             F:5:16: gossip.bootstrap: expected a list, [ …, … ]; each element an address \
             "HOST:PORT", port 0 to 65535; found 'a:1 b:2'.
-            F:6:15: '{"${MY_ADDRESS}"}' is set nowhere: neither in the files nor in the \
-            environment. Set it, or write {"${?MY_ADDRESS}"} if it may be missing.
-            F:7:29: gossip.sizes.frame-bytes-max = 16 MiB does not go with \
+            F:6:15: '{"${MY_ADDRESS}"}' is not set in the files or in the \
+            environment. Set it, or write {"${?MY_ADDRESS}"} to make it optional.
+            F:7:29: gossip.sizes.frame-bytes-max = 16 MiB conflicts with \
             gossip.sizes.credit-bytes: must be from 16777216 to 1073741824, not 4194304.
-            F:7:29: gossip.sizes.frame-bytes-max = 16 MiB does not go with \
+            F:7:29: gossip.sizes.frame-bytes-max = 16 MiB conflicts with \
             gossip.sizes.send-queue-bytes-max: must be from 16777216 to 1073741824, not 4194304.
 
             """.ReplaceLineEndings("\n").Replace(" \\\n", " ", StringComparison.Ordinal),

@@ -35,7 +35,7 @@ public sealed class DiagnoseCommandTests
 
         (code, output) = await RunAsync($"diagnose --all-missing --to {nobody}");
         Assert.Equal(ExitCode.Failed, code);
-        Assert.Contains("1 entries of news", output, StringComparison.Ordinal);
+        Assert.Contains("1 entry of news", output, StringComparison.Ordinal);
 
         (code, _) = await RunAsync("diagnose --all-missing --fix");
         Assert.Equal(ExitCode.Done, code);

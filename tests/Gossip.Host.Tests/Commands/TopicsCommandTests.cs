@@ -10,8 +10,8 @@ public sealed class TopicsCommandTests
     {
         Assert.Null(TopicsCommand.FloorNote([Topic("whole", 1)]));
         var note = TopicsCommand.FloorNote([Topic("whole", 1), Topic("news", 1, 3072)]);
-        Assert.Contains("retention: news.", note, StringComparison.Ordinal);
-        Assert.Contains("equal above the floor", note, StringComparison.Ordinal);
+        Assert.Contains("entries of: news.", note, StringComparison.Ordinal);
+        Assert.Contains("equal entries above the floor", note, StringComparison.Ordinal);
     }
 
     private static TopicShape Topic(string name, params long[] floors) => new(

@@ -19,7 +19,7 @@ public sealed class VerifyCommandTests
         var api = rig.Server.Address;
         var (code, output, error) = await InProcess.RunAsync("verify", "--api", api);
         Assert.Equal(
-            (ExitCode.Done, "news: entries 1, all intact; no peer to compare with\n"),
+            (ExitCode.Done, "news: 1 entry, all intact; no peer to compare with\n"),
             (code, output));
         Assert.DoesNotContain("gossip:", error, StringComparison.Ordinal);
 
@@ -38,10 +38,10 @@ public sealed class VerifyCommandTests
             [new("did:key:z2", true, "equal"), new("did:key:z3", false, "roots differ")]));
         Assert.Equal(
             """
-            news: entries 9, 1 damaged, 3 missing; 1 of 2 peers equal
+            news: 9 entries, 1 damaged, 3 missing; in sync with 1 of 2 peers
               did:key:z1/07 #4: its signature is wrong
               did:key:z1/07 #1-1023: 3 of 12 entries are not there
-              not equal to did:key:z3: roots differ
+              differs from did:key:z3: roots differ
             """,
             text);
     }

@@ -53,7 +53,7 @@ public sealed class LayersTests : IDisposable
             $"a0 = [x]\n{string.Join('\n', lines)}\ngossip.topics = ${{a{doublings}}}", []);
         Assert.Equal(errors, result.Errors.Count);
         Assert.All(result.Errors, e => Assert.Contains(
-            $"found {1 << doublings} elements; at most 16384.", e.Message,
+            $"found {1 << doublings} elements, but the limit is 16384.", e.Message,
             StringComparison.Ordinal));
     }
 
@@ -87,7 +87,7 @@ public sealed class LayersTests : IDisposable
             var (value, shown) = Other(key);
             var result = Read("", [(key.Variable, value)]);
             Assert.DoesNotContain(result.Errors, e =>
-                e.Message.Contains("No setting", StringComparison.Ordinal));
+                e.Message.Contains("any setting", StringComparison.Ordinal));
             Assert.Equal(
                 (shown, $"environment variable {key.Variable}"),
                 (key.Show(result.Settings), result.Origins[key.Path].Origin));
@@ -96,14 +96,16 @@ public sealed class LayersTests : IDisposable
 
     [Theory]
     [InlineData("gossip.netwrok = x",
-        "F:1:1: Unknown key 'gossip.netwrok'. Did you mean 'gossip.network'? All keys: gossip")]
+        "F:1:1: Unknown setting 'gossip.netwrok'. Did you mean 'gossip.network'? To list all "
+        + "settings, run gossip")]
     [InlineData("gossip.round-interval = 1s", "Did you mean 'gossip.times.round-interval'?")]
     [InlineData("gossip { times { network = x } }", "Did you mean 'gossip.network'?")]
-    [InlineData("gossip { nonsense = 1 }", "F:1:10: Unknown key 'gossip.nonsense'. All keys:")]
+    [InlineData("gossip { nonsense = 1 }",
+        "F:1:10: Unknown setting 'gossip.nonsense'. To list all settings,")]
     [InlineData("gossip { \"times.pull-grace\" = 1s }",
-        "F:1:10: Unknown key 'gossip.\"times.pull-")]
-    [InlineData("gossip.times = 5", "F:1:16: gossip.times: expected settings, gossip.times { … }")]
-    [InlineData("gossip = [1]", "F:1:10: gossip: expected settings")]
+        "F:1:10: Unknown setting 'gossip.\"times.pull-")]
+    [InlineData("gossip.times = 5", "F:1:16: gossip.times: expected a section, gossip.times { … }")]
+    [InlineData("gossip = [1]", "F:1:10: gossip: expected a section")]
     [InlineData("gossip.times.pull-grace = 5 parsecs",
         "F:1:27: gossip.times.pull-grace: expected a duration from 1 ms to 1 h; 'parsecs' is no")]
     [InlineData("gossip.times.pull-grace = 2h", "1 ms to 1 h; found 2h.")]
@@ -126,20 +128,21 @@ public sealed class LayersTests : IDisposable
     [InlineData("gossip.network = null", "a name of 1 to 64 bytes; found null.")]
     [InlineData("gossip.network = \"\"", "found 0 bytes")]
     [InlineData("gossip.topics = [\"a b\"]", "F:1:18: gossip.topics: expected a list")]
-    [InlineData("gossip.api = \"0.0.0.0:1\"", "F:1:14: gossip.api: 0.0.0.0:1 is not on")]
+    [InlineData("gossip.api = \"0.0.0.0:1\"", "F:1:14: gossip.api: 0.0.0.0:1 is not a loopback")]
     [InlineData("gossip.api = \"a.example:1\"", "expected an address of this machine")]
-    [InlineData("gossip.http.certificate = a", "gossip.http.certificate = \"a\" does not go with")]
-    [InlineData("gossip.http.bodies-bytes-max = 1 MiB", "bodies-bytes-max: at least body-bytes")]
+    [InlineData("gossip.http.certificate = a", "gossip.http.certificate = \"a\" conflicts with")]
+    [InlineData("gossip.http.bodies-bytes-max = 1 MiB",
+        "bodies-bytes-max: must be at least body-bytes")]
     [InlineData("gossip.http.hosts = [\"a b\"]", "each element a name \"node.example.org\"")]
     [InlineData("gossip.http.origins = [\"localhost:3000\"]", "each element an origin")]
     [InlineData("gossip.http.origins = [\"http://a/page\"]", "each element an origin")]
     [InlineData("gossip.log-level = loud", "expected trace, debug, info, warn or error; found")]
     [InlineData("gossip.times.ping-interval = 1 m",
-        "F:1:30: gossip.times.ping-interval = 1 m does not go with gossip.times.idle-timeout")]
+        "F:1:30: gossip.times.ping-interval = 1 m conflicts with gossip.times.idle-timeout")]
     [InlineData("gossip.times.idle-timeout = 1 s",
         "F:1:29: gossip.times.idle-timeout: must be longer than ping-interval")]
     [InlineData("gossip.sizes.frame-bytes-max = 16 MiB",
-        "F:1:32: gossip.sizes.frame-bytes-max = 16 MiB does not go with gossip.sizes.credit-bytes")]
+        "F:1:32: gossip.sizes.frame-bytes-max = 16 MiB conflicts with gossip.sizes.credit-bytes")]
     [InlineData("gossip.times = null\ngossip.times.pull-grace = 5 s", "")]
     public void A_mistake_is_named_with_its_place_its_range_and_what_to_do(
         string text, string expected)
@@ -155,13 +158,14 @@ public sealed class LayersTests : IDisposable
 
     [Theory]
     [InlineData("GOSSIP_TIMES_RUND_INTERVAL", "1s",
-        "environment variable GOSSIP_TIMES_RUND_INTERVAL: No setting has this variable. Did you "
-        + "mean 'GOSSIP_TIMES_ROUND_INTERVAL'?")]
+        "environment variable GOSSIP_TIMES_RUND_INTERVAL: This variable does not match any "
+        + "setting. Did you mean 'GOSSIP_TIMES_ROUND_INTERVAL'?")]
     [InlineData("GOSSIP_PUSH", "perhaps",
         "environment variable GOSSIP_PUSH: gossip.push: expected true or false; found 'perhaps'.")]
     [InlineData("GOSSIP_LISTEN", "", "GOSSIP_LISTEN: gossip.listen: expected an address")]
-    [InlineData("GOSSIP_PORT", "7700", "GOSSIP_PORT: No setting has this variable.")]
-    [InlineData("GOSSIP_SERVICE", "gossip", "GOSSIP_SERVICE: No setting has this variable.")]
+    [InlineData("GOSSIP_PORT", "7700", "GOSSIP_PORT: This variable does not match any setting.")]
+    [InlineData("GOSSIP_SERVICE", "gossip",
+        "GOSSIP_SERVICE: This variable does not match any setting.")]
     public void A_variable_that_cannot_be_is_named(string name, string value, string expected)
     {
         var error = Assert.Single(Read("", [(name, value)]).Errors);
@@ -204,7 +208,7 @@ public sealed class LayersTests : IDisposable
             new Flag("gossip.listen", "--listen", ["x"])).Checked());
         Assert.Equal(ExitCode.Usage, e.ExitCode);
         Assert.Equal(
-            ["6 mistakes:", "F:1:15", "F:1:24", "F:2:18", "F:3:17",
+            ["The configuration has 6 errors:", "F:1:15", "F:1:24", "F:2:18", "F:3:17",
                 "environment variable GOSSIP_X", "flag --listen"],
             e.Message.Split('\n').Select(line => line
                 .Replace(_file, "F", StringComparison.Ordinal).Split(": ")[0]));
@@ -213,7 +217,7 @@ public sealed class LayersTests : IDisposable
     [Theory]
     [InlineData("akka { loglevel = ${?LEVEL} }\ngossip.push = off", null)]
     [InlineData("other { x = ${nowhere} }\ngossip.push = off", null)]
-    [InlineData("gosip { push = off }", "F:1:1: 'gosip' is left alone, as everything outside")]
+    [InlineData("gosip { push = off }", "F:1:1: 'gosip' is ignored, like everything outside")]
     [InlineData("gossip {}\ntimes { pull-grace = 1s }", "Did you mean 'gossip { times … }'?")]
     [InlineData("", "F sets nothing under gossip { … }.")]
     public void Other_roots_are_left_alone_but_for_a_note(string text, string? note)
@@ -226,7 +230,8 @@ public sealed class LayersTests : IDisposable
     }
 
     [Theory]
-    [InlineData("site", "F:1:1: this include found nothing: there is no 'DIR/site', nor one with")]
+    [InlineData("site",
+        "F:1:1: this include matches no file: 'DIR/site' does not exist, with or without")]
     [InlineData("reference", null)]
     public void An_include_that_finds_nothing_is_told(string name, string? told)
     {

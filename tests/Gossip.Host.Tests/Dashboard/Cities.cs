@@ -90,6 +90,7 @@ internal sealed class Cities : IAsyncDisposable
             await Task.Delay(TimeSpan.FromMilliseconds(40 + (i * i % 110)), TimeProvider.System);
         }
 
+        await Assertions.Expect(page.Locator("h1")).ToHaveTextAsync("All 5 nodes are in sync.");
         await page.ScreenshotAsync(new()
         {
             Path = Path.Combine(SourceTree.Root, "docs", "dashboard.png"),

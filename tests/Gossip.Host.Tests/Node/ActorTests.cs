@@ -163,12 +163,13 @@ public sealed class ActorTests : IDisposable
     [Row("F8")]
     [InlineData("news", "expected TOPIC=ASSEMBLY.dll:Namespace.Type[@NAME]")]
     [InlineData("ne ws=a.dll:B", "A topic name can contain only")]
-    [InlineData("news=nowhere.dll:B", "there is no file")]
-    [InlineData("news={0}:B", "has no type 'B'. Its topic actors: Gossip.Samples.Actors.Taster, ")]
+    [InlineData("news=nowhere.dll:B", "nowhere.dll does not exist")]
+    [InlineData("news={0}:B",
+        "has no type 'B'. Its topic actors are: Gossip.Samples.Actors.Taster, ")]
     [InlineData("news={1}:Gossip.Host.Tests.Node.NoActor", "does not extend")]
-    [InlineData("news={1}:Gossip.Host.Tests.Node.NeedyActor", "no public constructor without")]
+    [InlineData("news={1}:Gossip.Host.Tests.Node.NeedyActor", "no public parameterless")]
     [InlineData("news={1}:Gossip.Host.Tests.Node.AbstractActor", "is abstract or generic")]
-    [InlineData("news={2}:B", "is no .NET assembly")]
+    [InlineData("news={2}:B", "is not a .NET assembly")]
     [InlineData("news={0}:Gossip.Samples.Actors.Taster@a/b", "actor's name must have 1 to 64")]
     public async Task What_cannot_be_an_actor_is_refused_before_the_node_runs(
         string source, string expected)

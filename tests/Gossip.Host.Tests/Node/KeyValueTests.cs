@@ -48,7 +48,8 @@ public sealed class KeyValueTests : IDisposable
         var other = await InProcess.RunAsync(
             "entity", "shop", "kv", "a/b", "--diff", apart.Api, "--data", data);
         Assert.Equal(
-            (1, "not exchanged yet: 2 changes here, 1 there\n"), (other.Code, other.Output));
+            (1, "not in sync yet: 2 changes on this node, 1 on the other\n"),
+            (other.Code, other.Output));
         using var garbled = await http.GetAsync(new Uri($"{key}?after=7"));
         Assert.Matches("after-invalid", await garbled.Content.ReadAsStringAsync());
         var none = await InProcess.RunAsync(

@@ -139,7 +139,7 @@ public sealed class NodeTests : IDisposable
             $"one\ntwo\n{new string('x', 300_000)}\n", ["publish", "news", "--api", node.Api]);
         Assert.Equal(ExitCode.Failed, code);
         Assert.Contains("Line 3 has more than 262144 bytes", error, StringComparison.Ordinal);
-        Assert.Contains("2 payloads were acknowledged", error, StringComparison.Ordinal);
+        Assert.Contains("acknowledged 2 messages", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -203,7 +203,7 @@ public sealed class NodeTests : IDisposable
         var (code, output, error) = await GossipProcess.RunAsync("member", "--config", file);
         Assert.Equal(ExitCode.Usage, code);
         Assert.Empty(output);
-        Assert.Contains($"{file}:1:1: Unknown key", error, StringComparison.Ordinal);
+        Assert.Contains($"{file}:1:1: Unknown setting", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -251,7 +251,7 @@ public sealed class NodeTests : IDisposable
             ["converged", "nodes", "payloads", "lost", "duplicates", "seconds", "roots"],
             report.RootElement.EnumerateObject().Select(property => property.Name));
         Assert.Equal(1500, report.RootElement.GetProperty("payloads").GetInt32());
-        Assert.Contains("cut all nodes off", error, StringComparison.Ordinal);
+        Assert.Contains("partitioned all nodes", error, StringComparison.Ordinal);
     }
 
     private static async Task<string> DidAsync(GossipProcess node)

@@ -68,7 +68,8 @@ public sealed class PeersTests : IDisposable
 
         var said = await RunAsync(
             ExitCode.Done, "peers", "pardon", keys.Self.ToString(), "--api", api.Address);
-        Assert.Contains("is pardoned; before, it stood banned", said, StringComparison.Ordinal);
+        Assert.Contains(
+            "is pardoned; its previous standing was banned", said, StringComparison.Ordinal);
         await (await HostilePeer.MeetAsync(node, keys)).DisposeAsync();
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Gossip.Host.Contracts;
+using Gossip.Host.Tests.Api;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;
@@ -63,6 +64,27 @@ public sealed class PublishTests : IDisposable
         var (_, lines, _) = await InProcess.RunAsync(
             "tail", "news", "--no-follow", "--api", node.Api);
         Assert.Equal("one\ntwo\n", lines);
+    }
+
+    [Fact]
+    [Row("G12")]
+    public async Task A_retry_with_a_known_idempotency_key_says_that_nothing_was_written()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var input = Path.GetTempFileName();
+        await File.WriteAllTextAsync(input, "one\n");
+        var (first, retry, other) = (await RunAsync("a"), await RunAsync("a"), await RunAsync("b"));
+        File.Delete(input);
+
+        Assert.StartsWith("published 1 message in 1 entry, ", first, StringComparison.Ordinal);
+        Assert.Equal(
+            "nothing was written: this idempotency key already published 1 message in 1 entry"
+            + first[first.IndexOf("; entry ", StringComparison.Ordinal)..],
+            retry);
+        Assert.StartsWith("published 1 message in 1 entry, ", other, StringComparison.Ordinal);
+
+        async Task<string> RunAsync(string key) => (await InProcess.RunAsync(
+            "publish", "news", input, "--key", key, "--api", rig.Server.Address)).Output;
     }
 
     [Fact]

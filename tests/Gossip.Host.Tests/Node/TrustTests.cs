@@ -21,7 +21,7 @@ public sealed class TrustTests : IDisposable
         using var node = await GossipProcess.StartNodeAsync(_data);
 
         Assert.Equal(
-            $"trusts {friend} with 0.8, for everyone to see\n",
+            $"this node now publicly trusts {friend} with weight 0.8\n",
             await RunAsync("add", $"{friend}", "0.8", "--note", "met in person"));
         using (var again = JsonDocument.Parse(
             await RunAsync("add", $"{friend}", "0.9", "--note", "an old friend", "--json")))
@@ -48,7 +48,8 @@ public sealed class TrustTests : IDisposable
             Assert.Equal($"{friend}", other.RootElement.GetProperty("viewpoint").GetString());
         }
 
-        Assert.Equal($"no longer trusts {friend}\n", await RunAsync("remove", $"{friend}"));
+        Assert.Equal(
+            $"this node no longer trusts {friend}\n", await RunAsync("remove", $"{friend}"));
         var (code, _, error) = await InProcess.RunAsync(
             "trust", "remove", $"{friend}", "--json", "--data", _data);
         Assert.Equal(ExitCode.Refused, code);

@@ -19,7 +19,7 @@ public sealed class BootstrapCheckTests
 
         var finding = await CheckAsync(node.Address!, transport);
 
-        Assert.Equal(new("bootstrap", FindingLevel.Ok, $"{node.Address} answers."), finding);
+        Assert.Equal(new("bootstrap", FindingLevel.Ok, $"{node.Address} is reachable."), finding);
         Assert.Empty(node.Status().RecentRefusals);
     }
 

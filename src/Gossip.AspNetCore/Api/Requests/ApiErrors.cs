@@ -18,10 +18,10 @@ internal static partial class ApiErrors
             if (context.Response is { HasStarted: false, StatusCode: 404 or 405 })
             {
                 await Write(context, context.Response.StatusCode, "route-unknown",
-                    $"There is no {context.Request.Method} {context.Request.Path}. "
-                    + "See /topics, /closures, /actors, /subscriptions, /trust, /events, "
-                    + "/peers, /status, /limits, /metrics, /sync, /healthz, /readyz, /version; a "
-                    + "browser shows /dashboard/.");
+                    $"The API has no route {context.Request.Method} {context.Request.Path}. Its "
+                    + "routes include /topics, /closures, /actors, /subscriptions, /trust, "
+                    + "/events, /peers, /status, /limits, /metrics, /sync, /healthz, /readyz and "
+                    + "/version. The dashboard is at /dashboard/.");
             }
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
@@ -41,7 +41,8 @@ internal static partial class ApiErrors
         {
             Log.RequestFailed(logger, e, context.Request.Method, context.Request.Path);
             await Write(context, StatusCodes.Status500InternalServerError, "internal",
-                "The node failed at this request; its log says why. Please report it.");
+                "The node failed to handle this request. Its log has the details. Please report "
+                + "this as a bug.");
         }
     }
 
@@ -60,7 +61,7 @@ internal static partial class ApiErrors
                 : "request-invalid",
             bad.Message),
         OperationCanceledException => new(
-            StatusCodes.Status503ServiceUnavailable, "stopped", "This node is stopping."),
+            StatusCodes.Status503ServiceUnavailable, "stopped", "This node is shutting down."),
         _ => null,
     };
 

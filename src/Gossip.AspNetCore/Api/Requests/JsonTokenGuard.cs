@@ -23,7 +23,7 @@ internal static class JsonTokenGuard
                 var end = EndOfText(json, at);
                 if (end - at > NameBytesMax && IsName(json[end..]))
                 {
-                    return $"a name of {end - at} bytes; at most {NameBytesMax}";
+                    return $"a property name has {end - at} bytes, and the limit is {NameBytesMax}";
                 }
 
                 at = end;
@@ -34,7 +34,7 @@ internal static class JsonTokenGuard
                 if (!IsKnown(json[at..end]) && !IsPower(json, at, end))
                 {
                     return $"'{Encoding.ASCII.GetString(json[at..Math.Min(end, at + ShownMax)])}' "
-                        + "stands outside quotes";
+                        + "must be in quotes";
                 }
 
                 at = end;

@@ -55,15 +55,15 @@ internal static class PublishBody
             if (payloads.Count > ProtocolLimits.PayloadsPerEntryMax)
             {
                 throw ApiException.TooLarge("payloads-too-many",
-                    $"At most {ProtocolLimits.PayloadsPerEntryMax} payloads a request; send the "
-                    + "rest in another.");
+                    $"A request can contain at most {ProtocolLimits.PayloadsPerEntryMax} messages. "
+                    + "Send the rest in another request.");
             }
         }
 
         return payloads.Count > 0
             ? payloads.DrainToImmutable()
             : throw ApiException.Invalid("body-invalid",
-                "The batch is empty: one line per payload, {\"data\":\"text\"} or "
+                "The batch is empty. Send one line for each message: {\"data\":\"text\"} or "
                 + "{\"base64\":\"…\"}.");
     }
 
@@ -76,14 +76,15 @@ internal static class PublishBody
         catch (FormatException e)
         {
             throw ApiException.Invalid("body-invalid",
-                $"Line {number} of the batch: {e.Message}. Nothing of the batch was published.");
+                $"Line {number} of the batch is invalid: {e.Message}. No message of the batch was "
+                + "published.");
         }
     }
 
     private static ApiException TooLarge(bool isBatch, long bytesMax) => isBatch
         ? ApiException.TooLarge("body-too-large",
-            $"A batch has at most {bytesMax} bytes; send it in parts.")
+            $"A batch can have at most {bytesMax} bytes. Split it into several requests.")
         : ApiException.TooLarge("payload-too-large",
-            $"A payload has at most {bytesMax} bytes; keep larger content elsewhere and publish "
-            + "its hash.");
+            $"A message can have at most {bytesMax} bytes. Store larger content elsewhere and "
+            + "publish its hash.");
 }

@@ -32,7 +32,7 @@ internal static class PublishLine
         catch (InvalidOperationException e)
         {
             // Utf8JsonReader throws this for half a surrogate pair.
-            throw new FormatException("a text that is no Unicode", e);
+            throw new FormatException("a string is not valid Unicode", e);
         }
     }
 
@@ -58,8 +58,9 @@ internal static class PublishLine
             }
             else
             {
-                throw new FormatException($"\"{reader.GetString()}\" is not known, or stands "
-                    + "there twice; there are data, base64 and headers");
+                throw new FormatException(
+                    $"the property \"{reader.GetString()}\" is unknown or duplicated; the allowed "
+                    + "properties are data, base64 and headers");
             }
         }
 
@@ -67,7 +68,7 @@ internal static class PublishLine
         reader.Read();
         return data is null != base64 is null
             ? new(data ?? base64!.Value, headers ?? [])
-            : throw new FormatException("exactly one of \"data\" and \"base64\" is needed");
+            : throw new FormatException("exactly one of \"data\" and \"base64\" is required");
     }
 
     /// <summary>Reads a text as a slice of the line; null for the JSON value null.</summary>
@@ -81,7 +82,7 @@ internal static class PublishLine
 
         if (reader.TokenType != JsonTokenType.String)
         {
-            throw new FormatException("a payload is a text in quotes");
+            throw new FormatException("\"data\" and \"base64\" must be strings");
         }
 
         var start = (int)reader.TokenStartIndex + 1;
@@ -90,7 +91,7 @@ internal static class PublishLine
         {
             return Utf8.IsValid(spelled.Span)
                 ? spelled
-                : throw new FormatException("a text that is no UTF-8");
+                : throw new FormatException("a string is not valid UTF-8");
         }
 
         var room = ArrayPool<byte>.Shared.Rent(spelled.Length);
@@ -110,7 +111,7 @@ internal static class PublishLine
         text is not { } spelled ? null
             : Base64.DecodeFromUtf8InPlace(spelled.Span, out var length) == OperationStatus.Done
             ? spelled[..length]
-            : throw new FormatException("\"base64\" is not base64");
+            : throw new FormatException("the value of \"base64\" is not valid base64");
 
     /// <summary>Reads headers and sorts them by name: their order has no meaning.</summary>
     private static ImmutableArray<KeyValuePair<string, string>> Headers(ref Utf8JsonReader reader)
@@ -123,14 +124,14 @@ internal static class PublishLine
 
         if (reader.TokenType != JsonTokenType.StartObject)
         {
-            throw new FormatException("headers are an object of texts");
+            throw new FormatException("\"headers\" must be an object with string values");
         }
 
         var headers = ImmutableArray.CreateBuilder<KeyValuePair<string, string>>(1);
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             var name = reader.GetString()!;
-            Expect(ref reader, JsonTokenType.String, "a header's value, a text in quotes");
+            Expect(ref reader, JsonTokenType.String, "a string as the value of a header");
             headers.Add(new(name, reader.GetString()!));
         }
 
@@ -139,7 +140,7 @@ internal static class PublishLine
         {
             if (headers[i].Key == headers[i - 1].Key)
             {
-                throw new FormatException($"the header \"{headers[i].Key}\" stands there twice");
+                throw new FormatException($"the header \"{headers[i].Key}\" is duplicated");
             }
         }
 

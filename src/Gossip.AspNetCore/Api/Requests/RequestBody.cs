@@ -64,7 +64,8 @@ internal static class RequestBody
     {
         var bytes = await ReadAsync(context.Request, JsonBytesMax, context.RequestAborted)
             ?? throw ApiException.TooLarge("body-too-large",
-                $"The body has more than {JsonBytesMax} bytes; expected {expected}.");
+                $"The request body is larger than the limit of {JsonBytesMax} bytes. Expected "
+                + $"{expected}.");
         if (bytes.AsSpan().Trim(" \r\n\t"u8).IsEmpty)
         {
             return null;

@@ -54,7 +54,8 @@ internal static class RequestParameters
         text is null ? null
         : Cursor.TryParse(text, out var cursor) ? cursor
         : throw ApiException.Invalid("position-invalid",
-            $"Position '{text}': expected a number, or position.index as a stream gives it.");
+            $"The position '{text}' is invalid. Use a number, or position.index as in the id of a "
+            + "stream event.");
 
     public static int Limit(HttpContext context, int fallback, int max)
     {
@@ -62,7 +63,8 @@ internal static class RequestParameters
         return text is null ? fallback
             : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit)
                 && limit >= 1 && limit <= max ? limit
-            : throw ApiException.Invalid("limit-invalid", $"limit: 1 to {max}, not '{text}'.");
+            : throw ApiException.Invalid("limit-invalid",
+                $"The parameter limit must be from 1 to {max}, not '{text}'.");
     }
 
     /// <summary>Reads ?name, ?name=true or ?name=false; any other value is refused.</summary>
@@ -74,7 +76,7 @@ internal static class RequestParameters
             null or "false" => false,
             "" or "true" => true,
             _ => throw ApiException.Invalid(
-                "query-invalid", $"{name}: true or false, not '{text}'."),
+                "query-invalid", $"The parameter {name} must be true or false, not '{text}'."),
         };
     }
 }

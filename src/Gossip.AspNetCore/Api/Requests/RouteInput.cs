@@ -36,13 +36,14 @@ internal static class RouteInput
         if (odd is not null)
         {
             throw ApiException.Invalid("query-invalid",
-                $"'{odd}' is no parameter of {asked}; "
-                + (names is [] ? "it has none." : $"there are {string.Join(", ", names)}."));
+                $"{asked} has no parameter '{odd}'. "
+                + (names is [] ? "It takes no parameters."
+                    : $"Its parameters are: {string.Join(", ", names)}."));
         }
 
         if (RequestBody.IsExpected(context) && route.Metadata.GetMetadata<HasBody>() is null)
         {
-            throw ApiException.Invalid("body-invalid", $"{asked} takes no body.");
+            throw ApiException.Invalid("body-invalid", $"{asked} does not accept a request body.");
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed class CheckpointRoutes(GossipNode node)
             : from is null
                 ? [await node.SkipMissingEventsAsync(topic, type, CancellationToken.None)]
                 : throw ApiException.Invalid(
-                    "body-invalid", "Give from or skipMissing, but not both.");
+                    "body-invalid", "Specify either from or skipMissing, but not both.");
         return new([.. accepted.Select(checkpoint => Shape(topic, checkpoint))]);
     }
 }

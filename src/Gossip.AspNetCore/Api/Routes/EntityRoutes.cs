@@ -41,7 +41,8 @@ internal sealed class EntityRoutes(
     {
         var most = options.Sizes.PayloadBytesMax;
         var bytes = await RequestBody.ReadAsync(context.Request, most, context.RequestAborted)
-            ?? throw ApiException.TooLarge("body-too-large", $"A value has at most {most} bytes.");
+            ?? throw ApiException.TooLarge("body-too-large",
+                $"A value can have at most {most} bytes.");
         try
         {
             var text = new UTF8Encoding(false, throwOnInvalidBytes: true).GetString(bytes);
@@ -49,7 +50,7 @@ internal sealed class EntityRoutes(
         }
         catch (DecoderFallbackException)
         {
-            throw ApiException.Invalid("body-invalid", "A value is text in UTF-8.");
+            throw ApiException.Invalid("body-invalid", "A value must be valid UTF-8 text.");
         }
     }
 
@@ -65,7 +66,8 @@ internal sealed class EntityRoutes(
         return await RequestBody.ReadJsonAsync(context, ApiJson.Shared.CounterChangeShape, example)
             is ({ } number, var commandId)
             ? await CountAsync(context, number, commandId)
-            : throw ApiException.Invalid("body-invalid", $"Say how much: {example}.");
+            : throw ApiException.Invalid("body-invalid",
+                $"The request body must give the amount to add, for example {example}.");
     }
 
     private async Task<CounterShape> CountAsync(HttpContext context, long add, string? commandId)
@@ -80,7 +82,8 @@ internal sealed class EntityRoutes(
         var body = await RequestBody.ReadJsonAsync(context, ApiJson.Shared.SetChangeShape, example);
         var change = new KeySet.Change([.. body?.Add ?? []], [.. body?.Remove ?? []]);
         return body is null || change.Add.Concat(change.Remove).Contains(null)
-            ? throw ApiException.Invalid("body-invalid", $"Members are texts: {example}.")
+            ? throw ApiException.Invalid("body-invalid",
+                $"The elements of a set must be strings, for example {example}.")
             : await SetAsync(context, change);
     }
 
@@ -113,7 +116,8 @@ internal sealed class EntityRoutes(
         }
         catch (FormatException)
         {
-            throw ApiException.Invalid("after-invalid", "after: the position in an answer.");
+            throw ApiException.Invalid("after-invalid",
+                "The parameter after must be a position from an earlier response.");
         }
     }
 

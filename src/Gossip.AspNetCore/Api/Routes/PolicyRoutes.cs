@@ -79,7 +79,7 @@ internal sealed class PolicyRoutes(GossipNode node)
     {
         if (asked.Label is not null)
         {
-            throw ApiException.Invalid("body-invalid", "A topic's label never changes.");
+            throw ApiException.Invalid("body-invalid", "The label of a topic cannot be changed.");
         }
 
         var terms = TermsOf(asked);
@@ -96,7 +96,8 @@ internal sealed class PolicyRoutes(GossipNode node)
         return ResponseMapper.PolicyOf(topic)
             ?? throw new ApiException(
                 StatusCodes.Status409Conflict, "topic-public",
-                $"'{name}' is public: anyone may read and write it, and nobody owns it.");
+                $"The topic '{name}' is public, so it has no owner or policy. Any node can read "
+                + "and write it.");
     }
 
     private static PolicyRole RoleOf(string? role) => role switch
@@ -104,7 +105,7 @@ internal sealed class PolicyRoutes(GossipNode node)
         "delegate" => PolicyRole.Delegate,
         "successor" => PolicyRole.Successor,
         _ => throw ApiException.Invalid(
-            "role-invalid", $"role: delegate or successor, not '{role}'."),
+            "role-invalid", $"The role must be delegate or successor, not '{role}'."),
     };
 
     private static PolicyTerms TermsOf(CreateShape asked) => new()
@@ -114,13 +115,13 @@ internal sealed class PolicyRoutes(GossipNode node)
             null or "private" => TopicKind.Private,
             "trust-gated" => TopicKind.TrustGated,
             _ => throw ApiException.Invalid(
-                "kind-invalid", $"kind: private or trust-gated, not '{asked.Kind}'."),
+                "kind-invalid", $"The kind must be private or trust-gated, not '{asked.Kind}'."),
         },
         MinTrust = asked.MinTrust ?? 0,
         Keep = asked.KeepSeconds is null or (>= 0 and <= 1e10)
             ? TimeSpan.FromSeconds(asked.KeepSeconds ?? 0)
             : throw ApiException.Invalid(
-                "policy-terms", $"keepSeconds: 0 to 1e10, not {asked.KeepSeconds}."),
+                "policy-terms", $"keepSeconds must be from 0 to 1e10, not {asked.KeepSeconds}."),
         KeepBytes = asked.KeepBytes ?? 0,
         Scope = asked.Scope switch
         {
@@ -128,14 +129,15 @@ internal sealed class PolicyRoutes(GossipNode node)
             "region" => TopicScope.Region,
             "cluster" => TopicScope.Cluster,
             _ => throw ApiException.Invalid(
-                "policy-terms", $"scope: global, region or cluster, not '{asked.Scope}'."),
+                "policy-terms",
+                $"The topic scope must be global, region or cluster, not '{asked.Scope}'."),
         },
     };
 
     internal static Did DidOf(string? text) =>
         Did.TryParse(text ?? "", out var did, out var reason)
             ? did
-            : throw ApiException.Invalid("did-invalid", $"did: {reason}");
+            : throw ApiException.Invalid("did-invalid", $"The field did is invalid: {reason}");
 
     internal static async Task<T> ReadAsync<T>(
         HttpContext context, JsonTypeInfo<T> type, string expected)

@@ -138,14 +138,16 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         return EntryId.TryParse(text, out var id)
             ? id
             : throw ApiException.Invalid("entry-invalid",
-                $"Entry id '{text}': expected {2 * Hash.Bytes} lower-case hexadecimal digits.");
+                $"The entry id '{text}' is invalid. It must have {2 * Hash.Bytes} lowercase "
+                + "hexadecimal digits.");
     }
 
     private async Task<EntryShape> FindAsync(HttpContext context)
     {
         var id = Id(context);
         var entry = await node.FindAsync(id, context.RequestAborted)
-            ?? throw ApiException.Missing("entry-unknown", $"This node does not hold {id}.");
+            ?? throw ApiException.Missing("entry-unknown",
+                $"This node does not have the entry {id}.");
         return ResponseMapper.Shape(entry, null);
     }
 
@@ -161,7 +163,8 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         if (isStopping())
         {
             throw new ApiException(StatusCodes.Status503ServiceUnavailable, "stopped",
-                "This node is stopping; ask another, or wait until it is back.");
+                "This node is shutting down. Use another node, or try again after it has "
+                + "restarted.");
         }
     }
 }

@@ -47,7 +47,8 @@ internal sealed class TraceRoutes(GossipNode node)
 
     private static string Entry(HttpContext context) =>
         (string?)context.Request.Query["entry"] ?? throw ApiException.Invalid(
-            "entry-invalid", "entry: its id, the beginning of its id, or its slot LOG#SEQ.");
+            "entry-invalid",
+            "The parameter entry must be an entry id, the beginning of one, or a slot (LOG#SEQ).");
 
     private static TopicName? Topic(HttpContext context)
     {

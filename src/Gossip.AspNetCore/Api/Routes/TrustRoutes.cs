@@ -63,7 +63,7 @@ internal sealed class TrustRoutes(GossipNode node, GossipOptions options)
         return shape is { Subject: { } subject, Weight: { } weight }
             ? (Parse(subject), weight, shape.Note ?? "")
             : throw ApiException.Invalid(
-                "body-invalid", $"Expected {expected}; the note may be missing.");
+                "body-invalid", $"Expected {expected}. The note is optional.");
     }
 
     private Did Viewpoint(HttpContext context)

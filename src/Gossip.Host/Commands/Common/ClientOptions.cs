@@ -80,7 +80,7 @@ internal sealed class ClientOptions
         catch (IOException)
         {
             throw new CommandException(ExitCode.Unreachable, "unreachable",
-                $"No node runs on {data.FullName}; start it with: gossip member"
+                $"No node is running on {data.FullName}. Start one with: gossip member"
                 + ShellCommand.Option("--data", $"{data}"));
         }
     }

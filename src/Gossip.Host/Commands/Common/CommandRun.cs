@@ -36,7 +36,8 @@ internal static class CommandRun
             catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
             {
                 return terminal.Fail(
-                    CommandException.Failed("interrupted", "Interrupted before it was done."));
+                    CommandException.Failed("interrupted",
+                        "The command was interrupted before it finished."));
             }
         });
         return command;

@@ -33,7 +33,8 @@ internal static class Inputs
         new(name) { Description = description };
 
     /// <summary>Why a value of --count is refused; null when it is not.</summary>
-    public static string? AtLeastOne(long? count) => count < 1 ? "--count: 1 or more." : null;
+    public static string? AtLeastOne(long? count) => count < 1
+        ? "--count must be at least 1." : null;
 
     /// <summary>Refuses every value but these.</summary>
     public static Option<string> AcceptOnly(this Option<string> option, params string[] values)

@@ -53,7 +53,7 @@ internal static class BugReportCommand
                 target.FullName, redaction.Apply(report)!.ToJsonString(Indented) + "\n", call.Stop);
             call.Terminal.Print(call.Terminal.IsJson
                 ? ApiJson.Text<JsonNode>(new JsonObject { ["file"] = target.FullName })
-                : $"{target.FullName} is written; read it before you send it");
+                : $"wrote {target.FullName}; review it before you send it");
             return ExitCode.Done;
         });
     }

@@ -25,7 +25,7 @@ internal static class DiagnoseCommand
             "--to", "DID", "The node that lacks the entry. Default: the node whose API is used.");
         var topic = Option<string?>("--topic", "TOPIC", TraceCommand.TopicHelp);
         var wait = Option("--wait", "SECONDS", "How long to wait for the entry first.", 0)
-            .Check(seconds => seconds < 0 ? "--wait: 0 seconds or more." : null);
+            .Check(seconds => seconds < 0 ? "--wait must be at least 0 seconds." : null);
         var fix = Flag("--fix",
             "Connect to the other node, run an anti-entropy round, and check again. This changes "
             + "no rights, blocks or data.");
@@ -43,7 +43,7 @@ internal static class DiagnoseCommand
         {
             if (result.GetValue(entry) is null != result.GetValue(all))
             {
-                result.AddError("Give either --entry or --all-missing.");
+                result.AddError("Specify either --entry or --all-missing.");
             }
         });
         return command.Asks(async call =>
@@ -122,13 +122,14 @@ internal static class DiagnoseCommand
         found.Verdict switch
         {
             "delivered" => $"Q2 {found.Node} has delivered the entry.",
-            "cause-found" => $"{found.Node} lacks the entry, or its readers do:",
-            _ => $"Unknown why {found.Node} lacks the entry.",
+            "cause-found" =>
+                $"{found.Node} lacks the entry, or has not delivered it to its readers:",
+            _ => $"{found.Node} lacks the entry, and the cause is unknown.",
         },
         .. found.Findings.Select(finding =>
-            $"{finding.Code} {finding.Cause}\n  evidence   {finding.Evidence}\n"
-            + $"  who mends  {finding.Who}"
-            + (CommandOf(finding, again) is { } command ? $"\n  how        {command}" : "")),
+            $"{finding.Code} {finding.Cause}\n  evidence   {finding.Evidence}\n  fixed by   "
+            + $"{finding.Who}"
+            + (CommandOf(finding, again) is { } command ? $"\n  command    {command}" : "")),
     ]);
 
     private static string? CommandOf(FindingShape finding, string again) =>
@@ -140,18 +141,19 @@ internal static class DiagnoseCommand
     {
         if (answer.Missing.Length == 0)
         {
-            terminal.Print($"{answer.Node} lacks nothing that this node holds.");
+            terminal.Print($"{answer.Node} has all entries that this node has.");
         }
 
         foreach (var cause in answer.Missing.GroupBy(m => m.Diagnosis.Findings.FirstOrDefault()))
         {
             terminal.Print(cause.Key is { } finding
                 ? $"{finding.Code} {finding.Cause}"
-                    + (CommandOf(finding, again) is { } command ? $"\n  how  {command}" : "")
-                : "Unknown why:");
+                    + (CommandOf(finding, again) is { } command ? $"\n  command  {command}" : "")
+                : "The cause is unknown:");
             foreach (var log in cause)
             {
-                terminal.Print($"  {log.Count} entries of {log.Topic}: {log.Log}#{log.Slots}");
+                terminal.Print(
+                    $"  {Plural.Entries(log.Count)} of {log.Topic}: {log.Log}#{log.Slots}");
             }
         }
     }

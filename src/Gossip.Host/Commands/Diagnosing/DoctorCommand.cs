@@ -53,7 +53,8 @@ internal static class DoctorCommand
         [
             .. configuration.Notes.Select(note =>
                 new Finding("configuration", FindingLevel.Warning, note))
-                .DefaultIfEmpty(new("configuration", FindingLevel.Ok, "It is valid.")),
+                .DefaultIfEmpty(new("configuration", FindingLevel.Ok,
+                    "The configuration is valid.")),
             .. StorageCheck.Run(settings.Options.DataDirectory),
             .. ClockCheck.Run(time),
             .. await PeerClockCheck.RunAsync(settings.Options.DataDirectory, stop),

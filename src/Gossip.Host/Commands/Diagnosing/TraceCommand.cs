@@ -61,17 +61,17 @@ internal static class TraceCommand
             ("ARRIVED", n => n.ArrivedAt == 0 ? "-" : Terminal.Time(n.ArrivedAt)),
             ("HOW", n => n.Arrival == "unknown" ? "-" : n.Arrival),
             ("FROM", n => n.From is { } from ? from[^8..] : "-"),
-            ("NODE", n => n == trace.Nodes[0] ? $"{n.Node} (this one)" : n.Node),
+            ("NODE", n => n == trace.Nodes[0] ? $"{n.Node} (this node)" : n.Node),
             ("", Note));
     }
 
     private static string Note(NodeTraceShape node) => string.Join("; ", new[]
     {
-        node.WaitsFor is { } other ? $"waits for {other}" : null,
+        node.WaitsFor is { } other ? $"waiting for {other}" : null,
         node.RequestedFrom is { } peer ? $"requested from {peer[^8..]}" : null,
         node.Refusal is { } refusal
             ? $"refused {Terminal.Time(refusal.At)}: {refusal.Code}, from "
-                + $"{refusal.From?[^8..] ?? "a peer that is gone"}"
+                + $"{refusal.From?[^8..] ?? "a disconnected peer"}"
             : null,
         node.Fault,
     }.OfType<string>());

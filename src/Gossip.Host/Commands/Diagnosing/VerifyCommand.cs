@@ -67,13 +67,13 @@ internal static class VerifyCommand
         var equal = found.Peers.Count(peer => peer.IsEqual);
         var peers = found.Peers.Length == 0
             ? "no peer to compare with"
-            : $"{equal} of {found.Peers.Length} peers equal";
+            : $"in sync with {equal} of {Plural.Of(found.Peers.Length, "peer")}";
         return string.Join('\n',
         [
-            $"{found.Topic}: entries {found.Entries}, {state}; {peers}",
+            $"{found.Topic}: {Plural.Entries(found.Entries)}, {state}; {peers}",
             .. found.Defects.Select(defect => $"  {defect.Log} #{Slots(defect)}: {defect.Reason}"),
             .. found.Peers.Where(peer => !peer.IsEqual)
-                .Select(peer => $"  not equal to {peer.Did}: {peer.Outcome}"),
+                .Select(peer => $"  differs from {peer.Did}: {OutcomeText.Of(peer.Outcome)}"),
         ]);
     }
 

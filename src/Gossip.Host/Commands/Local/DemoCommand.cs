@@ -26,7 +26,7 @@ internal static class DemoCommand
         var nodes = Option("--nodes", "N",
             $"The number of nodes, from 1 to {DemoSettings.NodesMax}.", 3)
             .Check(count => count is < 1 or > DemoSettings.NodesMax
-                ? $"--nodes: 1 to {DemoSettings.NodesMax}."
+                ? $"--nodes must be from 1 to {DemoSettings.NodesMax}."
                 : null);
         var input = Option<FileInfo?>("--input", "FILE",
             "A file to publish line by line. Default: a built-in text.");
@@ -93,9 +93,10 @@ internal static class DemoCommand
             }
 
             terminal.Print(
-                $"{(report.Converged ? "converged" : "NOT CONVERGED")}: {report.Nodes} nodes, "
-                + $"{report.Payloads} payloads, {report.Lost} lost, {report.Duplicates} "
-                + $"duplicates, {report.Seconds:F1} s");
+                $"{(report.Converged ? "converged" : "NOT CONVERGED")}: "
+                + $"{Plural.Of(report.Nodes, "node")}, {Plural.Messages(report.Payloads)}, "
+                + $"{report.Lost} lost, {Plural.Of(report.Duplicates, "duplicate")}, "
+                + $"{report.Seconds:F1} s");
         }
 
         return report is { Converged: true, Lost: 0, Duplicates: 0 }
@@ -118,7 +119,8 @@ internal static class DemoCommand
     private static string[] ReadLines(string path) => CommandException.Reading(() =>
         new FileInfo(path).Length > InputBytesMax
             ? throw CommandException.Usage(
-                $"{path} has more than {InputBytesMax} bytes; choose a smaller file.")
+                $"{path} has more than {InputBytesMax} bytes. Choose a smaller file.")
             : File.ReadAllLines(path) is { Length: > 0 } lines ? lines
-            : throw CommandException.Usage($"{path} is empty; choose a file with lines."));
+            : throw CommandException.Usage(
+                $"{path} is empty. Choose a file with at least one line."));
 }

@@ -69,16 +69,17 @@ internal static class KeyCommand
             foreach (var topic in rotation.Topics)
             {
                 call.Terminal.Print($"topic    {topic.Topic}: {(topic.Ends.Length == 0
-                    ? "this node had no right to hand on"
+                    ? "this node had no rights to transfer"
                     : string.Join(", ", topic.Ends))}");
             }
 
-            call.Terminal.Print("restart  the node publishes nothing until it is restarted as the "
-                + "new identity");
+            call.Terminal.Print(
+                "restart  the node cannot publish until you restart it with its new identity");
             if (rotation.Peers == 0)
             {
-                call.Terminal.Note("No peer was connected. Until one hears of the rotation, others "
-                    + "still take the old key for this node.");
+                call.Terminal.Note(
+                    "No peer was connected. Other nodes keep accepting the old node key until a "
+                    + "peer receives the rotation.");
             }
         });
 
@@ -118,11 +119,12 @@ internal static class KeyCommand
             : throw Missing(directory);
 
     private static Passphrase Needed(Passphrase? passphrase) => passphrase
-        ?? throw CommandException.Usage($"Which passphrase? Name a file that holds it: "
-            + $"{FileOption} FILE, or set {EnvironmentNames.Passphrase}.");
+        ?? throw CommandException.Usage(
+            $"A passphrase is required. Pass a file that contains it with {FileOption} FILE, or "
+            + $"set {EnvironmentNames.Passphrase}.");
 
     private static CommandException Missing(string directory) => CommandException.Failed(
         "key-missing",
-        $"No key in {directory}; make one with: gossip key new"
+        $"There is no node key in {directory}. Create one with: gossip key new"
         + ShellCommand.Option("--data", directory));
 }

@@ -68,8 +68,9 @@ internal static class StoreCommand
                 time,
                 (result, data, progress, stop) => Task.FromResult(
                     GossipStoreFile.Repair(data, result.GetValue(force), progress, stop)),
-                done => $"entries {done.Entries}, {done.Missing} to be fetched from peers; the "
-                    + $"file as it was: {done.Kept}"),
+                done =>
+                    $"{Plural.Entries(done.Entries)} recovered, {done.Missing} to be fetched from "
+                    + $"peers; the original file is kept as {done.Kept}"),
             new Command("stats", CommandHelp.Of(
                 "Shows the size of each topic. The node can be running or stopped.",
                 "gossip store stats --data DIR"))
@@ -80,9 +81,9 @@ internal static class StoreCommand
     private static bool IsIntact(StoreCheck found) => found is { Missing: 0, Problem: null };
 
     private static string Text(StoreCheck found) => IsIntact(found)
-        ? $"entries {found.Entries}, all intact"
+        ? $"{Plural.Entries(found.Entries)}, all intact"
         : (found.Problem is null
-            ? $"entries {found.Entries} intact, {found.Missing} damaged or missing"
+            ? $"{Plural.Entries(found.Entries)} intact, {found.Missing} damaged or missing"
             : $"the file is damaged: {found.Problem}")
             + "\nStop the node and run: gossip store repair";
 
@@ -92,10 +93,10 @@ internal static class StoreCommand
 
     private static string Text(StoreStatsShape store) => string.Join('\n', Terminal.Columns(
             store.Topics, ("TOPIC", t => t.Topic), ("LOGS", t => t.Held.Logs),
-            ("ENTRIES", t => t.Held.Entries), ("PAYLOADS", t => t.Held.Payloads),
+            ("ENTRIES", t => t.Held.Entries), ("MESSAGES", t => t.Held.Payloads),
             ("BYTES", t => t.Held.Bytes), ("OLDEST", t => Terminal.Time(t.Held.Oldest)),
             ("NEWEST", t => Terminal.Time(t.Held.Newest)))
-        .Append($"{SqliteStore.FileName} and its payloads: {store.FileBytes} bytes"));
+        .Append($"{SqliteStore.FileName} and its message files: {store.FileBytes} bytes"));
 
     private static async Task<FileInfo> CompactAsync(string data, CancellationToken stop)
     {

@@ -49,7 +49,8 @@ internal static class TokenCommand
             var token = new AccessToken(
                 Name(result.GetValue(name), file),
                 Scopes.Parse(result.GetValue(scope)!) ?? throw CommandException.Usage(
-                    $"--scope '{result.GetValue(scope)}': one or more of {Scopes.Names}."),
+                    $"--scope must be one or more of {Scopes.Names}, not "
+                    + $"'{result.GetValue(scope)}'."),
                 AccessToken.HashOf(text));
             var path = result.GetValue(output);
             Keep(path, text, () => file.Add(token));
@@ -98,7 +99,8 @@ internal static class TokenCommand
             if (!file.Remove(revoked))
             {
                 throw CommandException.Failed("token-unknown",
-                    $"{file.Path} has no token '{revoked}'; see: gossip token list"
+                    $"{file.Path} has no token '{revoked}'. To list its tokens, run: gossip token "
+                    + "list"
                     + ShellCommand.Option("--tokens", file.Path));
             }
 
@@ -115,8 +117,9 @@ internal static class TokenCommand
         {
             return AccessToken.IsName(asked)
                 ? asked
-                : throw CommandException.Usage($"--name '{asked}': 1 to "
-                    + $"{AccessToken.NameCharactersMax} letters, digits, '.', '_' or '-'.");
+                : throw CommandException.Usage(
+                    $"--name must have 1 to {AccessToken.NameCharactersMax} letters, digits, '.', "
+                    + $"'_' or '-', not '{asked}'.");
         }
 
         var taken = File.Exists(file.Path) ? file.Read().Select(token => token.Name) : [];
@@ -138,8 +141,8 @@ internal static class TokenCommand
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw CommandException.Failed("token-file",
-                $"--out {path}: {e.Message}"
-                + (File.Exists(path) ? " Name a file that is not there yet." : ""));
+                $"The token cannot be written to {path}: {e.Message}"
+                + (File.Exists(path) ? " Pass --out a file that does not exist yet." : ""));
         }
 
         try
@@ -167,10 +170,11 @@ internal static class TokenCommand
             terminal.Print(text);
         }
 
-        terminal.Note($"'{token.Name}' may {Scopes.Show(token.Scopes)} at nodes that have "
+        terminal.Note(
+            $"token '{token.Name}' allows {Scopes.Show(token.Scopes)} on nodes that run with "
             + $"--tokens {tokens}; "
             + (output is null
-                ? "the token is shown this once, keep it in a file with the rights 0600"
+                ? "it is shown only once, so save it in a file that only you can read (0600)"
                 : $"use it with --token-file {output}"));
     }
 

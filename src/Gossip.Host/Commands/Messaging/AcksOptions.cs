@@ -16,7 +16,7 @@ internal sealed class AcksOptions
         "Also wait until N peers have stored the messages. If fewer do so in time, the command "
         + "exits with 1 (acks-missing), but the messages stay published.")
         .Check(count => count is < 1 or > Acks.PeersMax
-            ? $"--acks: 1 to {Acks.PeersMax} peers."
+            ? $"--acks must be from 1 to {Acks.PeersMax}."
             : null);
 
     private readonly Option<string?> _timeout = Option<string?>("--acks-timeout", "D",
@@ -29,7 +29,7 @@ internal sealed class AcksOptions
         + $"one publish of at most {LineBatch.LinesMax} lines.")
         .Check(key => PublishKey.IsValid(key!)
             ? null
-            : $"--key: 1 to {PublishKey.BytesMax} bytes.");
+            : $"--key must have 1 to {PublishKey.BytesMax} bytes.");
 
     public void AddTo(Command command)
     {
@@ -40,7 +40,9 @@ internal sealed class AcksOptions
         {
             if (result.GetResult(_timeout) is not null && result.GetResult(_acks) is null)
             {
-                result.AddError("--acks-timeout needs --acks: nobody else is waited for.");
+                result.AddError(
+                    "--acks-timeout requires --acks. Without it, a publish does not wait for "
+                    + "peers.");
             }
         });
     }

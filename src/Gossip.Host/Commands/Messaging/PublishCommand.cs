@@ -46,7 +46,7 @@ internal static class PublishCommand
             : StandardStream.IsClosed(StandardStream.Input)
                 ? throw new IOException("Standard input is closed.")
             : Console.OpenStandardInput(),
-        "Name a readable file, or - for input.");
+        "Specify a readable file, or - for standard input.");
 
     private sealed class PublishRun(
         NodeClient node,
@@ -65,11 +65,18 @@ internal static class PublishCommand
         private long _entries;
         private string[] _holders = [];
         private string _entry = "";
+        private long _positionBefore;
+        private bool _isRetry;
 
         public async Task<int> RunAsync(
             Stream source, bool isWhole, string? type, CancellationToken stop)
         {
             var joined = await node.JoinIfMayAsync(topic, terminal, stop);
+
+            // A retry gets the receipts of the first publish. Only their position shows that.
+            _positionBefore = terms.Key is null || terminal.IsJson
+                ? 0
+                : await node.PositionIfMayAsync(topic, stop);
             try
             {
                 using var lines = new LinePublisher(
@@ -114,7 +121,7 @@ internal static class PublishCommand
                 {
                     throw CommandException.Failed("payload-too-large",
                         $"The input has more than {bytesMax} bytes, the node's limit for a "
-                        + "payload; publish its hash, or raise sizes.payload-bytes-max.");
+                        + "message. Publish its hash, or raise sizes.payload-bytes-max.");
                 }
             }
 
@@ -127,6 +134,8 @@ internal static class PublishCommand
             _entries += receipts.Receipts.DistinctBy(receipt => receipt.Entry).Count();
             _holders = receipts.Receipts is [.., { Holders: { } holders }] ? holders : [];
             _entry = receipts.Receipts is [.., var last] ? last.Entry : _entry;
+            _isRetry = receipts.Receipts is [{ Position: > 0 } first, ..]
+                && first.Position <= _positionBefore;
             Print(receipts.Receipts);
             var elapsed = time.GetElapsedTime(_started);
             if (elapsed - _told >= ProgressInterval)
@@ -146,7 +155,7 @@ internal static class PublishCommand
 
         private void Progress(TimeSpan elapsed)
         {
-            var line = $"{_payloads} payloads, {_payloads / elapsed.TotalSeconds:F0}/s";
+            var line = $"{Plural.Messages(_payloads)}, {_payloads / elapsed.TotalSeconds:F0}/s";
             if (Terminal.IsLive)
             {
                 _isLive = true;
@@ -173,16 +182,21 @@ internal static class PublishCommand
             }
             else if (isComplete)
             {
+                var what = $"{Plural.Messages(_payloads)} in {Plural.Entries(_entries)}";
                 terminal.Print(
-                    $"published {_payloads} payloads in {_entries} entries, {seconds:F3} s"
+                    (_isRetry
+                        ? $"nothing was written: this idempotency key already published {what}"
+                        : $"published {what}, {seconds:F3} s")
                     + (_entries == 1 ? $"; entry {_entry}" : "")
-                    + (_holders.Length == 0 ? "" : $"; also at {string.Join(", ", _holders)}"));
+                    + (_holders.Length == 0 ? ""
+                        : $"; also stored on {string.Join(", ", _holders)}"));
             }
         }
 
-        private string SoFar(bool isUndecided) => $"{_payloads} payloads were acknowledged before"
+        private string SoFar(bool isUndecided) =>
+            $"Before that, the node acknowledged {Plural.Messages(_payloads)}"
             + (isUndecided
-                ? "; the request under way may have been published too."
+                ? ". The request in progress may also have been published."
                 : ".");
     }
 }

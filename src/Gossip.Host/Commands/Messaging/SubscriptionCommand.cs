@@ -60,8 +60,8 @@ internal static class SubscriptionCommand
                 SubscriptionCursor.Put(SubscriptionCursor.Path(found.Topic, found.Name), new(
                     await ToAsync(call, call.Result.GetValue(position)!, found.Topic), Reader)),
                 moved => call.Terminal.Print(
-                    $"'{moved.Name}' of '{moved.Topic}' goes on after {moved.ToCursor()} "
-                    + $"(was {found.ToCursor()}); {moved.Lag} to come")));
+                    $"subscription '{moved.Name}' of '{moved.Topic}' now continues after "
+                    + $"{moved.ToCursor()} (was {found.ToCursor()}); its lag is {moved.Lag}")));
     }
 
     private static Command Remove() => One("remove",
@@ -70,8 +70,9 @@ internal static class SubscriptionCommand
             "gossip subscription remove news billing"), [],
         (call, found) => call.ShowAsync<SubscriptionShape>(
             new(HttpMethod.Delete, SubscriptionCursor.Path(found.Topic, found.Name)),
-            _ => call.Terminal.Print($"'{found.Name}' of '{found.Topic}' is forgotten (it stood "
-                + $"at {found.ToCursor()})")));
+            _ => call.Terminal.Print(
+                $"removed subscription '{found.Name}' of '{found.Topic}' (its position was "
+                + $"{found.ToCursor()})")));
 
     /// <summary>
     /// Command for an existing subscription: a misspelt name must not create another.
@@ -99,9 +100,10 @@ internal static class SubscriptionCommand
             NodeClient.Path(topic, "/subscriptions"), ApiJson.Shared.SubscriptionsShape, call.Stop);
         return all.Subscriptions.FirstOrDefault(subscription => subscription.Name == name)
             ?? throw new CommandException(ExitCode.Refused, "subscription-unknown",
-                $"Topic '{topic}' has no subscription '{name}' here; it has: "
+                $"Topic '{topic}' has no subscription '{name}' on this node. Its subscriptions "
+                + "are: "
                 + string.Join(", ", all.Subscriptions.Select(s => s.Name).DefaultIfEmpty("none"))
-                + ". Make one with: "
+                + ". Create one with: "
                 + ShellCommand.Format(
                     "gossip tail", [topic], ShellCommand.Option("--name", name) + call.Again));
     }
@@ -113,6 +115,7 @@ internal static class SubscriptionCommand
             "now" => Cursor.AfterEntry((await call.Node.GetAsync(
                 NodeClient.Path(topic), ApiJson.Shared.TopicShape, call.Stop)).Position),
             _ when Cursor.TryParse(text, out var cursor) => cursor.Value,
-            _ => throw CommandException.Usage($"Position '{text}': a number, start or now."),
+            _ => throw CommandException.Usage(
+                $"The position must be a number, start or now, not '{text}'."),
         };
 }

@@ -57,6 +57,7 @@ internal static class TailCommand
         "now" => new(null),
         "start" => new(Cursor.Start),
         _ when Cursor.TryParse(from, out var cursor) => new(cursor),
-        _ => throw CommandException.Usage($"--from '{from}': a position, start or now."),
+        _ => throw CommandException.Usage(
+            $"--from must be a position, start or now, not '{from}'."),
     };
 }

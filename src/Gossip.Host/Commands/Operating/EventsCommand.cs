@@ -58,7 +58,7 @@ internal static class EventsCommand
 
                 return false;
             },
-            () => printed, () => "what happens until it is back is not seen", stop);
+            () => printed, () => "events are missed until the connection is restored", stop);
     }
 
     private static string Line(EventShape e) =>
@@ -68,22 +68,23 @@ internal static class EventsCommand
     private static string Text(EventShape e) => e.Event switch
     {
         "created" or "received" =>
-            $"{e.Topic}  {e.Log} #{e.Seq}  {e.Payloads} payloads  {e.Entry}",
+            $"{e.Topic}  {e.Log} #{e.Seq}  {Plural.Messages(e.Payloads ?? 0)}  {e.Entry}",
         "peer-added" => $"{e.Peer}  {e.Address}",
         "peer-removed" => $"{e.Peer}  {e.Address}: {e.Reason}",
         "dial-failed" => $"{e.Address}: {e.Reason}",
-        "exchanged" => $"{e.Peer}  {e.Outcome}: "
-            + $"sent {e.Sent}, received {e.Received}, {e.Seconds:F3} s",
-        "closed" => $"{e.Topic}  {e.Log} from #{e.Slot}, {e.Kind}, {e.Undelivered} taken back",
-        "partition-suspected" => $"{e.Peer}  silent since {Terminal.Time(e.SilentSince ?? 0)}",
-        "partition-healed" => $"{e.Peer}  equal again after {e.Seconds:F3} s",
-        "twin" => "another process runs with this node's key: "
+        "exchanged" =>
+            $"{e.Peer}  {OutcomeText.Of(e.Outcome)}: sent {e.Sent}, received {e.Received}, "
+            + $"{e.Seconds:F3} s",
+        "closed" => $"{e.Topic}  {e.Log} from #{e.Slot}, {e.Kind}, {e.Undelivered} withdrawn",
+        "partition-suspected" => $"{e.Peer}  unreachable since {Terminal.Time(e.SilentSince ?? 0)}",
+        "partition-healed" => $"{e.Peer}  in sync again after {e.Seconds:F3} s",
+        "twin" => "another process is using this node's key: "
             + (e.Address is { } address ? $"at {address}" : $"it writes {e.Log}"),
         "actor-parked" => $"{e.Topic}/{e.Actor} at {e.Position}: {e.Error}  (gossip actor list)",
         "attested" => e.Weight == 0
             ? $"{e.Author} no longer trusts {e.Subject}"
-            : $"{e.Author} trusts {e.Subject} with {e.Weight}",
-        "missed" => $"{e.Missed} events: this reader was too slow",
+            : $"{e.Author} trusts {e.Subject} with weight {e.Weight}",
+        "missed" => $"{Plural.Of(e.Missed ?? 0, "event")}, because this command read too slowly",
         _ => "",
     };
 }

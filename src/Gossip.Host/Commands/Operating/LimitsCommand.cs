@@ -17,5 +17,5 @@ internal static class LimitsCommand
             (answer, call) => call.Terminal.Table(answer.Limits,
                 ("LIMIT", l => l.Limit), ("USE", l => l.Use is { } use ? use : "-"),
                 ("MAX", l => l.Max == 0 ? "none" : l.Max), ("REACHED", l => l.Rejected),
-                ("OPTION", l => l.Option), ("MOST OF IT", l => l.Who)));
+                ("OPTION", l => l.Option), ("TOP USER", l => l.Who)));
 }

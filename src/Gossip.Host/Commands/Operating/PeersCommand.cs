@@ -53,15 +53,16 @@ internal static class PeersCommand
 
         if (answer.Cluster == "none")
         {
-            call.Terminal.Print("\nThis node is not on the cluster's list yet. It exchanges "
-                + "entries with all connected peers.");
+            call.Terminal.Print(
+                "\nThis node has not joined the Akka cluster yet. It still replicates with all "
+                + "connected peers.");
         }
 
         foreach (var peer in answer.Peers.Where(
             p => p.State != "connected" && ClusterOf(p) == "unreachable"))
         {
-            call.Terminal.Print($"\n{peer.Address} has been gone since {SinceOf(peer)}\n"
-                + "  for good?   "
+            call.Terminal.Print($"\n{peer.Address} has been unreachable since {SinceOf(peer)}\n"
+                + "  to remove it permanently: "
                 + ShellCommand.Format("gossip peers remove", [peer.Address], call.Again));
         }
     }
@@ -91,7 +92,7 @@ internal static class PeersCommand
             address,
         }.Asks<RemovedShape>(
             result => new(HttpMethod.Post, Path(result.GetValue(address)!, "remove")),
-            removed => $"{removed.Address} is removed");
+            removed => $"removed {removed.Address} from the cluster");
     }
 
     /// <summary>Prints why a peer is restricted, until when, and how to lift it.</summary>
@@ -113,8 +114,8 @@ internal static class PeersCommand
         }
 
         call.Terminal.Print(reputation.Blocked is null
-            ? $"  forgive it  gossip peers pardon {peer.Did}{call.Again}"
-            : $"  let it in   gossip peers unblock {peer.Did}{call.Again}");
+            ? $"  to pardon it: gossip peers pardon {peer.Did}{call.Again}"
+            : $"  to unblock it: gossip peers unblock {peer.Did}{call.Again}");
     }
 
     private static string Path(string peer, string verb) =>
@@ -137,7 +138,8 @@ internal static class PeersCommand
                     ? ApiJson.Content(new BlockRequestShape(why))
                     : null,
             },
-            judged => $"{judged.Did} is {judged.Decided}; before, it stood "
-                + $"{judged.Before.Standing} with a score of {judged.Before.Score:0.#}");
+            judged =>
+                $"{judged.Did} is {judged.Decided}; its previous standing was "
+                + $"{judged.Before.Standing}, with a score of {judged.Before.Score:0.#}");
     }
 }

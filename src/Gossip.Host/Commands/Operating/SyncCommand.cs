@@ -38,8 +38,8 @@ internal static class SyncCommand
                     answer.Results, call.Result.GetValue(explain), call.Terminal));
             return rounds.Results.Length == 0
                 ? throw CommandException.Failed("nobody-connected",
-                    "Nobody is connected that shares a topic with this node, so there was nothing "
-                    + "to compare; see: gossip peers")
+                    "No connected peer replicates any of this node's topics, so there was nothing "
+                    + "to compare. To list the peers, run: gossip peers")
                 : rounds.Results.All(round => round.Equal) ? ExitCode.Done
                 : ExitCode.Failed;
         });
@@ -52,7 +52,7 @@ internal static class SyncCommand
             terminal.Table(rounds,
                 ("PEER", r => r.Did), ("EQUAL", r => r.Equal ? "yes" : "no"), ("SENT", r => r.Sent),
                 ("RECEIVED", r => r.Received), ("SECONDS", r => $"{r.Seconds:F3}"),
-                ("OUTCOME", r => r.Outcome));
+                ("OUTCOME", r => OutcomeText.Of(r.Outcome)));
         }
 
         foreach (var round in rounds.Where(r => isExplained && r.Topics.Length > 0))
@@ -63,7 +63,7 @@ internal static class SyncCommand
                 ("TOPIC", t => t.Topic), ("METHOD", t => t.Method), ("LOGS HERE", t => t.Logs),
                 ("DIFFERENCES", t => t.Differences), ("SHOWN", t => t.Shown),
                 ("RECEIVED", t => t.Received),
-                ("BYTES AT MOST", t => t.BytesMax), ("GAVE UP", t => t.GaveUp ?? ""));
+                ("MAX BYTES", t => t.BytesMax), ("GAVE UP", t => t.GaveUp ?? ""));
         }
     }
 }

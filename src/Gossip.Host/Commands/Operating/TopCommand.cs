@@ -38,7 +38,7 @@ internal static class TopCommand
             {
                 await new StreamRetry(terminal, time).RunAsync(
                     token => ReadAsync(connect, monitor => Draw(monitor, terminal), token),
-                    () => 0, () => "waiting for it", stop);
+                    () => 0, () => "reconnecting", stop);
             }
             finally
             {

@@ -49,10 +49,12 @@ internal static class EntityCommand
         var (events, state) = (
             here.EventsDigest == there.EventsDigest, here.StateDigest == there.StateDigest);
         var verdict = !events
-                ? $"not exchanged yet: {here.Changes} changes here, {there.Changes} there"
-            : state ? $"equal: {here.Changes} changes"
-            : "diverged: the same events give different states. Unless a checkpoint is on its "
-                + "way, Apply is no pure function, or the nodes run different versions of it";
+                ? $"not in sync yet: {Plural.Of(here.Changes, "change")} on this node, "
+                    + $"{there.Changes} on the other"
+            : state ? $"equal: {Plural.Of(here.Changes, "change")}"
+            : "diverged: the same events give different states. Unless a checkpoint is still being "
+                + "replicated, Apply is not a pure function, or the nodes run different versions "
+                + "of it";
         call.Terminal.Print(call.Terminal.IsJson
             ? CommandJson.Text(new EntityDiffShape(events, state, verdict))
             : verdict);
@@ -67,16 +69,16 @@ internal static class EntityCommand
         var terminal = call.Terminal;
         terminal.Print(entity.State.ToJsonString());
         terminal.Print(
-            $"{entity.Changes} changes, events {entity.EventsDigest[..16]}, "
-            + $"state {entity.StateDigest[..16]}");
+            $"{Plural.Of(entity.Changes, "change")}, events {entity.EventsDigest[..16]}, state "
+            + $"{entity.StateDigest[..16]}");
         if (entity.Failure is { } failure)
         {
-            terminal.Note($"an event cannot be applied, and changes nothing: {failure}");
+            terminal.Note($"an event cannot be applied and has no effect: {failure}");
         }
 
         if (entity.NewerEvents)
         {
-            terminal.Note("it has events of a newer version, which this node leaves out");
+            terminal.Note("the entity has events of a newer version, which this node ignores");
         }
 
         terminal.Table(entity.Newest,

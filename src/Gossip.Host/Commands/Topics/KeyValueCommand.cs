@@ -121,7 +121,7 @@ internal static class KeyValueCommand
 
                     return false;
                 },
-                () => long.MaxValue - left, () => "the value is printed again", stop);
+                () => long.MaxValue - left, () => "the value will be printed again", stop);
         });
     }
 
@@ -192,7 +192,7 @@ internal static class KeyValueCommand
 
         foreach (var other in answer.Concurrent)
         {
-            call.Terminal.Note($"written at the same time: {other}");
+            call.Terminal.Note($"written concurrently: {other}");
         }
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using Gossip.Actors.Diagnostics;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
+using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -16,7 +17,7 @@ internal static class TopicPolicyCommand
         "Invited nodes join with the topic's ref, which by itself grants no access.";
 
     /// <summary>The store deletes whole segments: see GossipRetentionOptions.</summary>
-    private const string AlwaysKept = "up to 2,047 entries of each log always stay";
+    private const string AlwaysKept = "up to 2,047 entries of each log are always kept";
 
     private static readonly Argument<string> Name =
         Argument("NAME", "An owned topic, as label@owner.");
@@ -35,12 +36,13 @@ internal static class TopicPolicyCommand
 
     private static readonly Option<double> Keep =
         Option<double>(
-            "--keep-seconds", null, $"How long nodes keep entries; 0: for ever. But {AlwaysKept}.");
+            "--keep-seconds", null,
+            $"How long nodes keep entries, or 0 to keep them forever. However, {AlwaysKept}.");
 
     private static readonly Option<long> KeepBytes =
         Option<long>(
             "--keep-bytes", null,
-            $"How many bytes of entries a node keeps; 0: all. But {AlwaysKept}.");
+            $"How many bytes of entries a node keeps, or 0 for no limit. However, {AlwaysKept}.");
 
     private static readonly Option<string?> Scope = CreateScope();
 
@@ -113,9 +115,10 @@ internal static class TopicPolicyCommand
                 Content = Terms(result, result.GetValue(label)),
             },
             (made, call) => call.Terminal.Print(
-                $"created '{made.Topic}'\nref: {made.Ref}\ninvite somebody: "
+                $"created '{made.Topic}'\nref: {made.Ref}\nto invite a node: "
                 + ShellCommand.Format("gossip topic invite", [made.Topic, "DID"], call.Again)
-                + $"\nthere: {ShellCommand.Format("gossip topics join", [made.Ref])}"));
+                + "\nthen, on that node: "
+                + $"{ShellCommand.Format("gossip topics join", [made.Ref])}"));
     }
 
     private static Command Invite()
@@ -125,7 +128,7 @@ internal static class TopicPolicyCommand
             "--entries-max", null,
                 "The most entries that each of its logs may have; 0 for no limit.");
         var address = Option<string?>(
-            "--address", null, "host:port where other members may dial it.");
+            "--address", null, "The HOST:PORT at which other topic members can connect to it.");
         var checkpoints = Flag("--checkpoints",
             "Make it the node that writes the checkpoints of entities.");
         return new Command("invite", CommandHelp.Of(
@@ -157,11 +160,12 @@ internal static class TopicPolicyCommand
             "--from", "DID", "The node whose checkpoints you trust, if there are different ones.");
         var skip = Option<string?>(
             "--skip-missing", "TYPE",
-            "The last resort: lets this class go on without the old entries that this node lacks. "
-            + "Their events then count on no node, unless its checkpoint contains them.");
+            "As a last resort, lets this entity type continue without the old entries that this "
+            + "node lacks. Their events then count on no node, unless its checkpoint contains "
+            + "them.");
         return new Command("accept-checkpoints",
             CommandHelp.Of(
-                "Restores checkpoints that a fork or a revocation has cut off.",
+                "Restores checkpoints that a fork or a revocation has invalidated.",
                 "Run it on the owner or the checkpointer. A checkpoint can set any state of an "
                 + "entity, so first check with gossip doctor who wrote or offered it.",
                 "gossip topics accept-checkpoints plans@OWNER"))
@@ -175,11 +179,12 @@ internal static class TopicPolicyCommand
                     new AcceptCheckpointsShape(result.GetValue(from), result.GetValue(skip))),
             },
             answer => string.Join('\n', answer.Checkpoints
-                .Select(one => $"accepted checkpoint {one.Id} of {one.Type} with {one.Entities} "
-                    + $"entities from {one.Author}")
+                .Select(one =>
+                    $"accepted checkpoint {one.Id} of {one.Type} with "
+                    + $"{Plural.Of(one.Entities, "entity", "entities")} from {one.Author}")
                 .DefaultIfEmpty(
-                    "No checkpoint is waiting here. A member that needs one offers it within a "
-                    + "minute after it connects.")));
+                    "No checkpoint is waiting on this node. A topic member that needs one offers "
+                    + "it within a minute after it connects.")));
     }
 
     private static ByteArrayContent Terms(ParseResult result, string? label) =>
@@ -204,18 +209,20 @@ internal static class TopicPolicyCommand
             .AppendLine($"topic: {policy.Topic}")
             .AppendLine($"ref:   {policy.Ref}")
             .AppendLine($"kind:  {policy.Kind ?? "unknown"}"
-                + (policy.Kind == "trust-gated" ? $", from a score of {policy.MinTrust} on" : ""))
+                + (policy.Kind == "trust-gated" ? $", minimum score {policy.MinTrust}" : ""))
             .AppendLine($"owner: {policy.Owner ?? "unknown"}")
             .AppendLine($"keeps: {Kept(policy)}")
             .AppendLine($"scope: {policy.Scope ?? "unknown"}")
-            .AppendLine($"here:  {(policy.MayGovern ? "governs" : "does not govern")}, "
-                + (policy.MayWrite ? "writes" : "does not write"));
+            .AppendLine($"here:  {(policy.MayGovern ? "can manage" : "cannot manage")}, "
+                + (policy.MayWrite ? "can write" : "cannot write"));
         foreach (var member in policy.Members)
         {
             text.AppendLine($"{member.Right,-10} {member.Did}"
-                + (member.EntriesMax > 0 ? $", {member.EntriesMax} entries a log" : "")
+                + (member.EntriesMax > 0
+                    ? $", at most {Plural.Entries(member.EntriesMax)} per log" : "")
                 + (member.Address.Length > 0 ? $", at {member.Address}" : "")
-                + (member.Unconfirmed ? ", unconfirmed: it gets no entries from this node" : ""));
+                + (member.Unconfirmed
+                    ? ", unconfirmed: it receives no entries from this node" : ""));
         }
 
         return text.Append(policy.Problem).ToString().TrimEnd();
@@ -227,6 +234,6 @@ internal static class TopicPolicyCommand
         (0, 0) => "all entries",
         (var seconds, 0) => $"entries for {seconds} s; {AlwaysKept}",
         (0, var bytes) => $"{bytes} bytes of entries; {AlwaysKept}",
-        var (seconds, bytes) => $"entries for {seconds} s, {bytes} bytes at most; {AlwaysKept}",
+        var (seconds, bytes) => $"entries for {seconds} s, at most {bytes} bytes; {AlwaysKept}",
     };
 }

@@ -58,7 +58,7 @@ internal static class TopicsCommand
     {
         terminal.Table(topics,
             ("TOPIC", t => t.Name), ("ROOT", t => t.Root[..12]), ("ENTRIES", t => t.Entries),
-            ("PAYLOADS", t => t.Payloads), ("BYTES", t => t.Bytes), ("LOGS", t => t.Logs),
+            ("MESSAGES", t => t.Payloads), ("BYTES", t => t.Bytes), ("LOGS", t => t.Logs),
             ("SCOPE", t => t.Scope),
             ("LAG", t => t.Lags.Select(lag => lag.Behind).DefaultIfEmpty().Max()),
             ("BLOCKED", t => t.Blocked.Length),
@@ -77,8 +77,8 @@ internal static class TopicsCommand
     internal static string? FloorNote(IEnumerable<TopicShape> topics) =>
         topics.Where(t => t.Rows.Any(row => row.Floor > 1)).Select(t => t.Name).ToArray()
             is [_, ..] trimmed
-            ? $"Oldest entries deleted by retention: {string.Join(", ", trimmed)}. There a root "
-                + "that equals another node's says: equal above the floor."
+            ? $"Retention has deleted the oldest entries of: {string.Join(", ", trimmed)}. For "
+                + "these topics, equal roots mean equal entries above the floor."
             : null;
 
     private static Command Join()
@@ -97,7 +97,7 @@ internal static class TopicsCommand
                 result.GetValue(name)!, result.GetValue(isPublic) ? "/join?public=true" : "/join")),
             joined => joined.Joined
                 ? $"joined topic '{joined.Topic}'"
-                : $"topic '{joined.Topic}' was carried already");
+                : $"already joined topic '{joined.Topic}'");
     }
 
     private static Command Show()
@@ -147,7 +147,6 @@ internal static class TopicsCommand
             name,
         }.Asks<EndShape>(
             result => new(HttpMethod.Post, NodeClient.Path(result.GetValue(name)!, "/end")),
-            ended => $"this node's log in '{ended.Topic}' is over; a later publish begins a new "
-                + "one");
+            ended => $"ended this node's log in '{ended.Topic}'; a later publish begins a new log");
     }
 }

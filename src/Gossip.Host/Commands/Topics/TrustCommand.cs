@@ -29,12 +29,13 @@ internal static class TrustCommand
             Description = "The weight, from 0.000001 to 1, in steps of 0.000001.",
         }.Check(value => TrustWeight.TryOf(value, out var exact) && !exact.IsWithdrawn
             ? null
-            : "WEIGHT: 0.000001 to 1. To withdraw: gossip trust remove.");
+            : "WEIGHT must be from 0.000001 to 1. To withdraw an attestation, use gossip trust "
+                + "remove.");
         var note = Option("--note", "TEXT",
             $"A public note of at most {Attestation.NoteBytesMax} bytes.", "")
             .Check(text => Attestation.IsNote(text)
                 ? null
-                : $"--note: at most {Attestation.NoteBytesMax} bytes of text.");
+                : $"--note must be text of at most {Attestation.NoteBytesMax} bytes.");
         return new Command("add",
             CommandHelp.Of(
                 "Attests trust in a node, replacing any earlier attestation.",
@@ -47,7 +48,7 @@ internal static class TrustCommand
                 Content = ApiJson.Content(new AttestShape(
                     result.GetValue(did), result.GetValue(weight), result.GetValue(note))),
             },
-            edge => $"trusts {edge.To} with {Number(edge.Weight)}, for everyone to see");
+            edge => $"this node now publicly trusts {edge.To} with weight {Number(edge.Weight)}");
     }
 
     private static Command Remove()
@@ -61,7 +62,7 @@ internal static class TrustCommand
         }
             .Asks<EdgeShape>(
                 result => new(HttpMethod.Delete, $"/trust/{result.GetValue(did)}"),
-                edge => $"no longer trusts {edge.To}");
+                edge => $"this node no longer trusts {edge.To}");
     }
 
     private static Command Show()
@@ -87,7 +88,8 @@ internal static class TrustCommand
                 if (trusted.Total > trusted.Subjects.Length)
                 {
                     call.Terminal.Note(
-                        $"{trusted.Total - trusted.Subjects.Length} more; see --limit");
+                        $"{trusted.Total - trusted.Subjects.Length} more not shown; raise --limit "
+                        + "to see them");
                 }
             });
     }
@@ -124,7 +126,9 @@ internal static class TrustCommand
 
         if (trust.Paths.Length < trust.Intermediaries)
         {
-            terminal.Note($"{trust.Intermediaries - trust.Paths.Length} more ways count too");
+            terminal.Note(
+                $"{Plural.Of(trust.Intermediaries - trust.Paths.Length, "more path")} not shown, "
+                + "but included in the score");
         }
     }
 

@@ -23,7 +23,7 @@ internal abstract class HoconNode
     {
         List => "a list",
         Object => "an object",
-        _ => "a text",
+        _ => "a string",
     };
 
     public sealed class Literal(

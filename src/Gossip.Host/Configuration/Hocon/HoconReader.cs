@@ -66,7 +66,7 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         if (++_files > HoconLimits.FilesMax)
         {
             throw new HoconException(location,
-                $"More than {HoconLimits.FilesMax} files are included; include less.");
+                $"More than {HoconLimits.FilesMax} files are included. Include fewer files.");
         }
 
         // One byte more than allowed is read, to detect large files and endless devices.
@@ -92,16 +92,15 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         if (source.Name.EndsWith(JavaProperties, StringComparison.Ordinal))
         {
             Report(new(new(source, 1, 1),
-                "A .properties file has a syntax of its own, which is not read here; write its "
-                + "settings into a .conf file."));
+                "The .properties format is not supported. Write the settings into a .conf file."));
             return null;
         }
 
         if (bytes.Length > HoconLimits.FileBytesMax)
         {
             Report(new(new(source, 1, 1),
-                $"The file has more than {HoconLimits.FileBytesMax} bytes; it is no "
-                + "configuration, or needs to be split and included."));
+                $"The file has more than {HoconLimits.FileBytesMax} bytes. Check that it is a "
+                + "configuration file, or split it and include the parts."));
             return null;
         }
 
@@ -113,7 +112,7 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         {
             var line = 1 + bytes[..e.Index].Count((byte)'\n');
             Report(new(new(source, line, 1),
-                "This line is not valid UTF-8; save the file as UTF-8."));
+                "This line is not valid UTF-8. Save the file as UTF-8."));
             return null;
         }
     }
@@ -129,7 +128,8 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
             return settings;
         }
 
-        Report(new(root.Location, "The file is a list; expected settings, KEY = VALUE."));
+        Report(new(root.Location,
+            "The file contains a list. Expected settings in the form KEY = VALUE."));
         return null;
     }
 
@@ -170,22 +170,22 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         if (!include.IsResource && Directory.Exists(path))
         {
             throw new HoconException(include.Location,
-                $"'{path}' is a directory; include the files in it by name.");
+                $"'{path}' is a directory. Include its files by name.");
         }
 
         if (include.IsRequired)
         {
             throw new HoconException(include.Location, include.IsResource
-                ? $"'{include.Name}' is required and not part of this program."
-                : $"'{include.Name}' is required and does not exist beside this file; create it, "
-                    + "or leave required() out.");
+                ? $"The required resource '{include.Name}' is not part of this program."
+                : $"The required file '{include.Name}' does not exist next to this file. Create "
+                    + "it, or remove required().");
         }
 
         if (_missing.Count < HoconLimits.ErrorsMax)
         {
             _missing.Add(
-                $"{include.Location}: this include found nothing: there is no '{path}', nor "
-                    + "one with .conf or .json.");
+                $"{include.Location}: this include matches no file: '{path}' does not exist, with "
+                + "or without .conf or .json.");
         }
     }
 
@@ -193,9 +193,9 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
     {
         if (_open.Contains(Path.GetFullPath(path)))
         {
+            var cycle = _open.Reverse().Append(Path.GetFullPath(path)).Select(Path.GetFileName);
             throw new HoconException(location,
-                $"This includes itself: {string.Join(" → ", _open.Reverse()
-                    .Append(Path.GetFullPath(path)).Select(Path.GetFileName))}; remove one.");
+                $"The includes form a cycle: {string.Join(" → ", cycle)}. Remove one of them.");
         }
     }
 
@@ -217,7 +217,7 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new HoconException(
-                location, $"{e.Message} Make it readable, or include another.");
+                location, $"{e.Message} Make the file readable, or include another one.");
         }
     }
 }

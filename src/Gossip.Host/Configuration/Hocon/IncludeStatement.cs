@@ -25,7 +25,8 @@ internal sealed record IncludeStatement(
                 TokenKind.Bare or TokenKind.Space or TokenKind.NewLine))
             {
                 throw new HoconException(tokens.Current.Location,
-                    $"Expected {Forms}, found {tokens.Current}. A key of this name needs quotes.");
+                    $"Expected {Forms}, found {tokens.Current}. To use include as a key, put it in "
+                    + "quotes.");
             }
 
             opening += tokens.Current.Kind == TokenKind.Bare ? tokens.Current.Text : "";
@@ -37,8 +38,8 @@ internal sealed record IncludeStatement(
         {
             case "url(":
                 throw new HoconException(location,
-                    "Only files can be included; copy it beside this file and write "
-                    + "include \"FILE\".");
+                    "Only files can be included. Copy the content to a file next to this one, and "
+                    + "write include \"FILE\".");
             case ("" or "file(" or "classpath(") and var form:
                 Close(tokens, opening.Count(c => c == '('));
                 return Check(new(name.Text, isRequired, form == "classpath(", location), name);
@@ -59,15 +60,15 @@ internal sealed record IncludeStatement(
         if (closing != new string(')', count))
         {
             throw new HoconException(tokens.Current.Location,
-                $"Expected '{new string(')', count)}' after the file's name.");
+                $"Expected '{new string(')', count)}' after the file name.");
         }
     }
 
     private static IncludeStatement Check(IncludeStatement include, Token name) =>
         name.Text.Contains("://", StringComparison.Ordinal)
             ? throw new HoconException(name.Location,
-                "Only files can be included; copy it beside this file.")
+                "Only files can be included. Copy the content to a file next to this one.")
             : name.Text.Length == 0 || name.Text.Contains('\0', StringComparison.Ordinal)
-                ? throw new HoconException(name.Location, "Expected a file's name.")
+                ? throw new HoconException(name.Location, "Expected a file name.")
                 : include;
 }

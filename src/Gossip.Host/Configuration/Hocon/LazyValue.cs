@@ -15,7 +15,7 @@ internal abstract class LazyValue
     {
         List => "a list",
         Object => "an object",
-        _ => "a text",
+        _ => "a string",
     };
 
     /// <summary>Result of a failed evaluation, whose error is already reported.</summary>

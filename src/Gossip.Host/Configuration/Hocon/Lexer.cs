@@ -87,10 +87,11 @@ internal static partial class Lexer
             "]" => TokenKind.CloseBracket,
             "${" or "${?" => TokenKind.OpenSubstitution,
             "$" => throw new HoconException(location,
-                "'$' begins a substitution, ${KEY}; put it into quotes if it is meant itself."),
+                "'$' begins a substitution, ${KEY}. To write a literal '$', put the value in "
+                + "quotes."),
             ['+' or '`' or '^' or '?' or '!' or '@' or '*' or '&' or '\\'] =>
                 throw new HoconException(location,
-                    $"'{lexeme}' cannot stand outside quotes; write the text as \"…\"."),
+                    $"'{lexeme}' is not allowed outside quotes. Write the value as \"…\"."),
             ['"', ..] => TokenKind.Quoted,
             [(>= '0' and <= '9'), ..] or ['-', (>= '0' and <= '9'), ..] => TokenKind.Number,
             [(>= '\t' and <= '\r') or (>= '\x1c' and <= '\x1f') or '\uFEFF', ..] => TokenKind.Space,
@@ -106,7 +107,7 @@ internal static partial class Lexer
             return lexeme.Length >= 2 * TripleQuote.Length && lexeme.EndsWith(TripleQuote)
                 ? $"{lexeme[TripleQuote.Length..^TripleQuote.Length]}"
                 : throw new HoconException(location,
-                    "This string is never closed; add \"\"\" where it ends.");
+                    "This string is never closed. Add \"\"\" at its end.");
         }
 
         var text = new StringBuilder();
@@ -121,7 +122,7 @@ internal static partial class Lexer
             if (letter < ' ')
             {
                 throw new HoconException(place,
-                    $"A control character (U+{(int)letter:X4}) inside quotes; write it as "
+                    $"This string contains a control character (U+{(int)letter:X4}). Write it as "
                     + $"\\u{(int)letter:x4}.");
             }
 
@@ -129,7 +130,8 @@ internal static partial class Lexer
             {
                 letter = Unescape(lexeme[++i..])
                     ?? throw new HoconException(place,
-                        "Unknown escape; there are \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\uXXXX.");
+                        "This escape sequence is unknown. The valid ones are \\\" \\\\ \\/ \\b \\f "
+                        + "\\n \\r \\t \\uXXXX.");
                 i += lexeme[i] == 'u' ? HexDigits : 0;
             }
 
@@ -137,7 +139,8 @@ internal static partial class Lexer
         }
 
         throw new HoconException(location,
-            "This string is not closed in its line; add '\"', or use \"\"\" for several.");
+            "This string is not closed on its line. Add '\"', or use \"\"\" for a string of "
+            + "several lines.");
     }
 
     /// <summary>Letter that an escape stands for, without its backslash; null: none.</summary>

@@ -35,8 +35,9 @@ internal sealed class Parser(
             return tokens.Current.Kind == TokenKind.End
                 ? root
                 : throw new HoconException(tokens.Current.Location,
-                    $"Expected the end of the file after what began in line {first.Location.Line}, "
-                    + $"found {tokens.Current}; remove one bracket too many.");
+                    "Expected the end of the file after the block that began in line "
+                    + $"{first.Location.Line}, found {tokens.Current}. Check for an extra "
+                    + "bracket.");
         }
         catch (HoconException e)
         {
@@ -56,7 +57,8 @@ internal sealed class Parser(
     {
         while (!EndsObject(open))
         {
-            ReadItem(() => ReadField(target), "one setting a line, or a comma between");
+            ReadItem(() => ReadField(target),
+                "Write one setting per line, or separate settings with commas");
         }
 
         return target;
@@ -75,12 +77,13 @@ internal sealed class Parser(
                     return true;
                 case TokenKind.CloseBracket when open is not null && _lists > 0:
                 case TokenKind.End when open is not null:
-                    report(new(open.Value.Location, "'{' is never closed; add '}'."));
+                    report(new(open.Value.Location, "'{' is never closed. Add '}'."));
                     return true;
                 case TokenKind.End:
                     return true;
                 case TokenKind.CloseBrace or TokenKind.CloseBracket:
-                    report(new(token.Location, $"{token} closes nothing; remove it."));
+                    report(new(token.Location,
+                        $"{token} has no matching opening bracket. Remove it."));
                     tokens.Take();
                     break;
                 default:
@@ -169,7 +172,7 @@ internal sealed class Parser(
                         var element = ReadValue(open);
                         return () => list.Elements.Add(element);
                     },
-                    "one element a line, or a comma between");
+                    "Write one element per line, or separate elements with commas");
             }
 
             return list;
@@ -184,7 +187,7 @@ internal sealed class Parser(
     {
         tokens.SkipLines();
         return tokens.Current.Kind is TokenKind.End or TokenKind.CloseBrace
-            ? throw new HoconException(open.Location, "'[' is never closed; add ']'.")
+            ? throw new HoconException(open.Location, "'[' is never closed. Add ']'.")
             : tokens.TakeIf(TokenKind.CloseBracket);
     }
 
@@ -198,7 +201,7 @@ internal sealed class Parser(
             if (tokens.Current.Kind == TokenKind.Comma)
             {
                 throw new HoconException(tokens.Current.Location,
-                    "Two commas with nothing between; remove one.");
+                    "There are two commas in a row. Remove one.");
             }
         }
         else if (!hasLine && tokens.Current.Kind is not (
@@ -206,8 +209,8 @@ internal sealed class Parser(
         {
             throw new HoconException(tokens.Current.Location,
                 tokens.Current.Kind is TokenKind.Colon or TokenKind.EqualSign
-                    ? $"{tokens.Current} inside a value needs quotes: write the value as \"…\"."
-                    : $"{tokens.Current} after the value; {rule}.");
+                    ? $"{tokens.Current} inside a value requires quotes. Write the value as \"…\"."
+                    : $"Unexpected {tokens.Current} after the value. {rule}.");
         }
     }
 
@@ -216,7 +219,7 @@ internal sealed class Parser(
         if (_path.Count + _lists + by > HoconLimits.DepthMax)
         {
             throw new HoconException(at.Location,
-                $"Nested deeper than {HoconLimits.DepthMax}; make the file flatter.");
+                $"The nesting is deeper than {HoconLimits.DepthMax} levels. Reduce it.");
         }
     }
 
@@ -248,8 +251,8 @@ internal sealed class Parser(
         };
 
         HoconException Missing(SourceLocation at) => new(at,
-            $"A value is missing after {after}, before {tokens.Current}; write \"\" for an empty "
-            + "text.");
+            $"A value is missing after {after}, before {tokens.Current}. For an empty string, "
+            + "write \"\".");
     }
 
     /// <summary>Reads the next texts together, or a list, an object or a substitution.</summary>
@@ -322,8 +325,8 @@ internal sealed class Parser(
             HoconNode.Substitution or HoconNode.Literal { Kind: LiteralKind.Blank })).ToArray();
         return Array.Find(kinds, part => part.GetType() != kinds[0].GetType()) is { } other
             ? throw new HoconException(other.Location,
-                $"{other.KindName} beside {kinds[0].KindName}; only equal kinds can be joined. "
-                + "Begin a new line, or write a comma between.")
+                $"Cannot concatenate {kinds[0].KindName} and {other.KindName}. Start a new line, "
+                + "or separate them with a comma.")
             : new(parts, location);
     }
 }

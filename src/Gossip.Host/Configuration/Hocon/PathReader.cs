@@ -13,7 +13,7 @@ internal static class PathReader
         if (!start.IsText)
         {
             throw new HoconException(start.Location, start.Kind == TokenKind.OpenSubstitution
-                ? "A substitution cannot be part of a key; write the key out."
+                ? "A substitution cannot be part of a key. Write the key in full."
                 : $"Expected a key, found {start}.");
         }
 
@@ -53,15 +53,15 @@ internal static class PathReader
         return elements.Count <= HoconLimits.DepthMax
             ? [.. elements]
             : throw new HoconException(start.Location,
-                $"A key of {elements.Count} words; at most {HoconLimits.DepthMax}.");
+                $"This key has {elements.Count} parts, but the limit is {HoconLimits.DepthMax}.");
 
         void EndElement()
         {
             if (element.Length == 0 && !isQuoted)
             {
                 throw new HoconException(start.Location,
-                    "A dot with nothing before or after it; remove it, or write \"\" for an empty "
-                    + "word.");
+                    "This key has a dot with nothing before or after it. Remove the dot, or write "
+                    + "\"\" for an empty part.");
             }
 
             elements.Add(element.ToString());

@@ -14,8 +14,8 @@ internal sealed class ResolutionLimits
         if (++_depth > HoconLimits.StepsDeepMax)
         {
             throw new HoconLimitException(location,
-                $"More than {HoconLimits.StepsDeepMax} substitutions lead to each other; write "
-                + "the value out.");
+                $"More than {HoconLimits.StepsDeepMax} substitutions refer to each other in a "
+                + "chain. Write the value directly.");
         }
 
         Spend(1, location);
@@ -29,8 +29,8 @@ internal sealed class ResolutionLimits
         if (_work > HoconLimits.WorkMax)
         {
             throw new HoconLimitException(location,
-                $"The substitutions grow beyond {HoconLimits.WorkMax} characters and elements; "
-                + "write less of them.");
+                $"The substitutions expand to more than {HoconLimits.WorkMax} characters and "
+                + "elements. Use fewer substitutions.");
         }
     }
 }

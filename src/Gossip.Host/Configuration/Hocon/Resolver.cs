@@ -64,7 +64,7 @@ internal sealed class Resolver(
             if (slot.DecidedBy.Assignment?.Value is not HoconNode.Substitution { IsOptional: true })
             {
                 report(new(location,
-                    "This substitution contains itself; write out what it should contain."));
+                    "This substitution contains itself. Write its value directly."));
             }
 
             return null;

@@ -189,10 +189,10 @@ internal sealed class SubstitutionResolver(
             ? trail[first..]
             : [path, .. trail];
         return new(node.Location, _isCircle
-            ? $"'${{{path}}}' leads to itself ({string.Join(" → ", circle)}) and nothing stands "
-                + "before it; write one of them out."
-            : $"'${{{path}}}' is set nowhere: neither in the files nor in the environment. Set it, "
-                + $"or write ${{?{path}}} if it may be missing.");
+            ? $"'${{{path}}}' refers to itself ({string.Join(" → ", circle)}) and has no earlier "
+                + "value. Replace one of the substitutions with a value."
+            : $"'${{{path}}}' is not set in the files or in the environment. Set it, or write "
+                + $"${{?{path}}} to make it optional.");
     }
 
     private LazyValue? Guarded(SourceLocation location, Func<LazyValue?> join)

@@ -112,7 +112,7 @@ internal sealed class ValueConcatenation(ResolutionLimits resolutionLimits)
             {
                 var other = parts.First(part => part.Value.GetType() != value.GetType()).Value;
                 throw new HoconException(location,
-                    $"{value.KindName} beside {other.KindName}; only equal kinds can be joined.");
+                    $"Cannot concatenate {other.KindName} and {value.KindName}.");
             }
 
             resolutionLimits.Spend(more.Count, location);

@@ -23,7 +23,7 @@ internal sealed class ApiAuthorization(
         {
             throw refusals.Refuse(ApiLimit.Scope,
                 StatusCodes.Status403Forbidden, "scope-undeclared",
-                "This route does not say which scope it needs, so nobody may use it.");
+                "This route declares no token scope, so all requests to it are refused.");
         }
 
         if (need != Scope.Open)
@@ -60,17 +60,19 @@ internal sealed class ApiAuthorization(
             throw refusals.Refuse(ApiLimit.Token, StatusCodes.Status401Unauthorized,
                 given is null ? "token-needed" : "token-unknown",
                 given is null
-                    ? "This node asks for a token: --token-file FILE, GOSSIP_TOKEN, or the header "
-                        + "Authorization: Bearer TOKEN. Whoever runs the node makes one with: "
-                        + "gossip token create"
-                    : "This node does not know that token: it was revoked, or is another node's.");
+                    ? "This node requires a token. Pass it with --token-file FILE, GOSSIP_TOKEN, "
+                        + "or the header Authorization: Bearer TOKEN. The node's operator can "
+                        + "create one with: gossip token create"
+                    : "This node does not know the token. It was revoked, or it belongs to another "
+                        + "node.");
         }
 
         if (need is { } scope && !token.Scopes.Admit(scope))
         {
             throw refusals.Refuse(ApiLimit.Scope, StatusCodes.Status403Forbidden, "scope-missing",
-                $"Token '{token.Name}' has {Scopes.Show(token.Scopes)}; {context.Request.Method} "
-                + $"{context.Request.Path} needs {Scopes.Show(scope)}.");
+                $"Token '{token.Name}' has the scope {Scopes.Show(token.Scopes)}, but "
+                + $"{context.Request.Method} {context.Request.Path} requires the scope "
+                + $"{Scopes.Show(scope)}.");
         }
     }
 

@@ -27,8 +27,8 @@ internal sealed class HostHeaderFilter(
         {
             throw refusals.Refuse(ApiLimit.Host,
                 StatusCodes.Status421MisdirectedRequest, "host-refused",
-                $"Host '{context.Request.Host}' is not this node's; ask by its address, by a name "
-                + "of its certificate, or by one of gossip.http.hosts.");
+                $"The host name '{context.Request.Host}' is not allowed for this node. Use the "
+                + "node's address, a name in its certificate, or a name in gossip.http.hosts.");
         }
 
         foreach (var origin in context.Request.Headers.Origin)
@@ -37,8 +37,8 @@ internal sealed class HostHeaderFilter(
             {
                 throw refusals.Refuse(ApiLimit.Origin,
                     StatusCodes.Status403Forbidden, "origin-refused",
-                    $"Pages of '{origin}' may not use this node. To allow them, add the origin to "
-                    + "gossip.http.origins.");
+                    $"Web pages from '{origin}' may not use this node. To allow them, add the "
+                    + "origin to gossip.http.origins.");
             }
         }
 

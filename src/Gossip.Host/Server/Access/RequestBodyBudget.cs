@@ -20,8 +20,8 @@ internal sealed class RequestBodyBudget(ApiSettings settings, ApiRefusals refusa
             context.Response.Headers.RetryAfter = "1";
             throw refusals.Refuse(ApiLimit.Bodies,
                 StatusCodes.Status503ServiceUnavailable, "bodies-full",
-                $"Requests of more than {settings.BodiesBytesMax} bytes are under way; ask again "
-                + "in 1 s, or raise gossip.http.bodies-bytes-max.");
+                $"The requests in progress exceed the limit of {settings.BodiesBytesMax} bytes. "
+                + "Try again in 1 s, or raise gossip.http.bodies-bytes-max.");
         }
 
         try

@@ -32,8 +32,8 @@ internal sealed class RequestRate(ApiSettings settings, ApiRefusals refusals, Ti
         context.Response.Headers.RetryAfter = "1";
         throw refusals.Refuse(ApiLimit.Rate,
             StatusCodes.Status429TooManyRequests, "rate-exceeded",
-            $"More than {settings.RequestsPerSecond} requests a second; ask again in 1 s, "
-            + "put more into one request, or raise gossip.http.requests-per-second.");
+            $"The limit of {settings.RequestsPerSecond} requests per second was exceeded. Try "
+            + "again in 1 s, send larger batches, or raise gossip.http.requests-per-second.");
     }
 
     private bool TryTake(string caller)

@@ -30,11 +30,12 @@ internal sealed class TokenFile(string path)
         {
             if (IsToken(line))
             {
-                var token = AccessToken.Parse(line) ?? throw Unusable($"line {index + 1} is no "
-                    + $"token: expected name scope[,scope] sha256-in-hex, scopes {Scopes.Names}.");
+                var token = AccessToken.Parse(line) ?? throw Unusable(
+                    $"line {index + 1} is not a valid token. Expected name scope[,scope] "
+                    + $"sha256-in-hex, with token scopes from {Scopes.Names}.");
                 tokens.Add(tokens.All(known => known.Name != token.Name)
                     ? token
-                    : throw Unusable($"line {index + 1}: there is a '{token.Name}' already."));
+                    : throw Unusable($"line {index + 1} repeats the token name '{token.Name}'."));
             }
         }
 
@@ -48,7 +49,7 @@ internal sealed class TokenFile(string path)
         if (!isNew && Read().Any(known => known.Name == token.Name))
         {
             throw CommandException.Failed("token-exists",
-                $"{path} has a token '{token.Name}' already; choose another --name, or revoke it "
+                $"{path} already has a token '{token.Name}'. Choose another --name, or revoke it "
                 + $"first: {ShellCommand.Format("gossip token revoke", [token.Name], Option)}");
         }
 
@@ -93,6 +94,6 @@ internal sealed class TokenFile(string path)
     }
 
     private CommandException Unusable(string why) => CommandException.Failed("tokens-unusable",
-        $"Token file {path}: {why}"
-        + (File.Exists(path) ? "" : $" Make it with: gossip token create{Option}"));
+        $"The token file {path} cannot be used: {why}"
+        + (File.Exists(path) ? "" : $" Create it with: gossip token create{Option}"));
 }

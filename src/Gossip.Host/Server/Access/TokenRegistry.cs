@@ -82,10 +82,12 @@ internal sealed partial class TokenRegistry(TokenFile file, TimeProvider time, I
 
     private static partial class Log
     {
-        [LoggerMessage(LogLevel.Information, "{Path} has changed: {Count} tokens")]
+        [LoggerMessage(LogLevel.Information,
+            "The token file {Path} has changed. The number of tokens is now {Count}.")]
         public static partial void TokensRead(ILogger logger, string path, int count);
 
-        [LoggerMessage(LogLevel.Error, "nobody may use the API now: {Reason}")]
+        [LoggerMessage(LogLevel.Error,
+            "The API refuses all tokens until the token file is fixed: {Reason}")]
         public static partial void TokensUnusable(ILogger logger, string reason);
     }
 }

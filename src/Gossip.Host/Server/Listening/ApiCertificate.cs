@@ -40,10 +40,11 @@ internal static class ApiCertificate
             or CryptographicException or ArgumentException)
         {
             throw CommandException.Failed("tls-unusable",
-                $"The API cannot use the certificate {path} with the key {keyPath}: {e.Message} "
-                + "Both are PEM, the key unencrypted and with the rights 0600. To make them: "
-                + "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 "
-                + "-subj /CN=gossip -addext subjectAltName=DNS:NAME,IP:ADDRESS"
+                $"The API cannot use the certificate {path} with the private key {keyPath}: "
+                + $"{e.Message} Both must be PEM files, and the private key must be unencrypted "
+                + "and readable only by you (0600). To create them, run: openssl req -x509 -newkey "
+                + "ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 -subj /CN=gossip -addext "
+                + "subjectAltName=DNS:NAME,IP:ADDRESS"
                 + ShellCommand.Option("-keyout", keyPath) + ShellCommand.Option("-out", path));
         }
     }

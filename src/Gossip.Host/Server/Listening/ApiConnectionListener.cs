@@ -188,6 +188,7 @@ internal sealed class ApiConnectionListener(
     private static void SendAway(ConnectionContext connection) =>
         ThreadPool.UnsafeQueueUserWorkItem(
             static connection => connection.Abort(
-                new ConnectionAbortedException("It gave way to another.")),
+                new ConnectionAbortedException(
+                    "The connection was closed to make room for another one.")),
             connection, preferLocal: false);
 }

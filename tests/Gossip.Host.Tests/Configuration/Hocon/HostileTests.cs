@@ -16,20 +16,20 @@ public sealed class HostileTests
 
     public static TheoryData<string, string, string> Attacks() => new()
     {
-        { "brackets", $"a = {new string('[', 100_000)}", "Nested deeper than 64" },
-        { "braces", string.Concat(Enumerable.Repeat("a{", 100_000)), "Nested deeper than 64" },
+        { "brackets", $"a = {new string('[', 100_000)}", "is deeper than 64" },
+        { "braces", string.Concat(Enumerable.Repeat("a{", 100_000)), "is deeper than 64" },
         { "a path", $"a = 1\nb{string.Concat(Enumerable.Repeat(".b", 100_000))} = 1",
-            "A key of 100001 words; at most 64" },
-        { "paths in paths", Nested(100, "b.b.b.b.b = {"), "Nested deeper than 64" },
+            "This key has 100001 parts, but the limit is 64" },
+        { "paths in paths", Nested(100, "b.b.b.b.b = {"), "is deeper than 64" },
         { "a chain", Lines(10_000, i => $"a{i} = ${{a{i + 1}}}"), "More than 250 substitutions" },
         { "self-reference", $"a = [1]\n{Lines(10_000, _ => "a = ${a} [1]")}",
             "More than 250 substitutions" },
         { "laughs of text", Lines(60, i => $"a{i} = ${{a{i + 1}}}${{a{i + 1}}}") + "a60 = xxxxx",
-            "The substitutions grow beyond" },
+            "The substitutions expand to more than" },
         { "laughs of lists", Lines(60, i => $"a{i} = ${{a{i + 1}}} ${{a{i + 1}}}") + "a60 = [1]",
-            "The substitutions grow beyond" },
+            "The substitutions expand to more than" },
         { "merges", "a = {}\n" + Lines(240, i => $"a = ${{a}} {{ {Fields(i)} }}"),
-            "The substitutions grow beyond" },
+            "The substitutions expand to more than" },
     };
 
     [Theory]

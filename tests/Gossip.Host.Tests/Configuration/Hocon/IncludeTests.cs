@@ -68,22 +68,25 @@ public sealed class IncludeTests : IDisposable
 
     [Theory]
     [InlineData("include required(\"nowhere.conf\")",
-        "a.conf:1:1: 'nowhere.conf' is required and does not exist")]
-    [InlineData("x = 1\ninclude \"a.conf\"", "a.conf:2:1: This includes itself: a.conf → a.conf")]
+        "a.conf:1:1: The required file 'nowhere.conf' does not exist")]
+    [InlineData("x = 1\ninclude \"a.conf\"",
+        "a.conf:2:1: The includes form a cycle: a.conf → a.conf")]
     [InlineData("include \"circle.conf\"",
-        "circle.conf:1:1: This includes itself: a.conf → circle.conf → a.conf")]
-    [InlineData("include \"list.conf\"", "list.conf:1:1: The file is a list; expected settings")]
-    [InlineData("include \"bad.conf\"", "bad.conf:2:5: '&' cannot stand outside quotes")]
+        "circle.conf:1:1: The includes form a cycle: a.conf → circle.conf → a.conf")]
+    [InlineData("include \"list.conf\"",
+        "list.conf:1:1: The file contains a list. Expected settings")]
+    [InlineData("include \"bad.conf\"", "bad.conf:2:5: '&' is not allowed outside quotes")]
     [InlineData("include \"sub\"", "sub' is a directory")]
-    [InlineData("include \"java.properties\"", "java.properties:1:1: A .properties file has")]
-    [InlineData("include \"java\"", "java.properties:1:1: A .properties file has")]
+    [InlineData("include \"java.properties\"",
+        "java.properties:1:1: The .properties format is not")]
+    [InlineData("include \"java\"", "java.properties:1:1: The .properties format is not")]
     [InlineData("include x", "a.conf:1:10: Expected include \"FILE\"")]
     [InlineData("include = 1", "a.conf:1:9: Expected include \"FILE\"")]
     [InlineData("include ${x}", "a.conf:1:9: Expected include \"FILE\"")]
     [InlineData("include \"b.conf\" \"c.conf\"", "\"c.conf\" after the value")]
     [InlineData("include file(\"b.conf\"", "a.conf:1:22: Expected ')'")]
     [InlineData("include url(\"http://x/y\")", "a.conf:1:1: Only files can be included")]
-    [InlineData("include required(classpath(\"x\"))", "'x' is required and not part of this")]
+    [InlineData("include required(classpath(\"x\"))", "required resource 'x' is not part of this")]
     [InlineData("include \"https://x/y.conf\"", "a.conf:1:9: Only files can be included")]
     [InlineData("include \"utf8.conf\"", "utf8.conf:2:1: This line is not valid UTF-8")]
     [InlineData("include \"large.conf\"", "large.conf:1:1: The file has more than 1048576 bytes")]

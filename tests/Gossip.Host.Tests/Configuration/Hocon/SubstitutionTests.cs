@@ -86,17 +86,17 @@ public sealed class SubstitutionTests
         Assert.Equal(Hocon.Normal(json), Hocon.ToJson(text));
 
     [Theory]
-    [InlineData("a = ${b}", "f:1:5: '${b}' is set nowhere")]
-    [InlineData("a = ${b}", "write ${?b} if it may be missing")]
-    [InlineData("foo = ${foo}", "f:1:7: '${foo}' leads to itself (foo → foo) and nothing")]
-    [InlineData("foo = ${foo}, foo { a = 1 }", "f:1:7: '${foo}' leads to itself")]
-    [InlineData("bar = ${foo}, foo = ${bar}", "leads to itself (bar → foo → bar)")]
-    [InlineData("a = ${b}, b = ${c}, c = ${a}", "leads to itself (a → b → c → a)")]
+    [InlineData("a = ${b}", "f:1:5: '${b}' is not set in the files or in the environment")]
+    [InlineData("a = ${b}", "write ${?b} to make it optional")]
+    [InlineData("foo = ${foo}", "f:1:7: '${foo}' refers to itself (foo → foo) and has no")]
+    [InlineData("foo = ${foo}, foo { a = 1 }", "f:1:7: '${foo}' refers to itself")]
+    [InlineData("bar = ${foo}, foo = ${bar}", "refers to itself (bar → foo → bar)")]
+    [InlineData("a = ${b}, b = ${c}, c = ${a}", "refers to itself (a → b → c → a)")]
     [InlineData("a { b = ${a} }", "f:1:9: This substitution contains itself")]
     [InlineData("a = [${a}]", "f:1:6: This substitution contains itself")]
-    [InlineData("a = ${b}[1], b = x", "f:1:5: a text beside a list; only equal kinds")]
-    [InlineData("a = [1]${b}, b { c = 1 }", "an object beside a list")]
-    [InlineData("a = 1, a += 2", "a text beside a list")]
+    [InlineData("a = ${b}[1], b = x", "f:1:5: Cannot concatenate a list and a string.")]
+    [InlineData("a = [1]${b}, b { c = 1 }", "Cannot concatenate a list and an object")]
+    [InlineData("a = 1, a += 2", "Cannot concatenate a list and a string")]
     public void What_cannot_be_is_said(string text, string error) =>
         Assert.Contains(Hocon.Read(text).Errors, e =>
             e.Contains(error, StringComparison.Ordinal));

@@ -136,7 +136,7 @@ function calm(model) {
   const nodes = connected.length + 1;
   const detail = gone.length
     ? `Not connected: ${list(gone.map((peer) => model.name(peer.did ?? peer.address)))}.`
-    : `They replicate ${plural(shared.length, 'topic')}. No action is needed.`;
+    : `The nodes have ${plural(shared.length, 'topic')} in common. No action is needed.`;
   if (!shared.length)
     return {
       title: `${nodes} nodes are connected.`,
