@@ -56,12 +56,13 @@ public sealed class ActorTests : IDisposable
             StringComparison.Ordinal);
         Assert.Contains("next retry", list, StringComparison.Ordinal);
         var (_, status, _) = await InProcess.RunAsync("status", "--data", _data);
+        Assert.Contains($"\nversion  {ApiNames.Version}\n", status, StringComparison.Ordinal);
         Assert.Contains("actor    news/Taster parked, lag 2", status, StringComparison.Ordinal);
 
         var (resumed, text, _) = await InProcess.RunAsync(
             "actor", "resume", "news", "Taster", "--skip", "--data", _data);
         Assert.Equal(ExitCode.Done, resumed);
-        Assert.Equal("news/Taster goes on without position 2\n", text);
+        Assert.Equal("news/Taster continues without position 2\n", text);
         await UntilAsync(actor => actor.GetProperty("position").GetInt64() == 3);
     }
 
@@ -79,7 +80,7 @@ public sealed class ActorTests : IDisposable
         };
 
         Assert.Equal(
-            $"news/sum goes on without {expected}",
+            $"news/sum continues without {expected}",
             ActorCommand.DescribeSkip(ResponseMapper.Shape(status)));
     }
 
@@ -137,7 +138,7 @@ public sealed class ActorTests : IDisposable
         await ParkedAsync();
 
         var (_, list, _) = await InProcess.RunAsync("actor", "list", "--data", _data);
-        Assert.Contains("news/born is parked at its start after 3 failures: "
+        Assert.Contains("news/born is parked at startup after 3 failures: "
             + "InvalidOperationException: not me", list, StringComparison.Ordinal);
         Assert.DoesNotContain("--skip", list, StringComparison.Ordinal);
         var (code, _, error) = await InProcess.RunAsync(
@@ -161,7 +162,7 @@ public sealed class ActorTests : IDisposable
 
     [Theory]
     [Row("F8")]
-    [InlineData("news", "expected TOPIC=ASSEMBLY.dll:Namespace.Type[@NAME]")]
+    [InlineData("news", "Use TOPIC=ASSEMBLY.dll:Namespace.Type[@NAME]")]
     [InlineData("ne ws=a.dll:B", "A topic name can contain only")]
     [InlineData("news=nowhere.dll:B", "nowhere.dll does not exist")]
     [InlineData("news={0}:B",

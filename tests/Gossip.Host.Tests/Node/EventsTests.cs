@@ -49,7 +49,8 @@ public sealed class EventsTests : IDisposable
             await NextAsync(events, "peer-removed");
             var apart = await NextAsync(events, "partition-suspected");
             var (_, status, _) = await InProcess.RunAsync("status", "--data", First);
-            Assert.Contains($"apart    {apart.GetProperty("peer").GetString()} since ", status,
+            Assert.Contains(
+                $"peer     {apart.GetProperty("peer").GetString()} unreachable since ", status,
                 StringComparison.Ordinal);
 
             second.Dispose();

@@ -58,7 +58,7 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
             var (code, text, _) = await InProcess.RunAsync("status", "--api", node.Api);
             Assert.Equal(ExitCode.Done, code);
             Assert.Contains(
-                $"twin     another process runs with this node's key at {other.Listen}, connected",
+                $"twin     another process is using this node's key at {other.Listen}, connected",
                 text, StringComparison.Ordinal);
         }
     }

@@ -42,7 +42,7 @@ internal sealed class NodeRoutes(
         "/readyz" => WriteAsync(context, StatusCodes.Status503ServiceUnavailable,
             new HealthShape("not-ready", ["starting"])),
         _ => throw new ApiException(StatusCodes.Status503ServiceUnavailable, "not-started",
-            "This node is starting; its log says how far it is. Ask again in a moment."),
+            "This node is still starting, and its log shows the progress. Try again shortly."),
     };
 
     private static Task AnswerLive(HttpContext context) =>

@@ -62,7 +62,8 @@ internal sealed class SubscriptionRoutes(GossipNode node)
         var removed = (await node.SubscriptionsAsync(topic, context.RequestAborted))
             .FirstOrDefault(subscription => subscription.Name == name)
             ?? throw ApiException.Missing("subscription-unknown",
-                $"Topic '{topic}' has no subscription '{name}' here; see: "
+                $"Topic '{topic}' has no subscription '{name}' on this node. To list its "
+                + "subscriptions, run: "
                 + ShellCommand.Format("gossip subscription list", [topic.Value]));
         await node.UnsubscribeAsync(topic, name, context.RequestAborted);
         return Shape(removed);

@@ -28,8 +28,12 @@ internal static class StatusCommand
                 return ExitCode.Done;
             }
 
+            var version = call.Terminal.IsJson
+                ? null
+                : await call.Node.SendAsync<VersionShape>(
+                    new(HttpMethod.Get, "/version"), call.Stop);
             var status = await call.ShowAsync<StatusShape>(
-                new(HttpMethod.Get, "/status"), status => Print(status, call.Terminal));
+                new(HttpMethod.Get, "/status"), status => Print(status, version!, call.Terminal));
             return status.NotReady.Length == 0 ? ExitCode.Done : ExitCode.Failed;
         });
     }
@@ -58,14 +62,14 @@ internal static class StatusCommand
     private static string Text(TwinShape twin)
     {
         var where = twin.Log is { } log
-            ? $", and writes {log}"
-            : $" at {twin.Address}, {(twin.Connected ? "connected" : "gone")}";
-        return $"another process runs with this node's key{where}; first seen "
-            + $"{Terminal.Time(twin.FirstSeen)}, last {Terminal.Time(twin.LastSeen)}. Stop one, or "
-            + "give it a data directory of its own";
+            ? $", and writes to the log {log}"
+            : $" at {twin.Address}, {(twin.Connected ? "connected" : "disconnected")}";
+        return $"another process is using this node's key{where}; first seen "
+            + $"{Terminal.Time(twin.FirstSeen)}, last seen {Terminal.Time(twin.LastSeen)}. Stop "
+            + "one of them, or give it its own data directory";
     }
 
-    private static void Print(StatusShape status, Terminal terminal)
+    private static void Print(StatusShape status, VersionShape version, Terminal terminal)
     {
         var ready = status.NotReady.Length == 0
             ? "yes"
@@ -73,20 +77,22 @@ internal static class StatusCommand
         string[] lines =
         [
             $"did      {status.Did}",
+            $"version  {version.Version}",
             $"network  {status.Network}",
             $"region   {status.Region ?? "none"}",
-            $"listen   {status.Address ?? "nowhere: this node only dials"}",
+            $"listen   {status.Address ?? "none (outbound connections only)"}",
             $"store    {status.Store}",
             $"uptime   {TimeSpan.FromMilliseconds(status.UptimeMilliseconds):c}",
             $"peers    {status.PeersConnected} connected",
             $"cluster  {status.Cluster}",
             .. status.Partitions.Select(apart =>
-                $"apart    {apart.Did} since {Terminal.Time(apart.SilentSince)}" + (apart.IsBack
-                    ? ", connected again and not equal yet; compare now with: gossip sync"
-                    : ", silent: it is down, or the network between is; see: gossip peers")),
+                $"peer     {apart.Did} unreachable since {Terminal.Time(apart.SilentSince)}"
+                + (apart.IsBack
+                    ? ", now reconnected but not in sync yet; to sync now, run: gossip sync"
+                    : "; the peer or the network is down; for details, run: gossip peers")),
             .. status.Twins.Select(twin => $"twin     {Text(twin)}"),
             .. status.ForgettingSuspended is { } reason
-                ? [$"kept     nothing is forgotten for its age: {reason}"]
+                ? [$"warning  retention by age is suspended: {reason}"]
                 : Array.Empty<string>(),
             .. (status.AccessWarnings ?? []).Select(warning => $"access   {warning}"),
             .. (status.Actors ?? []).Select(actor =>

@@ -40,7 +40,8 @@ internal static class ActorCommand
         if (actors.Length == 0)
         {
             call.Terminal.Note(
-                "this node runs no topic actor; give it one with: gossip member --actor");
+                "this node runs no topic actors; to add one, start the node with: gossip member "
+                + "--actor");
             return;
         }
 
@@ -61,26 +62,26 @@ internal static class ActorCommand
             "gossip actor resume", [actor.Topic, actor.Name], call.Again);
         call.Terminal.Print("");
         call.Terminal.Print(
-            $"{actor.Topic}/{actor.Name} is parked {Place(actor)} after {actor.Failures} failures: "
-            + actor.LastError);
+            $"{actor.Topic}/{actor.Name} is parked {Place(actor)} after "
+            + $"{Plural.Of(actor.Failures, "failure")}: {actor.LastError}");
         if (actor.NextRetry is { } time)
         {
             call.Terminal.Print($"  next retry     {Terminal.Time(time)}");
         }
 
         call.Terminal.Print(actor.ParkedAt is { } position
-            ? "  see the entry  "
+            ? "  show entry     "
                 + ShellCommand.Format(
                     "gossip tail", [actor.Topic], $" --no-follow --from {position - 1}{call.Again}")
-                + $"\n  try it again   {resume}"
-                + $"\n  leave it out   {ShellCommand.AddOptions(resume, " --skip")}"
+                + $"\n  retry          {resume}"
+                + $"\n  skip           {ShellCommand.AddOptions(resume, " --skip")}"
                 + (actor.MessagesToSkip > 1 ? $"\n                 This skips {Loss(actor)}." : "")
-            : $"  mend it        and start the node again\n  try it again   {resume}");
+            : $"  Fix the actor and restart the node.\n  retry          {resume}");
     }
 
     private static string Place(ActorShape actor) => actor.ParkedAt is { } position
         ? $"at position {position}{(actor.ParkedAtIndex is { } index ? $", index {index}" : "")}"
-        : "at its start";
+        : "at startup";
 
     private static string Loss(ActorShape actor) => actor switch
     {
@@ -93,11 +94,11 @@ internal static class ActorCommand
 
     /// <summary>An actor that is not parked at an entry gives up its state instead.</summary>
     internal static string DescribeSkip(ActorShape actor) => actor.ParkedAt is not null
-        ? $"{actor.Topic}/{actor.Name} goes on without {Loss(actor)}"
+        ? $"{actor.Topic}/{actor.Name} continues without {Loss(actor)}"
         : actor.MessagesToSkip == 0
         ? $"{actor.Topic}/{actor.Name} keeps its state and continues without the deleted messages"
         : $"{actor.Topic}/{actor.Name} discards its saved state and starts again from the oldest "
-            + "entry that is left";
+            + "remaining entry";
 
     private static Command Resume()
     {
@@ -118,7 +119,7 @@ internal static class ActorCommand
                 + (result.GetValue(skip) ? "?skip=true" : ""))),
             (actor, call) => call.Terminal.Print(call.Result.GetValue(skip)
                 ? DescribeSkip(actor)
-                : $"{actor.Topic}/{actor.Name} is tried again {Place(actor)}; "
-                    + $"see: gossip actor list{call.Again}"));
+                : $"{actor.Topic}/{actor.Name} is retrying {Place(actor)}; to check it, run: "
+                    + $"gossip actor list{call.Again}"));
     }
 }
