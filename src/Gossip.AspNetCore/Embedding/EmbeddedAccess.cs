@@ -79,9 +79,13 @@ internal sealed class EmbeddedAccess(RouteOptions routing, ApiRefusals refusals)
     private static bool IsLoopback(IPAddress? address) =>
         address is not null && IPAddress.IsLoopback(address);
 
-    /// <summary>Browsers add cookies and Windows credentials, but never a bearer token.</summary>
+    /// <summary>
+    /// Browsers add cookies and Windows credentials, but never a bearer token. A browser that has
+    /// none of these was admitted for its address.
+    /// </summary>
     private static bool HasAmbientCredentials(HttpContext context) =>
-        context.User.Identities.Any(identity => identity.IsAuthenticated)
+        (context.User.Identities.Any(identity => identity.IsAuthenticated)
+            || RequestOrigin.SiteOf(context.Request) is not null)
         && !$"{context.Request.Headers.Authorization}"
             .StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase);
 }

@@ -212,6 +212,24 @@ public sealed class EmbeddedAccessTests(SharedNode shared) : IClassFixture<Share
                 .Select(subscription => subscription.Name).Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_image_in_a_page_of_the_application_cannot_open_a_named_subscription(
+        bool hasPolicy)
+    {
+        const string open = "GET /gossip/topics/news/stream?name=avatar";
+        await using var app = await StartWithCookiesAsync(hasPolicy);
+        string[] image =
+        [
+            hasPolicy ? await app.SignInAsync("operator") : "Cookie: theme=dark",
+            "Sec-Fetch-Site: same-origin", "Accept: image/*",
+        ];
+
+        Assert.Equal(Foreign, await app.AskAsync(open, image));
+        Assert.Equal(Foreign, await app.AskAsync(open, [.. image, $"Origin: {app.Address}"]));
+    }
+
     private Task<Application> StartWithCookiesAsync(bool hasPolicy) =>
         Application.StartAsync(shared.AddTo, app =>
         {

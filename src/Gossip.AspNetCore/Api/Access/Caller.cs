@@ -12,7 +12,8 @@ internal sealed class Caller(Func<Scope> scopes)
     public const Scope Everything = Scope.Read | Scope.Publish | Scope.Admin;
 
     /// <summary>
-    /// Whether the request has credentials that a browser adds by itself, such as a cookie.
+    /// Whether the request was admitted for something that a browser supplies by itself, such as a
+    /// cookie or its address.
     /// </summary>
     public bool HasAmbientCredentials { get; init; }
 

@@ -12,21 +12,15 @@ internal static class RequestOrigin
     /// </summary>
     public static void RefuseEmbedded(HttpRequest request)
     {
-        if (request.Headers.Origin.Count > 0)
-        {
-            return;
-        }
-
-        var site = SiteOf(request);
-        if (site is "same-site" or "cross-site")
+        if (request.Headers.Origin.Count == 0 && SiteOf(request) is "same-site" or "cross-site")
         {
             throw new ApiException(StatusCodes.Status403Forbidden, "origin-refused",
                 "Pages of other origins may not open a named subscription.");
         }
 
-        // Over plain HTTP, browsers do not name the site. No image, frame or link asks for events.
-        if (site is null
-            && request.HttpContext.Features.Get<Caller>() is { HasAmbientCredentials: true }
+        // Over plain HTTP, browsers do not name the site, and an application's own pages may show
+        // addresses that its users chose. But no image, frame or link asks for events.
+        if (request.HttpContext.Features.Get<Caller>() is { HasAmbientCredentials: true }
             && request.Headers.Accept != "text/event-stream")
         {
             throw new ApiException(StatusCodes.Status403Forbidden, "origin-refused",
@@ -58,5 +52,6 @@ internal static class RequestOrigin
         : IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address) ? address
         : null;
 
-    private static string? SiteOf(HttpRequest request) => request.Headers["Sec-Fetch-Site"];
+    /// <summary>Where a browser says that the request came from; null for other clients.</summary>
+    public static string? SiteOf(HttpRequest request) => request.Headers["Sec-Fetch-Site"];
 }
