@@ -13,9 +13,11 @@ namespace Gossip.AspNetCore.Api;
 /// <param name="refusals">Counts the requests that are refused.</param>
 /// <param name="logger">Receives unexpected failures.</param>
 /// <param name="admit">Checks every request, also while the node is starting.</param>
-/// <param name="routeGuards">Check a request once its route is known.</param>
+/// <param name="authorize">Checks a request once its route is known.</param>
+/// <param name="reserve">Reserves resources for a request that is authorized and valid.</param>
 internal sealed class NodeApi(
-    ApiRefusals refusals, ILogger logger, Guard admit, params Guard[] routeGuards) : IDisposable
+    ApiRefusals refusals, ILogger logger, Guard admit, Guard? authorize = null,
+    Guard? reserve = null) : IDisposable
 {
     private readonly ServiceProvider _services = new ServiceCollection()
         .AddLogging()
@@ -53,8 +55,8 @@ internal sealed class NodeApi(
             () => entities.KeepResumingAsync(options, entitiesAfter, time, stopping), stopping);
         var app = new ApplicationBuilder(_services);
         app.UseRouting();
-        Guard[] guards = [.. routeGuards, RouteInput.Guard, new TopicWarning(node).Guard];
-        foreach (var guard in guards)
+        Guard?[] guards = [authorize, RouteInput.Guard, reserve, new TopicWarning(node).Guard];
+        foreach (var guard in guards.OfType<Guard>())
         {
             app.Use(guard);
         }
