@@ -154,8 +154,8 @@ public abstract class TopicActor : ReceiveActor
     protected void FormerState(Action<ReadOnlyMemory<byte>> restore) => _restoreFormer = restore;
 
     /// <summary>
-    /// Publishes to the actor's own topic, once <see cref="OnEntryAsync"/> has succeeded: all
-    /// payloads of one entry together, and never twice, however often that entry is replayed.
+    /// Publishes to the actor's own topic, once <see cref="OnEntryAsync"/> has succeeded: in as few
+    /// entries as possible, and never twice, however often the handled entry is replayed.
     /// </summary>
     protected void Publish(Payload payload) => Publish(_context.Topic, payload);
 

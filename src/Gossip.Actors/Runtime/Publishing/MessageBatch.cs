@@ -129,7 +129,8 @@ internal sealed class MessageBatch(List<ImmutableArray<Payload>> entries, Publis
         Holders = receipt.Holders.IsEmpty ? [] : [.. receipt.Holders.Select(h => h.ToString())],
     };
 
-    private static List<ImmutableArray<Payload>> Split(ImmutableArray<Payload> payloads)
+    /// <summary>Divides payloads, in order, into as few entries as possible.</summary>
+    public static List<ImmutableArray<Payload>> Split(ImmutableArray<Payload> payloads)
     {
         List<ImmutableArray<Payload>> entries = [];
         for (int first = 0, end; first < payloads.Length; first = end)

@@ -65,9 +65,9 @@ internal sealed class TopicActorContext(
     }
 
     /// <param name="to">The topic.</param>
-    /// <param name="payloads">All payloads of the entry for that topic.</param>
+    /// <param name="payload">The payload.</param>
     /// <param name="joins">Whether a public topic is joined if necessary.</param>
-    public void Check(TopicName to, ImmutableArray<Payload> payloads, bool joins)
+    public void Check(TopicName to, Payload payload, bool joins)
     {
         PublishValidator.Check(to);
         if (!joins || !to.IsPublic)
@@ -75,7 +75,7 @@ internal sealed class TopicActorContext(
             parts.Host.IdOf(to);
         }
 
-        PublishValidator.Check(payloads.AsSpan(), parts.Node.Options.Sizes);
+        PublishValidator.Check([payload], parts.Node.Options.Sizes);
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -15,10 +14,7 @@ internal sealed class TopicActorOutput(TopicActorContext context)
     /// <exception cref="GossipException">The payload is refused, and is not added.</exception>
     public void Add(TopicName topic, Payload payload, bool joins, bool isLate)
     {
-        context.Check(
-            topic,
-            [.. _items.Where(item => item.Topic == topic).Select(item => item.Payload), payload],
-            joins);
+        context.Check(topic, payload, joins);
         _items.Add((topic, payload, isLate));
     }
 
@@ -35,8 +31,14 @@ internal sealed class TopicActorOutput(TopicActorContext context)
                 var cause = part.Key
                     ? $"{entry}/{Bookmark.Fingerprint(string.Join(' ', lateTypes)):x}"
                     : $"{entry}";
-                ImmutableArray<Payload> payloads = [.. part.Select(item => item.Payload)];
-                await context.PublishAsync(output.Key, payloads, cause).ConfigureAwait(false);
+
+                // The actor cannot control how many messages share the entry that it handles.
+                var entries = MessageBatch.Split([.. part.Select(item => item.Payload)]);
+                for (var i = 0; i < entries.Count; i++)
+                {
+                    var key = i == 0 ? cause : $"{cause}+{i}";
+                    await context.PublishAsync(output.Key, entries[i], key).ConfigureAwait(false);
+                }
             }
         }
     }
