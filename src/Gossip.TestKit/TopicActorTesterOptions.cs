@@ -12,6 +12,12 @@ public sealed record TopicActorTesterOptions
     public string Topic { get; init; } = "test";
 
     /// <summary>
+    /// Other topics that the actor's node has joined. As in a node, a public topic that
+    /// <c>PublishMessage</c> is given as a string need not be listed.
+    /// </summary>
+    public IReadOnlyList<string> Topics { get; init; } = [];
+
+    /// <summary>
     /// The actor's options. Its failure policy applies after the first failure instead of the
     /// third, and <see cref="FailurePolicy.Retry"/> waits for
     /// <see cref="TopicActorTester.ResumeAsync"/>.

@@ -151,7 +151,7 @@ internal sealed class StoreCommitChecks : StoreChecks
         Check.Empty((await LoadAsync()).Unconfirmed);
     }
 
-    public async Task An_olderGeneration_is_refused_once_a_newer_one_loaded()
+    public async Task An_older_generation_is_refused_once_a_newer_one_loaded()
     {
         await CommitAsync(Log.Append(1, 1));
         await LoadAsync();

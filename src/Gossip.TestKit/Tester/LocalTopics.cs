@@ -10,7 +10,7 @@ using Gossip.TestKit.Contracts;
 namespace Gossip.TestKit.Tester;
 
 /// <summary>
-/// Takes the place of a node's topics. Every topic exists, and has one unsigned log in a memory
+/// Takes the place of a node's topics. Each joined topic has one unsigned log in a memory
 /// store, whose calls have all completed when they return.
 /// </summary>
 internal sealed class LocalTopics(
@@ -29,7 +29,28 @@ internal sealed class LocalTopics(
 
     public TopicId IdOf(TopicName topic) => LogOf(topic).Topic;
 
-    public Task JoinAsync(TopicName topic, CancellationToken stop) => Task.CompletedTask;
+    public void Join(TopicName topic)
+    {
+        lock (_gate)
+        {
+            var log = new TestLog(topic, AuthorNumber);
+            if (_logs.TryAdd(topic, log))
+            {
+                Store.JoinAsync(new(log.Topic, topic), null, default).GetAwaiter().GetResult();
+            }
+        }
+    }
+
+    public Task JoinAsync(TopicName topic, CancellationToken stop)
+    {
+        if (topic.IsPublic)
+        {
+            Join(topic);
+        }
+
+        _ = LogOf(topic);
+        return Task.CompletedTask;
+    }
 
     public TopicAudience AudienceOf(TopicName topic) => default;
 
@@ -94,13 +115,10 @@ internal sealed class LocalTopics(
     {
         lock (_gate)
         {
-            if (!_logs.TryGetValue(topic, out var log))
-            {
-                _logs[topic] = log = new(topic, AuthorNumber);
-                Store.JoinAsync(new(log.Topic, topic), null, default).GetAwaiter().GetResult();
-            }
-
-            return log;
+            return _logs.GetValueOrDefault(topic) ?? throw new GossipException(
+                "topic-unknown",
+                $"The topic '{topic}' is not joined. If the actor's node joins it, add it to "
+                + "TopicActorTesterOptions.Topics.");
         }
     }
 }

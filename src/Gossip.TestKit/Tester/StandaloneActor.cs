@@ -34,6 +34,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
     public StandaloneActor(TopicActorTesterOptions options)
     {
         (_options, _topic) = (options, TopicText.Parse(options.Topic).Name);
+        TopicName[] joined = [_topic, .. options.Topics.Select(text => TopicText.Parse(text).Name)];
         Log = new(options.LoggerFactory.CreateLogger("Gossip"));
         _system = options.System ?? ActorSystem.Create("tester", SystemConfig);
         if (options.System is null)
@@ -45,6 +46,7 @@ internal sealed class StandaloneActor : IAsyncDisposable
         _node = new(new(self, 1, "test", ""), NodeOptions, new(time), Log, default);
         _outputs = new(NodeOptions, new(self, _node.Now.UnixMilliseconds), time);
         Topics = new(_system, _outputs.Watermarks, options.TimeProvider);
+        Array.ForEach(joined, Topics.Join);
     }
 
     public StateProblemLogger Log { get; }

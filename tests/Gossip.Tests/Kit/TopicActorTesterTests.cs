@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.TestKit;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -165,6 +166,22 @@ public sealed class TopicActorTesterTests
     }
 
     [Fact]
+    public async Task An_actor_cannot_publish_to_a_topic_that_a_node_would_not_have_joined()
+    {
+        await using var unlisted =
+            await TopicActorTester.StartAsync(() => new ByTopicName(), Recorder.Types);
+        await using var listed = await TopicActorTester.StartAsync(
+            () => new ByTopicName(), Recorder.Types, new() { Topics = ["out"] });
+
+        var refusal =
+            await Assert.ThrowsAsync<GossipException>(() => unlisted.DeliverAsync(new Note("a")));
+        await listed.DeliverAsync(new Note("a"));
+
+        Assert.Equal("topic-unknown", refusal.Code);
+        Assert.Single(listed.Published<Note>("out"));
+    }
+
+    [Fact]
     public async Task A_wait_for_a_handler_that_hangs_can_be_cancelled()
     {
         using var cancel = new CancellationTokenSource();
@@ -222,6 +239,15 @@ public sealed class TopicActorTesterTests
         public static readonly DateTimeOffset Now = new(2030, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
         public override DateTimeOffset GetUtcNow() => Now;
+    }
+
+    private sealed class ByTopicName : TopicActor<Note>
+    {
+        protected override Task OnMessageAsync(Note message, CancellationToken stop)
+        {
+            PublishMessage(new TopicName("out"), message);
+            return Task.CompletedTask;
+        }
     }
 
     private sealed class Unsavable : TopicActor<Note>
