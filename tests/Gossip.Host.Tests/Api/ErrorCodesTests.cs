@@ -121,11 +121,11 @@ public sealed partial class ErrorCodesTests
 
     /// <summary>
     /// GossipException("code", …), and new("code", … where the type is known; and what a topic's
-    /// machine declines.
+    /// machine declines. The name of an actor is followed by its props.
     /// </summary>
     [GeneratedRegex("""
         (?:GossipException|=>\s*new|:\s*new|Refusal|Decline)\((?:writer,|(?:asked\.C|c)all,)?
-        \s*"([a-z]+(?:-[a-z]+)*)",\s
+        \s*"([a-z]+(?:-[a-z]+)*)",\s(?!\s*ActorProps\.)
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Codes();
 
