@@ -59,7 +59,7 @@ internal static class BatchPublisher
                     .ConfigureAwait(false);
                 return [.. receipts.Select(receipt => new Outcome(receipt, null))];
             }
-            catch (GossipException e) when (IsAboutMessage(e))
+            catch (Exception e) when (IsAboutMessage(e))
             {
                 return [new(null, e)];
             }
@@ -67,10 +67,12 @@ internal static class BatchPublisher
     }
 
     /// <summary>These errors are found before anything is written.</summary>
-    private static bool IsAboutMessage(GossipException error) =>
-        error.Code.StartsWith("message-", StringComparison.Ordinal)
-        || error.Code.StartsWith("payload", StringComparison.Ordinal);
+    private static bool IsAboutMessage(Exception error) =>
+        error is ArgumentNullException { ParamName: "message" }
+        || (error is GossipException { Code: var code }
+            && (code.StartsWith("message-", StringComparison.Ordinal)
+                || code.StartsWith("payload", StringComparison.Ordinal)));
 
     /// <summary>The receipt of a message, or the reason why it is invalid.</summary>
-    public readonly record struct Outcome(PublishReceipt? Receipt, GossipException? Refusal);
+    public readonly record struct Outcome(PublishReceipt? Receipt, Exception? Refusal);
 }

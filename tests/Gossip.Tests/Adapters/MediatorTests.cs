@@ -11,7 +11,7 @@ public sealed class MediatorTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
 
-    private readonly Cluster _cluster = new();
+    private readonly Cluster _cluster = new() { Logs = new LoggedWarnings() };
     private GossipNode _node = null!;
 
     private IActorRef Mediator => GossipPubSub.Get(_node.System).Mediator;
@@ -72,6 +72,7 @@ public sealed class MediatorTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
 
         Mediator.Tell(new Publish("news", "first"));
         Mediator.Tell(invalid);
+        Mediator.Tell(new Publish("news", null!));
         Mediator.Tell(new PublishWithAck("news", new Version(2, 0)), probe);
         Mediator.Tell(new PublishWithAck("news", "last"), probe);
 
@@ -81,6 +82,19 @@ public sealed class MediatorTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         await deadLetters.FishForMessageAsync<DeadLetter>(
             letter => invalid.Equals(letter.Message), Deadline);
         Assert.Equal(["first", "last"], await Cluster.ReadAllAsync(_node));
+    }
+
+    [Fact]
+    public async Task A_type_of_the_next_version_is_skipped_with_a_warning()
+    {
+        var probe = await SubscribeAsync(_node);
+        var headers = new Dictionary<string, string> { ["content-type"] = "a/b; type=refund" };
+
+        var unknown = await _node.PublishAsync("news", "{}", new() { Headers = headers });
+        await _node.PublishAsync("news", new Order(1));
+
+        await probe.ExpectMsgAsync(new Order(1), Deadline);
+        Assert.Single(((LoggedWarnings)_cluster.Logs).With($"skipped message {unknown.Id}"));
     }
 
     [Fact]

@@ -10,6 +10,7 @@ using Gossip.Actors;
 using Gossip.Actors.Adapters;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.PublishSubscribe;
+using Gossip.Samples.Manual;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -68,6 +69,31 @@ public sealed class OutboxTests : IDisposable
             await ExpectHealthAsync(host, HealthStatus.Healthy, "");
             await host.StopAsync();
         }
+    }
+
+    [Fact]
+    public async Task A_singleton_retries_and_continues_on_the_next_instance_when_its_own_leaves()
+    {
+        var attempts = 0;
+        var outbox = Options(envelope => Interlocked.Increment(ref attempts) == 1
+            ? throw new InvalidOperationException("The first attempt fails.")
+            : envelope.Event);
+        using var first = await StartMemberAsync("first", outbox, seed: null);
+        await StoreAsync(first, "a", "a1");
+        await ReadAsync(first, 1);
+
+        using var second = await StartMemberAsync("second", outbox, seed: first);
+        await StoreAsync(second, "a", "a2");
+        Assert.Equal(["a1", "a2"], (await ReadAsync(first, 2)).Select(message => message.Value));
+
+        await first.StopAsync();
+        await StoreAsync(second, "a", "a3");
+
+        // The first instance may have left before it stored the progress of its last batch.
+        var published = await ReadAsync(second, 1);
+        published = published[0].Value == "a2" ? (await ReadAsync(second, 2))[1..] : published;
+        Assert.Equal("a3", published[0].Value);
+        await second.StopAsync();
     }
 
     [Fact]
@@ -162,7 +188,34 @@ public sealed class OutboxTests : IDisposable
         MessageOf = messageOf,
     };
 
-    private async Task<IHost> StartAsync(Func<EventEnvelope, object?>? messageOf)
+    private Task<IHost> StartAsync(Func<EventEnvelope, object?>? messageOf) => StartHostAsync(
+        "node", akka => _ = messageOf is null ? akka : akka.WithOutbox(Options(messageOf)));
+
+    /// <summary>Starts a member of an Akka cluster, with the code of the documentation.</summary>
+    private async Task<IHost> StartMemberAsync(string name, OutboxOptions outbox, IHost? seed)
+    {
+        const string Clustering = """
+            akka.actor.provider = cluster
+            akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
+            akka.cluster {
+              gossip-interval = 100ms
+              leader-actions-interval = 100ms
+              failure-detector.acceptable-heartbeat-pause = 2m
+            }
+            """;
+        var host = await StartHostAsync(name, akka => OutboxSample.AsSingleton(
+            akka.AddHocon(Clustering, HoconAddMode.Prepend), outbox));
+        var up = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ClusterOf(host).RegisterOnMemberUp(up.SetResult);
+        ClusterOf(host).Join(ClusterOf(seed ?? host).SelfAddress);
+        await up.Task.WaitAsync(Deadline);
+        return host;
+
+        static Akka.Cluster.Cluster ClusterOf(IHost member) =>
+            Akka.Cluster.Cluster.Get(member.Services.GetRequiredService<ActorSystem>());
+    }
+
+    private async Task<IHost> StartHostAsync(string name, Action<AkkaConfigurationBuilder> add)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddGossipNode().AddLogging().AddHealthChecks();
@@ -170,13 +223,10 @@ public sealed class OutboxTests : IDisposable
         {
             akka.AddHocon(Settings(), HoconAddMode.Prepend).WithGossip(new GossipOptions
             {
-                DataDirectory = Path.Combine(_directory.FullName, "node"),
+                DataDirectory = Path.Combine(_directory.FullName, name),
                 Listen = null,
             });
-            if (messageOf is not null)
-            {
-                akka.WithOutbox(Options(messageOf));
-            }
+            add(akka);
         });
         var host = builder.Build();
         await host.StartAsync();

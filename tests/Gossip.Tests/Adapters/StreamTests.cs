@@ -83,6 +83,27 @@ public sealed class StreamTests : IAsyncLifetime
     }
 
     [Fact]
+    public Task A_publish_that_fails_at_once_fails_the_stream_with_its_own_exception() =>
+        Assert.ThrowsAsync<GossipException>(() => Source.Single(new Version(1, 0))
+            .RunWith(GossipSink.Publish<Version>(_node, "news"), _streams).WaitAsync(Deadline));
+
+    [Fact]
+    public async Task An_acknowledgement_that_is_not_stored_fails_even_a_resuming_stream()
+    {
+        var message = new Message<string>("late")
+        {
+            OnAcknowledge = (_, _) => throw new GossipException("store-full", "The disk is full."),
+        };
+
+        var done = Source.Single(message)
+            .ToMaterialized(GossipSink.Acknowledge<string>(), Keep.Right)
+            .WithAttributes(ActorAttributes.CreateSupervisionStrategy(Deciders.ResumingDecider))
+            .Run(_streams);
+
+        await Assert.ThrowsAsync<GossipException>(() => done.WaitAsync(Deadline));
+    }
+
+    [Fact]
     public void A_stream_refuses_an_idempotency_key() => Assert.Throws<ArgumentException>(
         () => GossipSink.Publish<string>(_node, "news", new() { Key = new("once") }));
 

@@ -50,7 +50,7 @@ internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
                 break;
             case RecoveryCompleted:
                 RunAsync(Self, Context.System, Context.Materializer())
-                    .PipeTo(Self, failure: cause => new Failed(cause));
+                    .PipeTo(Self, failure: cause => new Failed(StreamErrors.Unwrap(cause)));
                 Timers.StartSingleTimer(nameof(Idle), new Idle(), IdleTime);
                 break;
         }

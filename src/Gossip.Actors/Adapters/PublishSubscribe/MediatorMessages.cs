@@ -22,12 +22,13 @@ public sealed record PublishWithAck(string Topic, object Message) : Publish(Topi
 /// <summary>
 /// Subscribes an actor to the messages that this node receives from now on, until the actor stops.
 /// The mediator replies with a <see cref="SubscribeAck"/> or a <see cref="Status.Failure"/>.
+/// A message that is unreadable, or whose type is not registered here, is skipped with a warning.
 /// </summary>
 /// <param name="Topic">Name of the topic.</param>
 /// <param name="Ref">The actor that is sent the value of each message.</param>
 public sealed record Subscribe(string Topic, IActorRef Ref) : INoSerializationVerificationNeeded;
 
-/// <summary>Confirms that the actor is sent every message that arrives from now on.</summary>
+/// <summary>Confirms that the actor is sent the messages that arrive from now on.</summary>
 public sealed record SubscribeAck(Subscribe Subscribe)
     : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 

@@ -54,6 +54,7 @@ public static class GossipFlow
 
         return BatchPublisher.Collect<TIn>()
             .SelectAsync(1, PublishAsync)
+            .SelectError(StreamErrors.Unwrap)
             .SelectMany(results => results)
             .WithAttributes(ActorAttributes.CreateSupervisionStrategy(Deciders.StoppingDecider));
 

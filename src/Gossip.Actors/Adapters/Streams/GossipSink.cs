@@ -1,5 +1,8 @@
 using Akka;
+using Akka.Streams;
 using Akka.Streams.Dsl;
+using Akka.Streams.Supervision;
+using Gossip.Actors.Adapters;
 
 namespace Gossip.Actors;
 
@@ -20,7 +23,8 @@ public static class GossipSink
     /// <summary>
     /// Acknowledges the messages of one <see cref="GossipSource.Committable{T}"/> source. An
     /// acknowledgement includes all earlier messages, so the stream must keep their order. The
-    /// materialized task completes when the last acknowledgement is stored.
+    /// materialized task completes when the last acknowledgement is stored, and fails if one
+    /// cannot be, under every supervision strategy.
     /// </summary>
     public static Sink<Message<T>, Task<Done>> Acknowledge<T>()
         where T : notnull =>
@@ -31,5 +35,7 @@ public static class GossipSink
                 await message.AcknowledgeAsync().ConfigureAwait(false);
                 return Done.Instance;
             })
+            .SelectError(StreamErrors.Unwrap)
+            .WithAttributes(ActorAttributes.CreateSupervisionStrategy(Deciders.StoppingDecider))
             .ToMaterialized(Sink.Ignore<Done>(), Keep.Right);
 }
