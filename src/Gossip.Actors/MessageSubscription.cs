@@ -77,8 +77,15 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         {
             while (true)
             {
-                await (_error is null ? NextEntryAsync() : ResolveAsync(_error))
-                    .ConfigureAwait(false);
+                if (_error is null)
+                {
+                    await NextEntryAsync().ConfigureAwait(false);
+                }
+                else
+                {
+                    await ResolveAsync(_error).ConfigureAwait(false);
+                }
+
                 if (ReadFromEntry() is { } message)
                 {
                     return message;
@@ -103,11 +110,13 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         // The entries never end; they throw when the node shuts down.
         await _entries.MoveNextAsync().ConfigureAwait(false);
         var start = _durable?.Start ?? _start;
-        var isResumed = _entry is not null || start != default;
+
+        // A reader without a name that starts at the beginning has asked for what is left.
+        var expectsAll = _durable is not null || _entry is not null || start != default;
         _entry = _entries.Current;
         _index = start.FirstIndexAt(_entry.Position);
         _count = _reader.PayloadsOf(Topic, _entry).Length;
-        if (_entry.Missed is { } missed && isResumed)
+        if (_entry.Missed is { } missed && expectsAll)
         {
             _node.Logger.EntriesMissed(
                 MessageLog.NameOf(_options.Name), Topic.Value, missed.Count, missed.Oldest);
@@ -116,10 +125,20 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
 
     private async Task<IAsyncEnumerator<DeliveredEntry>> OpenAsync()
     {
+        // Such a reader would acknowledge every message of a registered type without getting it.
+        if (_reader.SelectsNothing)
+        {
+            throw new GossipException(
+                "message-type-unknown",
+                $"No registered message type can be read as {typeof(T)}. Register the type, or "
+                + "those that derive from it, with AddMessage.");
+        }
+
         await _node.UseAsync(_topic, _stop).ConfigureAwait(false);
         if (_options.Name is not { } name)
         {
             _start = await _node.OffsetOfAsync(Topic, _options.Start, _stop).ConfigureAwait(false);
+            _options.OnStarted?.Invoke(new StartAt.AtOffset(_start));
             return _node.ReaderOf(Topic).FollowAsync(Topic, _start.Position, _stop)
                 .GetAsyncEnumerator(_stop);
         }

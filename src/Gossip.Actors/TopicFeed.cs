@@ -100,19 +100,37 @@ public sealed class TopicFeed : ReceiveActor
     {
         TopicText.Parse(topic);
         var next = options ?? new();
+        if (next.Start is StartAt.Next)
+        {
+            // Otherwise a retry would start at a later "now", and skip the messages in between.
+            next = next with { OnStarted = start => next = next with { Start = start } };
+        }
+
+        Message<T>? answered = null;
         return actors.ActorOf(Props.CreateBy(
             new Producer(() => new(subscriber as GossipNode, reader, ReadAsync))));
 
         async Task ReadAsync(Func<object, Task> send, CancellationToken stop)
         {
+            // If the acknowledgement has failed, the subscription would repeat the message.
+            await AcknowledgeAsync().ConfigureAwait(false);
             await foreach (var message in
                 subscriber.SubscribeAsync<T>(topic, next, stop).ConfigureAwait(false))
             {
                 await send(message).ConfigureAwait(false);
                 next = next with { Start = StartAt.After(message.Position) };
+                answered = message;
+                await AcknowledgeAsync().ConfigureAwait(false);
+            }
+        }
 
+        async Task AcknowledgeAsync()
+        {
+            if (answered is not null)
+            {
                 // The actor has handled the message, even if it has stopped since.
-                await message.AcknowledgeAsync(CancellationToken.None).ConfigureAwait(false);
+                await answered.AcknowledgeAsync(CancellationToken.None).ConfigureAwait(false);
+                answered = null;
             }
         }
     }

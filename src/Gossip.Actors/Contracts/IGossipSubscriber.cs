@@ -21,8 +21,8 @@ public interface IGossipSubscriber
     /// <param name="cancellationToken">Ends the subscription.</param>
     /// <exception cref="ArgumentException">The text is not a topic name.</exception>
     /// <exception cref="GossipException">
-    /// The topic or the start is not valid here, the subscription has another reader, or the store
-    /// failed.
+    /// The topic or the start is not valid here, no registered type is a <typeparamref name="T"/>,
+    /// the subscription has another reader, or the store failed.
     /// </exception>
     IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
         string topic,

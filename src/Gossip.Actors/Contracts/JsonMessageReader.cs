@@ -44,15 +44,22 @@ internal sealed class JsonMessageReader<T>
     public static T ReadLeniently(ReadOnlyMemory<byte> data) =>
         NotNull(JsonSerializer.Deserialize<T>(data.Span));
 
-    /// <summary>As <see cref="ReadLeniently"/>; null if that fails or sets no member.</summary>
+    /// <summary>
+    /// As <see cref="ReadLeniently"/>; null if that fails, or if the JSON has members and all of
+    /// them would be ignored. An empty object is what an earlier version without members wrote.
+    /// </summary>
     public static object? ReadIncomplete(ReadOnlyMemory<byte> data)
     {
         try
         {
             var message = ReadLeniently(data);
-            var members = JsonSerializerOptions.Default.GetTypeInfo(message.GetType()).Properties;
-            var names = members.Select(member => member.Name).ToHashSet();
-            return HasMember(data.Span, names) is true ? (object)message : null;
+            var info = JsonSerializerOptions.Default.GetTypeInfo(message.GetType());
+            var names = info.Properties.Select(member => member.Name).ToHashSet();
+            var discriminator = JsonSerializerOptions.Default.GetTypeInfo(typeof(T))
+                .PolymorphismOptions?.TypeDiscriminatorPropertyName;
+            var isIgnored = info.Kind == JsonTypeInfoKind.Object
+                && HasMember(data.Span, names, discriminator) is false;
+            return isIgnored ? null : (object)message;
         }
         catch (JsonException)
         {
@@ -65,7 +72,7 @@ internal sealed class JsonMessageReader<T>
 
     /// <summary>Whether an object has one of these members; null if it has none at all.</summary>
     private static bool? HasMember(
-        ReadOnlySpan<byte> json, HashSet<string> members, string? discriminator = null)
+        ReadOnlySpan<byte> json, HashSet<string> members, string? discriminator)
     {
         var reader = new Utf8JsonReader(json);
         bool? found = null;

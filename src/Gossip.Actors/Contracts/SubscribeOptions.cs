@@ -26,4 +26,7 @@ public sealed record SubscribeOptions
     /// topic. If it throws, the sequence ends with that exception and the message is not skipped.
     /// </summary>
     public Func<UnreadableMessageException, CancellationToken, Task>? OnSkipped { get; init; }
+
+    /// <summary>Tells a reader without a name where it has started, so that it can retry.</summary>
+    internal Action<StartAt>? OnStarted { get; init; }
 }

@@ -31,6 +31,10 @@ public sealed class BlockedSubscriptionTests
         }
 
         Assert.Equal("1.0", blockedAt.GetString());
+        var (_, list, _) = await InProcess.RunAsync(
+            "subscription", "list", "--api", rig.Server.Address);
+        Assert.Contains("waiting at unreadable message 1.0", list, StringComparison.Ordinal);
+
         using var skip = new StringContent("""{"position":"1.0","reader":"operator"}""");
         (await http.PutAsync("/topics/news/subscriptions/w", skip, stop)).EnsureSuccessStatusCode();
         Assert.Equal(new Order("tea", 3), (await first).Value);

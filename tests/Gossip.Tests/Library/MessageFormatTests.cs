@@ -100,15 +100,33 @@ public sealed class MessageFormatTests
         var reader = new MessageReader<Order>(_types) { OnIncomplete = e => warnings.Add(e.Code) };
         var entry = Deliver(
             Named("order", """{"Product":"tea"}"""), Named("order", """{"product":"tea"}"""),
-            Named("order", """{"Item":"tea"}"""), Named("order", "{}"));
+            Named("order", """{"Item":"tea"}"""));
 
         Assert.Equal(
-            [new Order("tea", 0), null, null, null],
-            Enumerable.Range(0, 4).Select(i => reader.Read(Topic, entry, i, out _)?.Value));
+            [new Order("tea", 0), null, null],
+            Enumerable.Range(0, 3).Select(i => reader.Read(Topic, entry, i, out _)?.Value));
         Assert.Equal(["message-unreadable"], warnings);
 
         // Its persisted events are its own, so whatever they lack was added later.
         Assert.Equal(new Order(null!, 0), _types.Read(Named("order", "{}")));
+    }
+
+    [Fact]
+    public void A_topic_actor_still_gets_what_was_written_before_a_type_gained_a_member()
+    {
+        var reader = new MessageReader<object>(_types.Add<Order[]>("orders"))
+        {
+            OnIncomplete = _ => { },
+        };
+        var entry = Deliver(
+            Named("order", "{}"), Named("shape", """{"$type":"circle"}"""),
+            Named("orders", """[{"Product":"tea"}]"""));
+
+        Assert.Equal(new Order(null!, 0), reader.Read(Topic, entry, 0, out _)?.Value);
+        Assert.Equal(new Circle(0), reader.Read(Topic, entry, 1, out _)?.Value);
+        Assert.Equal(
+            [new Order("tea", 0)],
+            Assert.IsType<Order[]>(reader.Read(Topic, entry, 2, out _)?.Value));
     }
 
     [Fact]

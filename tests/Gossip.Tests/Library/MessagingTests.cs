@@ -190,6 +190,16 @@ public sealed class MessagingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_reader_of_a_type_that_no_message_can_have_is_refused()
+    {
+        await _node.PublishAsync(Orders, new Placed("1", 1));
+        await using var reader = Read<Refunded>(Billing);
+
+        await RefusedAsync("message-type-unknown", NextAsync(reader));
+        Assert.Empty(await _node.SubscriptionsAsync(Topic, CancellationToken.None));
+    }
+
+    [Fact]
     public async Task Version_1_waits_at_a_type_of_version_2_and_version_2_reads_it()
     {
         await _node.PublishAsync(Orders, """{"Id":"1"}""", FromVersion2);

@@ -35,11 +35,15 @@ internal sealed class MessageReader<T>(MessageTypes types)
 
     /// <summary>
     /// Set for <c>TopicActor&lt;T&gt;</c>, which must still get the messages that release 50a6274
-    /// gave it. JSON that lacks a required member, but has another in its exact letter case, is
-    /// then read with default values, and this is called with the reason why it is incomplete.
+    /// gave it. JSON that lacks a required member is then read with default values, unless all
+    /// its members would be ignored, and this is called with the reason why it is incomplete.
     /// A reader of <see cref="object"/> then gets only registered types.
     /// </summary>
     public Action<GossipException>? OnIncomplete { get; init; }
+
+    /// <summary>Whether no message at all can be a <typeparamref name="T"/>.</summary>
+    public bool SelectsNothing => !_isRaw && typeof(T) != typeof(object)
+        && !types.Registered.Any(registered => MayMatch(registered.Type));
 
     /// <summary>Makes the message with an index below <c>entry.Entry.PayloadCount</c>.</summary>
     /// <returns>

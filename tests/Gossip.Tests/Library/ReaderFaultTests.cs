@@ -1,0 +1,133 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Reflection;
+using Akka.Actor;
+using Akka.Event;
+using Gossip.Actors;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Tests.Library;
+
+/// <summary>Readers of a store that fails for a while, or that has deleted entries.</summary>
+[Row("G13")]
+public sealed class ReaderFaultTests : IAsyncLifetime
+{
+    private readonly IEntryStore _store = DispatchProxy.Create<IEntryStore, UnreliableStore>();
+    private readonly LoggedWarnings _log = new();
+    private readonly ConcurrentQueue<string> _received = new();
+    private readonly TaskCompletionSource _retrying = new();
+    private Cluster _cluster = null!;
+    private GossipNode _node = null!;
+
+    private UnreliableStore Store => (UnreliableStore)_store;
+
+    public async Task InitializeAsync()
+    {
+        _cluster = new(new MemoryNetwork(), onDisk: false) { Logs = _log };
+        _node = await _cluster.StartAsync("a", null, _store);
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task A_feed_that_starts_now_skips_nothing_if_its_first_read_fails()
+    {
+        await _node.PublishAsync("news", "old");
+        Store.Failing = nameof(IEntryStore.ReadDeliveredAsync);
+        Attach(new() { Start = StartAt.Now });
+        var last = 0;
+        await Cluster.UntilAsync(
+            async () => _retrying.Task.IsCompleted
+                || await _node.PublishAsync("news", $"{++last}") is null,
+            () => "the feed has not failed");
+
+        Store.Failing = null;
+
+        await UntilAsync(() => _received.Contains($"{last}"));
+        Assert.DoesNotContain("old", _received);
+    }
+
+    [Fact]
+    public async Task A_feed_repeats_a_failed_acknowledgement_but_not_its_message()
+    {
+        await _node.PublishManyAsync("news", ["a", "b"]);
+        await _node.SubscribeAsync(Cluster.Topic, "shipping");
+        Store.Failing = nameof(IEntryStore.WriteReaderAsync);
+        Attach(new() { Name = "shipping" });
+        await UntilAsync(() => _retrying.Task.IsCompleted);
+
+        Store.Failing = null;
+
+        await UntilAsync(() => _received.Contains("b"));
+        Assert.Equal(["a", "b"], _received);
+    }
+
+    [Theory]
+    [InlineData(null, 0)]
+    [InlineData("billing", 1)]
+    public async Task Deleted_first_entries_are_a_warning_only_for_a_durable_subscription(
+        string? name, int warnings)
+    {
+        await _node.PublishAsync("news", "oldest");
+        Store.Missed = new(7, 1);
+
+        var message = await _node.SubscribeAsync<string>("news", new() { Name = name })
+            .FirstAsync();
+
+        Assert.Equal(7, message.MissedEntries);
+        Assert.Equal(warnings, _log.With("missed 7 entries").Length);
+    }
+
+    private Task UntilAsync(Func<bool> condition) => Cluster.UntilAsync(
+        () => Task.FromResult(condition()), () => $"received {string.Join(' ', _received)}");
+
+    private void Attach(SubscribeOptions options)
+    {
+        var reader = _node.System.ActorOf(Props.Create(() => new Reader(_received, _retrying)));
+        _node.System.EventStream.Subscribe(reader, typeof(Warning));
+        TopicFeed.Attach<string>(_node.System, _node, "news", reader, options);
+    }
+
+    /// <summary>A store in memory in which one method fails, or which reports a gap.</summary>
+    public class UnreliableStore : DispatchProxy
+    {
+        private readonly MemoryStore _store = new();
+
+        public string? Failing { get; set; }
+
+        public MissedEntries? Missed { get; set; }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            var result = targetMethod!.Name == Failing
+                ? throw new StoreException(StoreFault.Io, "The disk has failed.")
+                : targetMethod.Invoke(_store, args);
+            return result is Task<ImmutableArray<DeliveredEntry>> page ? MarkAsync(page) : result;
+        }
+
+        private async Task<ImmutableArray<DeliveredEntry>> MarkAsync(
+            Task<ImmutableArray<DeliveredEntry>> page) =>
+            [.. (await page).Select(entry => entry with { Missed = Missed })];
+    }
+
+    private sealed class Reader : ReceiveActor
+    {
+        public Reader(ConcurrentQueue<string> received, TaskCompletionSource retrying)
+        {
+            Receive<Message<string>>(message =>
+            {
+                received.Enqueue(message.Value);
+                Sender.Tell(TopicFeed.Ack.Instance);
+            });
+            Receive<Warning>(warning =>
+            {
+                if ($"{warning.Message}".Contains("feed will try", StringComparison.Ordinal))
+                {
+                    retrying.TrySetResult();
+                }
+            });
+        }
+    }
+}
