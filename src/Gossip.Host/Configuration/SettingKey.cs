@@ -42,8 +42,10 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
         }
         catch (HoconException e)
         {
+            // A reason is either a clause, such as "found 2h", or whole sentences.
+            var separator = e.Message is [>= 'A' and <= 'Z', ..] ? '.' : ';';
             throw new HoconException(
-                e.Location, $"{Path}: expected {Expected}; {e.Message}.");
+                e.Location, $"{Path}: expected {Expected}{separator} {e.Message}.");
         }
     }
 
