@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Peers;
@@ -75,7 +74,7 @@ internal sealed class ConsumerGroupRate : ICase
     private static async Task WorkOffAsync(
         List<GossipNode> nodes, string group, int count, Report report)
     {
-        var (before, tally) = (GC.GetTotalMemory(forceFullCollection: true), new Tally(count));
+        var (before, tally) = (GC.GetTotalMemory(forceFullCollection: true), new Tally(count, []));
         var workers = await Task.WhenAll(nodes.Select(node =>
             node.Groups.JoinAsync<ReadOnlyMemory<byte>>(
                 Topic,
@@ -85,9 +84,9 @@ internal sealed class ConsumerGroupRate : ICase
         await tally.Half.Task.WaitAsync(Deadline);
         GC.Collect();
         var bytes = GC.GetGCMemoryInfo(GCKind.FullBlocking).PromotedBytes - before;
-        var seconds = await tally.Done.Task.WaitAsync(Deadline);
+        var taken = await tally.Done.Task.WaitAsync(Deadline);
         await Task.WhenAll(workers.Select(worker => worker.DisposeAsync().AsTask()));
-        Add(report, "gossip", tally, seconds, bytes);
+        Add(report, "gossip", tally, taken, bytes);
     }
 
     private static async Task MeasureJetStreamAsync(
@@ -104,7 +103,7 @@ internal sealed class ConsumerGroupRate : ICase
             var config = new ConsumerConfig($"group-{run}") { MaxAckPending = -1 };
             await clients[0].CreateOrUpdateConsumerAsync(NatsWorker.Subject, config);
             using var stop = new CancellationTokenSource();
-            var tally = new Tally(count);
+            var tally = new Tally(count, cluster.Processes);
             var workers = Task.WhenAll(clients.Select(async client =>
             {
                 var consumer = await client.GetConsumerAsync(NatsWorker.Subject, config.Name!);
@@ -130,21 +129,25 @@ internal sealed class ConsumerGroupRate : ICase
         (_, _) => new(publish()));
 
     private static void Add(
-        Report report, string system, Tally tally, double seconds, long? memoryBytes) =>
+        Report report, string system, Tally tally, Taken taken, long? memoryBytes) =>
         report.Add(new()
         {
             ["case"] = "groups",
             ["system"] = system,
             ["backlog"] = tally.Expected,
-            ["messages_per_second"] = Math.Round(tally.Expected / seconds),
+            ["messages_per_second"] = Math.Round(tally.Expected / taken.Seconds),
+            ["cpu_microseconds"] = Math.Round(taken.CpuSeconds * 1e6 / tally.Expected, 1),
+            ["share_of_others"] = Math.Round(taken.ShareOfOthers, 2),
             ["duplicates"] = tally.Handled - tally.Expected,
             ["memory_bytes"] = memoryBytes,
         });
 
-    /// <summary>Counts messages, and measures the time from its creation to the last.</summary>
-    private sealed class Tally(int expected)
+    /// <summary>Counts messages, and measures what is used from its creation to the last.</summary>
+    private sealed class Tally(int expected, IEnumerable<int> servers)
     {
-        private readonly long _began = Stopwatch.GetTimestamp();
+        private readonly Usage _usage =
+            new(servers.Append(Environment.ProcessId), TimeProvider.System);
+
         private int _handled;
 
         public int Expected => expected;
@@ -154,7 +157,7 @@ internal sealed class ConsumerGroupRate : ICase
         public TaskCompletionSource Half { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource<double> Done { get; } =
+        public TaskCompletionSource<Taken> Done { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task Add()
@@ -167,7 +170,7 @@ internal sealed class ConsumerGroupRate : ICase
 
             if (handled == expected)
             {
-                Done.SetResult(Stopwatch.GetElapsedTime(_began).TotalSeconds);
+                Done.SetResult(_usage.Stop());
             }
 
             return Task.CompletedTask;
