@@ -60,21 +60,47 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public void Messages_that_the_other_side_of_a_partition_handled_too_are_counted()
     {
-        var locate = Tell(Join()).OfType<GroupEffect.Locate>().Single();
-        var read = Tell(
-            new GroupSignal.Located(Group, locate.Request, 0), new GroupSignal.Grown(Group, 5))
-            .OfType<GroupEffect.Read>().Single();
-        var page = new GroupPage(0, 5, [.. Enumerable.Range(1, 5).Select(seq => EntryAt(seq, 1))]);
-        var deliveries = Tell(
-            new GroupSignal.PageRead(Group, read.Request, page),
-            new GroupCall.Fetch(Group, default, 10, default))
-            .OfType<GroupEffect.Fetched>().Single().Deliveries;
-        Tell(new GroupCall.Settle(
-            Group, default, [.. deliveries.Select(d => new Settlement(d.Token, default))]));
+        JoinAndHandle(1, 2, 3, 4, 5);
 
         var effects = Tell(Heard(StatusOfPeer(3)));
 
         Assert.Equal(3, effects.OfType<GroupEffect.Changed>().Last().View.State.Duplicates);
+    }
+
+    [Fact]
+    public void A_gap_between_handled_entries_stays_outside_the_progress()
+    {
+        JoinAndHandle(1, 2, 5);
+
+        Assert.Equal(
+            MessageFrontier.Of(
+                MessageRange.Of(Log, new SeqRange(1, 2)), MessageRange.Of(Log, new SeqRange(5, 5))),
+            OwnStatus(Wait(1)).State.Progress);
+    }
+
+    [Fact]
+    public void A_leaving_worker_stays_until_a_connected_member_has_seen_its_last_status()
+    {
+        var left = new GroupEffect.Done(new(1));
+        var member = new Signal.Subscribed(new(1), Peer.Self, Group.Topic, true)
+        {
+            TakesPartInGroups = true,
+        };
+        Effect[] effects =
+            [.. Tell(Join(), member, new GroupCall.Leave(Group, left.Call, default)), .. Wait(1)];
+        var last = effects.OfType<Effect.Tell>().Select(tell => tell.Signal).OfType<Signal.Send>()
+            .Select(send => (GossipMessage.GroupReport)send.Message).Last();
+        Assert.True(GroupStatusFormat.TryDecode(last.Status, out var status));
+
+        Assert.DoesNotContain(left, effects);
+        Assert.DoesNotContain(left, Tell(Answer(1, status.Version - 1)));
+        Assert.Contains(left, Tell(Answer(2, status.Version)));
+
+        static Signal Answer(long version, long seen) => Heard(StatusOfPeer(1) with
+        {
+            Version = version,
+            Seen = [(GroupStatus.TagOf(Keys.Self), seen)],
+        });
     }
 
     /// <summary>Each entry has 100 kB, so the backlog is far more than is read ahead.
@@ -235,6 +261,22 @@ public sealed class GroupCoordinatorTests
 
     private static GroupStatus OwnStatus(Effect[] effects) => effects.OfType<GroupEffect.Changed>()
         .Last().View.Workers.Single(worker => worker.Node == Keys.Self);
+
+    private void JoinAndHandle(params int[] slots)
+    {
+        var locate = Tell(Join()).OfType<GroupEffect.Locate>().Single();
+        var read = Tell(
+            new GroupSignal.Located(Group, locate.Request, 0),
+            new GroupSignal.Grown(Group, slots[^1]))
+            .OfType<GroupEffect.Read>().Single();
+        var page = new GroupPage(0, slots[^1], [.. slots.Select(seq => EntryAt(seq, 1))]);
+        var deliveries = Tell(
+            new GroupSignal.PageRead(Group, read.Request, page),
+            new GroupCall.Fetch(Group, default, slots.Length, default))
+            .OfType<GroupEffect.Fetched>().Single().Deliveries;
+        Tell(new GroupCall.Settle(
+            Group, default, [.. deliveries.Select(d => new Settlement(d.Token, default))]));
+    }
 
     private Effect[] Wait(int seconds)
     {
