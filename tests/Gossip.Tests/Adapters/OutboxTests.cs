@@ -50,7 +50,7 @@ public sealed class OutboxTests : IDisposable
             // The outbox fails between two events that share their offset.
             Volatile.Write(ref isBroken, true);
             await StoreAsync(host, "b", "a2+a3");
-            await ExpectHealthAsync(host, HealthStatus.Degraded, "a3 cannot be mapped");
+            await ExpectHealthAsync(host, HealthStatus.Degraded, "publish: a3 cannot be mapped");
             await host.StopAsync();
         }
 

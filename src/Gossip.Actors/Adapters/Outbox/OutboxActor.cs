@@ -144,10 +144,20 @@ internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
             if (batch.Count > 0)
             {
                 _hasFoundEvents = true;
-                await _publisher.PublishAsync(batch, _stop.Token).ConfigureAwait(false);
                 var saved = new TaskCompletionSource(
                     TaskCreationOptions.RunContinuationsAsynchronously);
-                self.Tell(new Published(batch[^1].Place, saved));
+                try
+                {
+                    await _publisher.PublishAsync(batch, _stop.Token).ConfigureAwait(false);
+                    self.Tell(new Published(batch[^1].Place, saved));
+                }
+                catch (Exception cause)
+                {
+                    // A stage that fails would log an error of its own and wrap the cause. The
+                    // stream waits below instead, until the actor has stopped.
+                    self.Tell(new Failed(cause));
+                }
+
                 await saved.Task.WaitAsync(_stop.Token).ConfigureAwait(false);
             }
 
