@@ -46,7 +46,7 @@ public abstract class TopicActor<T> : TopicActor
         if (reason is UnreadableMessageException && BitOperations.IsPow2(++_others))
         {
             Context.GetLogger().Warning(
-                "Skipped a message of entry {0} that is not a {1} ({2} so far): {3}",
+                "Skipped a message of entry {0} that cannot be read as {1} ({2} so far): {3}",
                 Entry.Entry.Id, typeof(T).Name, _others, reason.Message);
         }
 

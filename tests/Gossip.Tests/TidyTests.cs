@@ -12,7 +12,7 @@ public sealed class TidyTests
     [Fact]
     public void Sources_are_narrow_and_plain()
     {
-        var files = SourceTree.CSharp.ToArray();
+        var files = SourceTree.Files.Where(f => Path.GetExtension(f) == ".cs").ToArray();
         Assert.Contains("tests/Gossip.Tests/TidyTests.cs", files);
         Report(files.SelectMany(f => Complaints(f, SourceTree.Read(f))));
     }
