@@ -103,7 +103,7 @@ public sealed partial class GossipNode : IGossipSubscriber
         var count = entry?.PayloadCount ?? 0;
         return count == 0 || index < count ? count : throw new GossipException(
             "position-ahead",
-            $"The entry at position {position} has the payloads 0 to {count - 1}, not {index}.");
+            $"The entry at position {position} has the messages 0 to {count - 1}, not {index}.");
     }
 
     /// <inheritdoc cref="TopicReader.CheckAsync"/>

@@ -293,7 +293,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         {
             throw new GossipException(
                 "method-unknown",
-                $"There is no method '{method}' to compare with a peer: take one of "
+                $"'{method}' is not an anti-entropy method. Use one of "
                 + $"{string.Join(", ", GossipAntiEntropyOptions.MethodNames)}.");
         }
 

@@ -27,7 +27,7 @@ public abstract class TopicActor : ReceiveActor
 {
     private readonly TopicActorContext _context = TopicActorContext.Current
         ?? throw new InvalidOperationException(
-            "A topic actor is made by GossipNode.AttachAsync, not by ActorOf.");
+            "A topic actor must be created with GossipNode.AttachAsync, not with ActorOf.");
 
     private IActorState? _state;
     private Action<ReadOnlyMemory<byte>>? _restoreFormer;
@@ -197,7 +197,8 @@ public abstract class TopicActor : ReceiveActor
         if (_published is not null)
         {
             throw new InvalidOperationException(
-                "An entry needs no event: it is replayed itself. Change the state.");
+                "Do not store an event while handling an entry, because the entry itself is "
+                + "replayed. Change the state directly.");
         }
 
         await _context.PersistAsync(_position, Messages.Write(persisted)).ConfigureAwait(true);
@@ -290,7 +291,7 @@ public abstract class TopicActor : ReceiveActor
 
         var refusal = begin.Former is { } former ? RestoreFormer(former)
             : begin.State is not { } saved ? null
-            : _state is null ? "it keeps no state any more"
+            : _state is null ? "it no longer keeps state"
             : _state.Restore(saved);
         var types = ReadableTypes.ToImmutableSortedSet(StringComparer.Ordinal);
         _context.Bookmark.Begin(

@@ -176,7 +176,8 @@ public sealed class MessageTypes
         if (_byName.GetOrAdd(name, type).Type != type.Type
             || _byType.GetOrAdd(type.Type, type).Headers[0].Value != type.Headers[0].Value)
         {
-            throw Invalid(name, $"names another type already, or {type.Type} has another name.");
+            throw Invalid(name,
+                $"is already used by another type, or {type.Type} has another name.");
         }
 
         _byContentType.TryAdd(type.Headers[0].Value, _byName[name]);

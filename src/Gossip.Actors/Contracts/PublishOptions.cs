@@ -93,9 +93,10 @@ public sealed class AcknowledgementException(ImmutableArray<Receipt> receipts, i
     private static string Describe(ImmutableArray<Receipt> receipts, int asked)
     {
         var holders = receipts.MinBy(receipt => receipt.Holders.Length)!.Holders;
-        return $"Published and durable here, but {holders.Length} of {asked} peers are known "
-            + $"to hold it{(holders.IsEmpty ? "" : ": ")}"
-            + $"{string.Join(", ", holders.Select(h => h.Tail))}. Nodes that join the "
-            + "topic later get it, too. When you retry, publish with a key.";
+        return $"The publish is durable on this node, but only {holders.Length} of {asked} peers "
+            + "acknowledged "
+            + $"it{(holders.IsEmpty ? "" : ": ")}{string.Join(", ", holders.Select(h => h.Tail))}. "
+            + "Nodes that join the topic later still receive it. To retry without duplicates, "
+            + "publish with an idempotency key.";
     }
 }

@@ -92,7 +92,8 @@ internal static class GossipHealth
             ", ", node.NotCaughtUp.Select(open => $"{open.Topic} with {open.Peers}"));
         return Task.FromResult(behind.Length == 0
             ? HealthCheckResult.Healthy()
-            : HealthCheckResult.Degraded($"topics not compared with all peers yet: {behind}"));
+            : HealthCheckResult.Degraded(
+                $"These topics have not been synchronized with all peers yet: {behind}"));
     }
 
     private sealed class Registered(HostedGossip hosted, Check check) : IHealthCheck

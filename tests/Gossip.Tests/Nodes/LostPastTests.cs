@@ -43,7 +43,7 @@ public sealed class LostPastTests
         ((Forgetting)(object)store).Count = 1;
         counter.Tell(new FormatException("begin anew"), ActorRefs.NoSender);
         await ParkedAsync();
-        Assert.Contains("entries are forgotten", node.Actors()[0].LastError);
+        Assert.Contains("retention has deleted entries", node.Actors()[0].LastError);
         Assert.Equal(4, given);
 
         // A version that can read it goes on from there.

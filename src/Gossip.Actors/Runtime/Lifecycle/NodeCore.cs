@@ -284,8 +284,8 @@ internal sealed class NodeCore : IAsyncDisposable
         Actors.Dispose();
         await _setup.DisposeAsync().ConfigureAwait(false);
         _logger.NodeStopped(Files.Fault is not null ? "with files missing or replaced"
-            : deadline.IsCancellationRequested ? "at the deadline"
-            : "in order");
+            : deadline.IsCancellationRequested ? "at the shutdown deadline"
+            : "cleanly");
 
         Task EndAsync(Task end) => hasEnded
             ? end

@@ -71,8 +71,8 @@ internal sealed class SubscriptionReaders(TimeProvider time)
 
     public static GossipException Taken(string name, SubscriptionReader reader) => new(
         "subscription-taken",
-        $"Subscription '{name}' is read by {reader.Name} since {reader.Since:u}, "
-        + "and by one at a time. Use another name, stop that reader, or take over from it.");
+        $"Subscription '{name}' has been in use by {reader.Name} since {reader.Since:u} and can "
+        + "have only one reader. Use another name, stop that reader, or take over from it.");
 
     /// <summary>The right of one reader to read a subscription.</summary>
     internal sealed class Lease(SubscriptionReader reader, Action<Lease> end) : IDisposable

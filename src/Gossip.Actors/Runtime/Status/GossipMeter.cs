@@ -59,7 +59,8 @@ internal sealed class GossipMeter : IDisposable
         Counter("deltas.received", "Entries that peers sent and this node lacked.",
             "entries-received");
         var rounds = Histogram(
-            "sync.duration", "How long comparisons took that this node began.", RoundSeconds);
+            "sync.duration",
+            "Duration of the anti-entropy rounds that this node started.", RoundSeconds);
         outputs.Synchronized = result => rounds.Record(result.Seconds);
         Measure(store, time);
         MeasureLag(outputs);
@@ -68,10 +69,11 @@ internal sealed class GossipMeter : IDisposable
         Gauge("ready", "Whether the node is ready: 1 or 0.",
             status => status.NotReady.IsEmpty ? 1 : 0);
         Gauge("peers.connected", "Peers that are connected.", status => status.PeersConnected);
-        Gauge("partitions", "Peers that seem to be cut off.", status => status.Partitions.Length);
+        Gauge("partitions",
+            "Peers that appear to be unreachable.", status => status.Partitions.Length);
         Gauge("twins", "Other processes with this node's key.", status => status.Twins.Length);
-        Gauge("limit.used", "How much of a limit is used now, by whom uses most.", l => l.Use);
-        Gauge("limit.max", "How much may be used of it; 0 is no bound.", l => l.Max);
+        Gauge("limit.used", "Current use of a limit by its heaviest user.", l => l.Use);
+        Gauge("limit.max", "The value of a limit; 0 means unlimited.", l => l.Max);
     }
 
     public ConsumerMeter Consumers { get; }
@@ -177,15 +179,15 @@ internal sealed class GossipMeter : IDisposable
     private static string HelpOf(string family) => family switch
     {
         "limit-rejected" => "How often a limit was reached.",
-        "refused" => "What was refused for what it is.",
-        "line-refused" => "What lines of Akka.Remote refused.",
+        "refused" => "Input that was refused as invalid, by reason.",
+        "line-refused" => "Frames and messages that Akka.Remote connections refused.",
         "topics-compared" => "Topics that differed from a peer's, by how their logs were compared.",
-        "topics-shown-whole" => "How often a method gave up, so that all logs were shown, and why.",
+        "topics-shown-whole" => "How often a method fell back to listing all logs, by reason.",
         "differences-found" => "Log digests that one of two nodes lacked.",
-        "differences-estimated" => "Differences that a method expected when it gave up.",
-        "differences-actual" => "Differences that there were, where they had been estimated.",
+        "differences-estimated" => "Differences that a method estimated when it fell back.",
+        "differences-actual" => "Actual differences in the cases where they had been estimated.",
         "round-bytes-sent" or "round-bytes-received" =>
-            "Bytes of the messages of rounds, by what they are spent on.",
-        _ => $"How many or how often: {family.Replace('-', ' ')}.",
+            "Bytes of anti-entropy messages, by purpose.",
+        _ => $"Total count: {family.Replace('-', ' ')}.",
     };
 }

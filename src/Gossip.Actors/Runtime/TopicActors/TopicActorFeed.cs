@@ -265,8 +265,8 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             && _past.History.Forgotten > _beginning.Forgotten)
         {
             throw new PastLostException(
-                "Its snapshot cannot be used any more, and the log does not reach back to where it "
-                + "began: entries are forgotten. The snapshot is kept. Reason: "
+                "Its snapshot can no longer be used, and a replay cannot rebuild the state because "
+                + "retention has deleted entries. The snapshot is kept. Reason: "
                 + $"{_beginning.Refusal?.TrimEnd('.')}.");
         }
 
@@ -332,7 +332,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         _isBusy = false;
         if (page.TakenBack != _past.History.TakenBack)
         {
-            Restart("entries that it was given were taken back");
+            Restart("entries that it had received were withdrawn");
             return;
         }
 
@@ -509,7 +509,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     }
 
     private static GossipException EventRefused(Exception cause) => new(
-        "actor-event", $"An event of a topic actor is not kept: {cause.Message}", cause);
+        "actor-event", $"An event of a topic actor could not be stored: {cause.Message}", cause);
 
     private void SaveIfDue()
     {
@@ -639,7 +639,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         if (_events.Count > 0)
         {
             persist.Done.SetException(EventRefused(new InvalidOperationException(
-                "it has not had all of its earlier events yet")));
+                "The actor has not received all of its earlier events yet.")));
             return;
         }
 
