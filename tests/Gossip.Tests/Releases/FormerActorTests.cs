@@ -110,7 +110,7 @@ public sealed class FormerActorTests : IDisposable
         await AttachSumAsync(restarted);
 
         Assert.Contains(
-            "the log does not reach back",
+            "retention has deleted entries",
             await ReleaseFixture.ParkedAsync(restarted, "sum"),
             StringComparison.Ordinal);
     }
