@@ -19,6 +19,9 @@ public sealed partial class GossipNode
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
         JoinAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
 
+    /// <inheritdoc cref="Runtime.TopicActors.ThrowIfStarting"/>
+    internal void ThrowIfActorsAreStarting(TopicName topic) => _node.Actors.ThrowIfStarting(topic);
+
     /// <exception cref="GossipException">topic-unknown.</exception>
     internal EntityTopic EntityTopicOf(TopicName topic) => new(
         GetTopic(topic), Did, _node.Storage, _node.Outputs, _node.Publisher,

@@ -66,6 +66,9 @@ public abstract class TopicActor : ReceiveActor
     /// <summary>Whether saving its state writes nothing, so that it can be done often.</summary>
     internal virtual bool SavesCheaply => true;
 
+    /// <summary>Whether each entry is noted in the actor's <see cref="Bookmark"/>.</summary>
+    internal virtual bool IsBookmarked => true;
+
     /// <summary>Whether it is parked when retention has removed entries that it needs.</summary>
     internal virtual bool NeedsWholePast => true;
 
@@ -255,6 +258,7 @@ public abstract class TopicActor : ReceiveActor
             _index = payloads.Length > 1 ? i : null;
             _isLate = _current.Late.Count > 0 && MessageKinds.IsAny(
                 payloads[i], _current.Late, Messages);
+            _published!.HasEarlyMessages |= !_isLate;
             IsReplaying = !_isLate && bookmark.HasHandled(position, i);
             if (_index is not null)
             {
@@ -314,10 +318,11 @@ public abstract class TopicActor : ReceiveActor
 
     private async Task TakeAsync(DeliveredEntry entry)
     {
-        var (bookmark, output) = (_context.Bookmark, new TopicActorOutput(_context));
-        bookmark.Enter(entry);
+        var bookmark = IsBookmarked ? _context.Bookmark : null;
+        var output = new TopicActorOutput(_context);
+        bookmark?.Enter(entry);
         (_published, _unknown) = (output, null);
-        IsReplaying = bookmark.HasHandled(entry.Position, null);
+        IsReplaying = bookmark?.HasHandled(entry.Position, null) is true;
 
         // An actor that replays its past handles what was traced long ago.
         using var span = _isCaughtUp && MessageTracing.IsOn
@@ -327,7 +332,12 @@ public abstract class TopicActor : ReceiveActor
         {
             await OnEntryAsync(entry, _context.Stopping).ConfigureAwait(true);
             _published = null;
-            await output.PublishAsync(entry.Entry.Id, _current.Late).ConfigureAwait(true);
+            if (!output.IsEmpty)
+            {
+                bookmark?.AwaitNode();
+                await output.PublishAsync(entry.Entry.Id, _current.Late).ConfigureAwait(true);
+            }
+
             _position = entry.Position;
         }
         catch (Exception e) when (e is not OperationCanceledException
@@ -338,14 +348,14 @@ public abstract class TopicActor : ReceiveActor
             {
                 Entry = entry,
                 Index = _index,
-                WasReplaying = !_isLate && bookmark.HasHandled(entry.Position, _index),
+                WasReplaying = !_isLate && bookmark?.HasHandled(entry.Position, _index) is true,
                 Messages = _index is null ? entry.Entry.PayloadCount : 1,
             };
         }
         finally
         {
             IsReplaying = false;
-            bookmark.Leave(entry, _position == entry.Position, _unknown is not null);
+            bookmark?.Leave(entry, _position == entry.Position, _unknown is not null);
         }
 
         _context.Feed.Tell(

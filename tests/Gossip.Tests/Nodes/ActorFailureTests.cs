@@ -114,6 +114,30 @@ public sealed class ActorFailureTests
     }
 
     [Fact]
+    public async Task A_message_that_leaves_no_room_for_a_copy_gets_a_dead_letter_without_content()
+    {
+        await using var cluster = NewCluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var script = new OrderScript
+        {
+            OnMessage = FailOn("+a"),
+            Options = new() { OnFailure = FailurePolicy.DeadLetter("dead") },
+        };
+        await script.AttachAsync(node);
+        var message = Write("placed", "a");
+        var padding = new string('x', (ProtocolLimits.PayloadListBytesMax / 3) - 180);
+        var receipts = await node.PublishManyAsync(
+            Topic, [message with { Headers = message.Headers.Add(new("padding", padding)) }]);
+
+        await node.WaitForActorAsync("book", receipts[0]);
+
+        var letter = await node.SubscribeAsync<byte[]>("dead").FirstAsync();
+        Assert.Empty(letter.Value);
+        Assert.Equal(receipts[0].Id, letter.Headers["dead-letter-id"]);
+        Assert.Equal("too-large", letter.Headers["dead-letter-omitted"]);
+    }
+
+    [Fact]
     public async Task A_message_is_not_moved_to_a_topic_that_more_nodes_can_read()
     {
         await using var cluster = NewCluster(onDisk: false);
@@ -183,6 +207,34 @@ public sealed class ActorFailureTests
         Assert.Single(script.Effects, text => text == "+a");
         await node.ResumeActorAsync(Cluster.Topic, "book", skip: true, default);
         Assert.Equal("a b d", await OpenOrdersAsync(book));
+    }
+
+    [Fact]
+    public async Task Kills_during_an_outage_do_not_count_against_the_message_that_waits()
+    {
+        await using var cluster = NewCluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        await PublishAsync(node, "+a");
+        var entry = (await node.ReadAsync(Cluster.Topic, 0, 1, default))[0];
+
+        Assert.Throws<TopicActorFault>(() => KillFourTimes(_ => { }));
+        KillFourTimes(waitsForDisk => waitsForDisk.AwaitNode());
+        KillFourTimes(timesOut =>
+        {
+            timesOut.Leave(entry, isHandled: false, hadUnknownType: false);
+            timesOut.Enter(entry);
+        });
+
+        void KillFourTimes(Action<Bookmark> beforeKill)
+        {
+            Bookmark.Slot file = default;
+            for (var start = 0; start < 4; start++)
+            {
+                var bookmark = new Bookmark(file, slot => file = slot);
+                bookmark.Enter(entry);
+                beforeKill(bookmark);
+            }
+        }
     }
 
     [Fact]

@@ -51,6 +51,32 @@ public sealed class HostedActorTests
     }
 
     [Fact]
+    public async Task A_subscription_that_waits_at_an_unreadable_message_degrades_the_health()
+    {
+        using var host = Build(
+            akka => akka.WithGossip(Alone, gossip => gossip.AddMessage<OrderPlaced>("placed")),
+            _ => { });
+        await host.StartAsync();
+        var node = host.Services.GetRequiredService<GossipNode>();
+        await PublishAsync(node, "-a +b");
+        var next = node.SubscribeAsync<OrderEvent>(Topic, new() { Name = "billing" })
+            .FirstAsync().AsTask();
+        await Cluster.UntilAsync(
+            async () => (await HealthAsync(host)).Status == HealthStatus.Degraded,
+            () => "not degraded");
+
+        var health = await HealthAsync(host);
+        Assert.Contains("Subscription 'billing' of 'news' is waiting", health.Description);
+        Assert.Equal(1L, health.Data["subscription-lag:news:billing"]);
+
+        var command = await node.SubscribeAsync(Cluster.Topic, "billing", "cli", default);
+        await command.ResetAsync(1, 0, default);
+        Assert.Equal("b", (await next).Value.Id);
+        Assert.Equal(HealthStatus.Healthy, (await HealthAsync(host)).Status);
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task A_missing_service_fails_the_start()
     {
         using var host = Build(
@@ -112,9 +138,12 @@ public sealed class HostedActorTests
 
         Assert.Contains("is waiting for its database", node.Status().ConsumerFault);
         Assert.Null(node.Actors()[0].LastError);
+        Assert.Equal("actor-database", Assert.Throws<GossipException>(
+            () => node.ThrowIfActorsAreStarting(Cluster.Topic)).Code);
         SlowStore.Started.SetResult();
         Assert.Equal("a", await OpenOrdersAsync(book));
         Assert.Null(node.Status().ConsumerFault);
+        node.ThrowIfActorsAreStarting(Cluster.Topic);
         Assert.Empty(log.With("fail"));
     }
 

@@ -32,6 +32,11 @@ internal sealed class OrderScript
 
     public string? OutputTopic { get; init; }
 
+    /// <summary>Whether an order is published only if no order has been cancelled.</summary>
+    public bool IsQuietAfterCancel { get; init; }
+
+    public int StateVersion { get; set; } = 1;
+
     public Func<string, Task> OnMessage { get; set; } = _ => Task.CompletedTask;
 
     public TopicActorOptions Options { get; init; } = new()
@@ -74,6 +79,7 @@ internal sealed class OrderBook : TopicActor<OrderEvent>
 {
     private readonly OrderScript _script;
     private List<string> _open = [];
+    private bool _hasCancelled;
 
     public OrderBook(OrderScript script)
     {
@@ -90,11 +96,14 @@ internal sealed class OrderBook : TopicActor<OrderEvent>
         }
         else if (!script.HasNoSnapshots)
         {
-            State(() => _open, open => _open = open);
+            State(() => _open, open => _open = open, script.StateVersion);
         }
 
         Receive<string>(_ => Sender.Tell(string.Join(' ', _open)));
+        ReceiveAsync<OrderPlaced>(PersistAsync);
     }
+
+    protected override void OnEvent(object persisted) => _open.Add(((OrderPlaced)persisted).Id);
 
     protected override async Task OnMessageAsync(OrderEvent message, CancellationToken stop)
     {
@@ -103,7 +112,9 @@ internal sealed class OrderBook : TopicActor<OrderEvent>
         _open.AddRange(message is OrderPlaced ? [message.Id] : []);
         await _script.OnMessage(text);
         (IsReplaying ? _script.Replayed : _script.Effects).Enqueue(text);
-        if (_script.OutputTopic is { } topic)
+        _hasCancelled |= message is OrderCancelled;
+        if (_script.OutputTopic is { } topic
+            && !(_script.IsQuietAfterCancel && _hasCancelled && message is OrderPlaced))
         {
             PublishMessage(topic, text);
         }

@@ -41,10 +41,49 @@ public sealed class UnknownTypeTests
         string[] once = ["+old", "+a", "+b", "+a", "-a", "-b"];
         Assert.Equal(once, script.Effects);
         Assert.Equal(["+a", "+b", "+a"], script.Replayed);
-        Assert.Equal(
-            once,
-            (await node.ReadAsync(new("out"), 0, 99, default)).SelectMany(entry => entry.Payloads)
-                .Select(payload => Encoding.UTF8.GetString(payload.Data.Span)));
+        Assert.Equal(once, await OutputAsync(node));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Output_for_a_skipped_message_is_published_although_its_entry_had_output(
+        bool isQuietAfterCancel)
+    {
+        await using var cluster = new Cluster(new(), onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var script =
+            new OrderScript { OutputTopic = "out", IsQuietAfterCancel = isQuietAfterCancel };
+        await PublishAsync(node, "-x");
+        await RunAsync(node, script, "");
+        await PublishAsync(node, "+a -y");
+
+        // Version 1 ends as in a crash, without a snapshot of the second entry.
+        var book = await script.AttachAsync(node);
+        Assert.Equal("a", await OpenOrdersAsync(book));
+        Assert.True(await book.GracefulStop(TimeSpan.FromMinutes(2)));
+        script.KnowsCancelled = true;
+        await RunAsync(node, script, "a");
+
+        Assert.Equal(["+a", "-x", "-y"], await OutputAsync(node));
+    }
+
+    [Fact]
+    public async Task An_unknown_type_before_a_stored_event_does_not_stop_a_full_replay()
+    {
+        await using var cluster = new Cluster(new(), onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var script = new OrderScript();
+        await PublishAsync(node, "+a +b -a");
+        var book = await script.AttachAsync(node);
+        book.Tell(new OrderPlaced("own"));
+        Assert.Equal("a b own", await OpenOrdersAsync(book));
+        await DetachAsync(book);
+
+        script.StateVersion = 2;
+        await RunAsync(node, script, "a b own");
+        script.KnowsCancelled = true;
+        await RunAsync(node, script, "b own");
     }
 
     [Theory]
@@ -159,6 +198,10 @@ public sealed class UnknownTypeTests
 
     private static UnknownTypes Track(UnknownTypes? earlier, params string[] readable) =>
         new(earlier?.Stored, readable.ToHashSet(), TimeSpan.FromDays(1));
+
+    private static async Task<IEnumerable<string>> OutputAsync(GossipNode node) =>
+        (await node.ReadAsync(new("out"), 0, 99, default)).SelectMany(entry => entry.Payloads)
+            .Select(payload => Encoding.UTF8.GetString(payload.Data.Span));
 
     private static Task TrimmedAsync(GossipNode node, string topic) => Cluster.UntilAsync(
         () => node.EntityTopicOf(new(topic)).HasForgottenAsync(default),

@@ -182,6 +182,23 @@ public sealed class PostgresFaultTests(PostgresServer server)
     }
 
     [StoreFact]
+    public async Task Version_2_of_a_topic_actor_gets_the_messages_that_version_1_skipped()
+    {
+        await using var cluster = new Cluster(new MemoryNetwork());
+        var script = new OrderScript();
+        foreach (var (messages, open) in new[] { ("+a -a +b", "a b"), ("+c", "b c") })
+        {
+            var node = await cluster.StartAsync("a", o => o with { Database = _database });
+            await OrderScript.PublishAsync(node, messages);
+            Assert.Equal(open, await OrderScript.OpenOrdersAsync(await script.AttachAsync(node)));
+            await cluster.StopAsync(node);
+            script.KnowsCancelled = true;
+        }
+
+        Assert.Equal(["+a", "+b", "-a", "+c"], script.Effects);
+    }
+
+    [StoreFact]
     [Row("G6")]
     public async Task A_data_directory_that_was_put_back_begins_a_new_incarnation()
     {

@@ -75,6 +75,9 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
     /// <summary>Saving commits the index.</summary>
     internal override bool SavesCheaply => false;
 
+    /// <summary>Indexing has no side effects, and is not to blame if the process ends.</summary>
+    internal override bool IsBookmarked => false;
+
     protected override void PreStart()
     {
         var (options, log) = (_host.Node.Options, Context.GetLogger());

@@ -81,22 +81,24 @@ internal sealed class TopicActorContext(
     /// <summary>
     /// Publishes with a key, so that it is safe to retry while a disk is full or a topic restarts.
     /// </summary>
+    /// <returns>False if other content was published for this cause, and so this was not.</returns>
     /// <exception cref="GossipException">The publish is refused permanently.</exception>
-    public async Task PublishAsync(TopicName to, ImmutableArray<Payload> payloads, string cause)
+    public async Task<bool> PublishAsync(
+        TopicName to, ImmutableArray<Payload> payloads, string cause)
     {
         parts.Stored.Record(Registration);
-        var options = new PublishOptions
-        {
-            Key = new($"actor/{Registration.Name}/{cause}"),
-            AllowsAnyContent = true,
-        };
+        var options = new PublishOptions { Key = new($"actor/{Registration.Name}/{cause}") };
         while (true)
         {
             try
             {
                 await parts.Host.JoinAsync(to, stop).ConfigureAwait(false);
                 await parts.Host.PublishAsync(to, payloads, options, stop).ConfigureAwait(false);
-                return;
+                return true;
+            }
+            catch (GossipException e) when (e.Code == "key-conflict")
+            {
+                return false;
             }
             catch (GossipException e) when (e.Code is "topic-busy" or "topic-failed"
                 || e.Code.StartsWith("store-", StringComparison.Ordinal))

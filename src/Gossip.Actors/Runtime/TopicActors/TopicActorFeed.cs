@@ -5,7 +5,6 @@ using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using ActorEvent = Gossip.Actors.Wire.Proto.ActorEvent;
-using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
 
 namespace Gossip.Actors.Runtime;
 
@@ -27,14 +26,10 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private readonly TopicActorBeginning _beginning;
     private readonly TopicActorSource _source;
     private readonly ReplayPlanner _planner;
-    private readonly Queue<(long Number, ActorEvent Event)> _events = [];
+    private readonly ActorRecovery _recovery;
     private readonly Queue<DeliveredEntry> _page = [];
     private readonly Dictionary<LogId, long> _closed = [];
     private readonly List<TaskCompletionSource> _awaiting = [];
-    private ActorSnapshot? _snapshot;
-    private string? _unreadable;
-    private TopicActorSource.Past _past = null!;
-    private DeliveryHistory _history = null!;
     private IActorRef _actor = ActorRefs.Nobody;
     private TopicActorMessage.Save _last = new(0, default);
     private long _goal;
@@ -58,14 +53,16 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         (_node, _persistence) = (parts.Node, parts.Persistence);
         (_progress, _beginning, _retried) = (progress, beginning, progress.Now.FailedAt);
         _planner = new(parts, progress);
+        _recovery = new(progress, beginning, _node.Logger);
         _source = new(
             parts.Storage, parts.Outputs.Watermarks, parts.Outputs.Facts, progress.Topic,
             progress.Registration.Name);
         JournalPluginId = ActorPersistence.Journal;
         SnapshotPluginId = ActorPersistence.Snapshots;
 
-        Recover<SnapshotOffer>(Recall);
-        Recover<byte[]>(bytes => Recall(ActorEvent.Parser.ParseFrom(bytes)));
+        Recover<SnapshotOffer>(_recovery.Recall);
+        Recover<byte[]>(
+            bytes => _recovery.Recall(ActorEvent.Parser.ParseFrom(bytes), LastSequenceNr));
 
         Command<TopicActorMessage.Start>(Start);
         Command<TopicActorSource.Past>(Begin);
@@ -123,46 +120,15 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) =>
         _persisting?.TrySetException(EventRefused(cause));
 
-    private void Recall(SnapshotOffer offer)
-    {
-        try
-        {
-            _snapshot = ActorSnapshot.Parser.ParseFrom((byte[])offer.Snapshot);
-            _snapshot.Events = (ulong)offer.Metadata.SequenceNr;
-            _progress.RecallSkips(_snapshot);
-            (_savedAt, _savedEvents) = ((long)_snapshot.Position, offer.Metadata.SequenceNr);
-        }
-        catch (Exception e) when (e is InvalidProtocolBufferException or InvalidCastException)
-        {
-            _unreadable = $"its snapshot cannot be read ({e.Message})";
-        }
-    }
-
-    private void Recall(ActorEvent recalled)
-    {
-        if (recalled.Type.Length == 0)
-        {
-            _progress.RecallSkip(recalled);
-        }
-        else
-        {
-            _events.Enqueue((LastSequenceNr, recalled));
-        }
-    }
-
-    /// <summary>Prefers a rewind point or a checkpoint to the stored snapshot.</summary>
     private void Start(TopicActorMessage.Start start)
     {
         (_actor, _persistence.HasStarted) = (start.Actor, true);
-        _snapshot = _beginning.IsAnew ? _beginning.From
-            : _progress.Checkpoint is { } checkpoint && checkpoint.Events <= LastSequenceNr
-                ? checkpoint.ToSnapshot()
-            : _snapshot;
-        while (_events.TryPeek(out var first) && first.Number <= (long?)_snapshot?.Events)
+        if (_recovery.Snapshot is { } stored)
         {
-            _events.Dequeue();
+            (_savedAt, _savedEvents) = ((long)stored.Position, (long)stored.Events);
         }
 
+        _recovery.ChooseSnapshot(LastSequenceNr);
         Skip();
     }
 
@@ -180,7 +146,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
             Persist(skip.ToByteArray(), _ =>
             {
-                Recall(skip);
+                _progress.RecallSkip(skip);
                 skipped.Done.TrySetResult();
                 LookBack();
             });
@@ -192,85 +158,34 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
     }
 
-    private void LookBack() => _source.LookBackAsync(_snapshot, _beginning)
+    private void LookBack() => _source.LookBackAsync(_recovery.Snapshot, _beginning)
         .PipeTo(Self, failure: TopicActorMessage.Failed.Of);
 
     private void Begin(TopicActorSource.Past past)
     {
-        SnapshotFormat.Check(_snapshot);
-        (_past, _history) = (past, past.History);
-        _progress.Skipped = _progress.Skipped.Union(past.Former?.Skipped ?? []);
-        if (_unreadable is not null)
-        {
-            // It is unknown where its history began, so it needs a log from which nothing was
-            // removed.
-            _past = past with { History = past.History with { Forgotten = 0 } };
-            Restart(_unreadable);
-            return;
-        }
-
-        if (past.Former?.Snapshot is { } former)
-        {
-            BeginFrom(former);
-            return;
-        }
-
-        if (_snapshot is null)
-        {
-            _actor.Tell(new TopicActorMessage.Begin(null, 0, default));
-            return;
-        }
-
-        var position = (long)_snapshot.Position;
-        _past = past with
-        {
-            History = past.History with { Forgotten = (long)_snapshot.Forgotten },
-        };
-        if (past.Refusal is { } refusal)
+        if (_recovery.Check(past) is { } refusal)
         {
             Restart(refusal);
             return;
         }
 
-        _last = new(position, past.Last ?? default);
-        _progress.Position = position;
-        _actor.Tell(
-            new TopicActorMessage.Begin(ActorCheckpoint.StateIn(_snapshot), position, _last.Id));
+        var begin = _recovery.Begin();
+        (_last, _progress.Position) = (new(begin.Position, begin.Id), begin.Position);
+        _savedAt = begin.Former is null ? _savedAt : begin.Position;
+        _actor.Tell(begin);
     }
 
     private void Begin(TopicActorMessage.Begun begun)
     {
         (_hasState, _source.NeedsWholePast) = (begun.HasState, begun.NeedsWholePast);
         _progress.HasSnapshots = begun.HasState;
-        var isFromFormer = _past.Former?.Snapshot is not null;
-        if (begun.Refusal is { } refusal)
+        if (_recovery.Check(begun) is { } refusal)
         {
-            if (isFromFormer)
-            {
-                RefuseFormer(refusal);
-            }
-            else
-            {
-                Restart(refusal);
-            }
-
+            Restart(refusal);
             return;
         }
 
-        if (isFromFormer)
-        {
-            AcceptFormer();
-        }
-        else if (_snapshot is null && _hasState && begun.NeedsWholePast
-            && _past.History.Forgotten > _beginning.Forgotten)
-        {
-            throw new PastLostException(
-                "Its snapshot can no longer be used, and a replay cannot rebuild the state because "
-                + "retention has deleted entries. The snapshot is kept. Reason: "
-                + $"{_beginning.Refusal?.TrimEnd('.')}.");
-        }
-
-        if (_planner.Begin(begun, _snapshot, _beginning, _history) is { } rewind)
+        if (_planner.Begin(begun, _recovery, _beginning) is { } rewind)
         {
             Context.Parent.Tell(new TopicActorMessage.Outdated(rewind));
             return;
@@ -278,7 +193,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
         // This snapshot records where its history began: it cannot be replayed without entries that
         // are removed later. So it is durable before the first entry is handled.
-        if (_snapshot is not null || !Save())
+        if (_recovery.Snapshot is not null || !Save())
         {
             Run();
         }
@@ -301,20 +216,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private void Restart(string reason)
     {
         _isBusy = true;
-        _node.Logger.ActorReplays(_progress.Registration.Name, reason);
-        if (!_isRunning && _beginning.From is not null && _history.Forgotten > _beginning.Forgotten)
-        {
-            // Only the rewind point is unusable, so the stored state need not be given up.
-            throw new SkippedMessagesLostException(_beginning.Refusal!);
-        }
-
-        var beginning = new TopicActorBeginning(IsAnew: true, _past.History.Forgotten)
-        {
-            Refusal = reason,
-            Unknown = _progress.Checkpoint?.Unknown
-                ?? (_beginning.IsAnew ? _beginning.Unknown : _snapshot?.Unknown),
-        };
-        Context.Parent.Tell(new TopicActorMessage.Outdated(beginning));
+        Context.Parent.Tell(new TopicActorMessage.Outdated(_recovery.Anew(reason, _isRunning)));
     }
 
     private void Read()
@@ -322,7 +224,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         if (!_isStopping && !_isBusy)
         {
             _isBusy = true;
-            _source.ReadAsync(_progress.Position, _past)
+            _source.ReadAsync(_progress.Position, _recovery.Past)
                 .PipeTo(Self, failure: TopicActorMessage.Failed.Of);
         }
     }
@@ -330,13 +232,13 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private void Take(TopicActorSource.Page page)
     {
         _isBusy = false;
-        if (page.TakenBack != _past.History.TakenBack)
+        if (page.TakenBack != _recovery.Past.History.TakenBack)
         {
             Restart("entries that it had received were withdrawn");
             return;
         }
 
-        _past = _past with { Disturbances = page.Disturbances };
+        _recovery.Past = _recovery.Past with { Disturbances = page.Disturbances };
         TellClosures();
         foreach (var entry in page.Entries)
         {
@@ -433,11 +335,9 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     /// <summary>Replays the actor's own events from before the entry at this position.</summary>
     private void Replay(long position)
     {
-        while (_events.TryPeek(out var next) && (long)next.Event.Position < position)
+        while (_recovery.TakeEventBefore(position) is { } payload)
         {
-            var first = _events.Dequeue().Event;
-            _actor.Tell(new TopicActorMessage.Event(new(
-                first.Data.Memory, [KeyValuePair.Create(MessageTypes.ContentType, first.Type)])));
+            _actor.Tell(new TopicActorMessage.Event(payload));
         }
     }
 
@@ -451,7 +351,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
         }
 
         SaveIfDue();
-        if (_hasState && _events.Count == 0 && _planner.TakeDue())
+        if (_hasState && !_recovery.HasEvents && _planner.TakeDue())
         {
             _actor.Tell(_last with { IsCheckpoint = true });
         }
@@ -468,44 +368,6 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             _progress.Now = new(TopicActorState.Running, 0, null, null);
             _node.Logger.ActorRecovered(name, topic.Value);
         }
-    }
-
-    private void BeginFrom(FormerSnapshot former)
-    {
-        if (former.Refusal is { } refusal)
-        {
-            RefuseFormer(refusal);
-            return;
-        }
-
-        _last = new(former.Position, _past.Last ?? default);
-        (_savedAt, _progress.Position) = (former.Position, former.Position);
-        _actor.Tell(
-            new TopicActorMessage.Begin(null, former.Position, _last.Id) { Former = former.State });
-    }
-
-    /// <summary>
-    /// Records that the state includes the entries that were removed, so that no later replay of
-    /// the remaining entries replaces it.
-    /// </summary>
-    private void AcceptFormer()
-    {
-        _past = _past with { History = _past.History with { Forgotten = 0 } };
-        _node.Logger.FormerStateRestored(_progress.Registration.Name, _last.Position);
-    }
-
-    /// <summary>Rebuilds the state by a replay if all entries are left; parks otherwise.</summary>
-    private void RefuseFormer(string reason)
-    {
-        var refusal = $"snapshot of Gossip 228347b cannot be used: {reason.TrimEnd('.')}";
-        if (_past.History.Forgotten > 0)
-        {
-            throw new PastLostException(
-                $"Its {refusal}. A replay cannot rebuild the state, because retention has removed "
-                + "entries. The snapshot is kept; see docs/upgrading.md.");
-        }
-
-        Restart($"its {refusal}");
     }
 
     private static GossipException EventRefused(Exception cause) => new(
@@ -528,7 +390,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     /// </summary>
     private bool Save()
     {
-        if (!_hasState || _saving is not null || _events.Count > 0)
+        if (!_hasState || _saving is not null || _recovery.HasEvents)
         {
             return false;
         }
@@ -554,7 +416,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     private void Keep(TopicActorMessage.Saved saved)
     {
         var checkpoint = saved.State is { } state
-            ? _planner.Keep(saved.Asked, state, LastSequenceNr, _past.History)
+            ? _planner.Keep(saved.Asked, state, LastSequenceNr, _recovery.Past.History)
             : null;
 
         // The first snapshot must be durable, so it cannot stand in for the stored one.
@@ -636,7 +498,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
 
     private void Keep(TopicActorMessage.Persist persist)
     {
-        if (_events.Count > 0)
+        if (_recovery.HasEvents)
         {
             persist.Done.SetException(EventRefused(new InvalidOperationException(
                 "The actor has not received all of its earlier events yet.")));

@@ -7,6 +7,11 @@ internal sealed class TopicActorOutput(TopicActorContext context)
 {
     private readonly List<(TopicName Topic, Payload Payload, bool IsLate)> _items = [];
 
+    public bool IsEmpty => _items.Count == 0;
+
+    /// <summary>Whether the entry has messages that no earlier version skipped.</summary>
+    public bool HasEarlyMessages { get; set; }
+
     /// <param name="topic">The target.</param>
     /// <param name="payload">The payload.</param>
     /// <param name="joins">Whether a public topic is joined if necessary.</param>
@@ -24,22 +29,33 @@ internal sealed class TopicActorOutput(TopicActorContext context)
     {
         foreach (var output in _items.GroupBy(item => item.Topic))
         {
-            // An earlier version has used the entry's key for the output of the other messages.
-            var isMixed = output.Any(item => !item.IsLate);
-            foreach (var part in output.GroupBy(item => item.IsLate && isMixed))
-            {
-                var cause = part.Key
-                    ? $"{entry}/{Bookmark.Fingerprint(string.Join(' ', lateTypes)):x}"
-                    : $"{entry}";
+            var early = output.Where(item => !item.IsLate).Select(item => item.Payload).ToList();
+            var late = output.Where(item => item.IsLate).Select(item => item.Payload).ToList();
 
-                // The actor cannot control how many messages share the entry that it handles.
-                var entries = MessageBatch.Split([.. part.Select(item => item.Payload)]);
-                for (var i = 0; i < entries.Count; i++)
-                {
-                    var key = i == 0 ? cause : $"{cause}+{i}";
-                    await context.PublishAsync(output.Key, entries[i], key).ConfigureAwait(false);
-                }
+            // Later replays use the entry's key for all output, so it must not stay unused. An
+            // earlier version may have used it for messages that now have no output.
+            var isFirst = await PublishAsync(output.Key, early.Count > 0 ? early : late, $"{entry}")
+                .ConfigureAwait(false);
+            if (late.Count > 0 && (early.Count > 0 || (!isFirst && HasEarlyMessages)))
+            {
+                var cause = $"{entry}/{Bookmark.Fingerprint(string.Join(' ', lateTypes)):x}";
+                await PublishAsync(output.Key, late, cause).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Returns false if other content was published for this cause.</summary>
+    private async Task<bool> PublishAsync(TopicName topic, List<Payload> payloads, string cause)
+    {
+        // The actor cannot control how many messages share the entry that it handles.
+        var entries = MessageBatch.Split([.. payloads]);
+        var isFirst = true;
+        for (var i = 0; i < entries.Count; i++)
+        {
+            var key = i == 0 ? cause : $"{cause}+{i}";
+            isFirst &= await context.PublishAsync(topic, entries[i], key).ConfigureAwait(false);
+        }
+
+        return isFirst;
     }
 }

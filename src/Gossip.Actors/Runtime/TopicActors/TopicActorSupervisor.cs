@@ -249,7 +249,7 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
         else if (Registration.Options.OnFailure.DeadLetterTopic is { } target)
         {
             _moving = fault;
-            new DeadLetters(Registration, target, _parts.Host)
+            new DeadLetters(Registration, target, _parts.Host, _node.Options.Sizes)
                 .PublishAsync(fault.Entry!, fault.Index, fault.InnerException!, _stop)
                 .PipeTo(
                     Self,

@@ -46,8 +46,8 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         var topic = parts.Host.IdOf(topicName);
         if (registration.Options.OnFailure.DeadLetterTopic is { } target)
         {
-            await new DeadLetters(registration, target, parts.Host).PrepareAsync(stop)
-                .ConfigureAwait(false);
+            await new DeadLetters(registration, target, parts.Host, parts.Node.Options.Sizes)
+                .PrepareAsync(stop).ConfigureAwait(false);
         }
 
         var history = await parts.Storage.AskAsync(store => store.HistoryAsync(topic, stop))
@@ -109,6 +109,19 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
     public TopicActorProgress Find(TopicName topic, string name) =>
         _attached.GetValueOrDefault((topic, name)) ?? throw new GossipException(
             "actor-unknown", $"This node runs no actor '{name}' on topic '{topic}'.");
+
+    /// <summary>Refuses a request that would wait for the slow start of the database.</summary>
+    /// <exception cref="GossipException">actor-database.</exception>
+    public void ThrowIfStarting(TopicName topic)
+    {
+        if (!parts.Persistence.HasStarted && _attached.Values.Any(
+            actor => actor.Now.IsWaiting && actor.Registration.Topic == topic))
+        {
+            throw new GossipException(
+                "actor-database",
+                $"The database for the actors of '{topic}' is still starting. Try again later.");
+        }
+    }
 
     /// <summary>Removes a topic actor that has ended.</summary>
     public void Detach(TopicActorProgress progress)

@@ -100,6 +100,7 @@ internal sealed class EntityRoutes(
         var (topic, key) = (
             RequestParameters.Topic(context), RequestParameters.LastSegment(context));
         var entities = await builtIn.GetAsync<T>(topic, context.RequestAborted);
+        node.ThrowIfActorsAreStarting(topic);
         var asked = new EntityCommand(key, command) { CommandId = commandId, WithPosition = true };
         var (state, position) = await entities.AskAsync<EntityReply>(
             asked with { After = After(context) }, context.RequestAborted);

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Copies the messages that a topic actor has given up to its dead-letter topic.</summary>
 internal sealed class DeadLetters(
-    TopicActorRegistration actor, TopicName target, ITopicActorHost host)
+    TopicActorRegistration actor, TopicName target, ITopicActorHost host, GossipLimitOptions sizes)
 {
     private const string Prefix = "dead-letter-";
 
@@ -51,18 +51,24 @@ internal sealed class DeadLetters(
     /// </summary>
     private Payload CopyOf(Payload payload, string id, Exception reason)
     {
-        ImmutableArray<KeyValuePair<string, string>> headers =
+        ImmutableArray<KeyValuePair<string, string>> origin =
         [
-            .. payload.Headers.Where(header =>
-                header.Key is not (Payload.EntityHeader or Payload.CheckpointHeader
-                    or Payload.CheckpointPartHeader)
-                && !header.Key.StartsWith(Prefix, StringComparison.Ordinal)),
             new(Prefix + "topic", actor.Topic.Value),
             new(Prefix + "actor", actor.Name),
             new(Prefix + "id", id),
             new(Prefix + "error", reason.GetType().Name),
         ];
-        return payload with { Headers = headers };
+        var kept = payload.Headers.Where(header =>
+            header.Key is not (Payload.EntityHeader or Payload.CheckpointHeader
+                or Payload.CheckpointPartHeader)
+            && !header.Key.StartsWith(Prefix, StringComparison.Ordinal));
+        var copy = payload with { Headers = [.. kept, .. origin] };
+
+        // Any author could otherwise stop the actor with a message that leaves no room.
+        return copy.Data.Length <= sizes.PayloadBytesMax
+            && default(PayloadListSize).With([copy]).FitsEntry
+            ? copy
+            : new(default, origin.Add(new(Prefix + "omitted", "too-large")));
     }
 
     private void Refuse(string? reason)

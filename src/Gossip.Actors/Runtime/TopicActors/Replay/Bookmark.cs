@@ -18,6 +18,7 @@ internal sealed class Bookmark
     private readonly Lock _gate = new();
     private Action<Slot>? _write;
     private Slot _slot;
+    private long _reached;
 
     /// <summary>The last message that was handled of an entry that is not complete.</summary>
     private MessagePosition _partly;
@@ -38,6 +39,9 @@ internal sealed class Bookmark
     /// <summary>The highest position that the actor has handled.</summary>
     public long Handled => Volatile.Read(ref _slot.Handled);
 
+    /// <summary>As <see cref="Handled"/>, but not lowered when the actor learns a type.</summary>
+    public long Reached => Math.Max(Volatile.Read(ref _reached), Handled);
+
     /// <summary>A hash that is the same in every process (FNV-1a).</summary>
     public static long Fingerprint(string text) => (long)text.Aggregate(
         0xcbf29ce484222325, (hash, c) => unchecked((hash ^ c) * 0x100000001b3));
@@ -53,7 +57,7 @@ internal sealed class Bookmark
             if (atHandled?.Position != _slot.Handled
                 || (long)atHandled.Entry.Id.Hash.A != _slot.HandledEntry)
             {
-                _slot.Handled = 0;
+                (_slot.Handled, _reached) = (0, 0);
             }
         }
     }
@@ -71,6 +75,7 @@ internal sealed class Bookmark
             if (types != _slot.Types && _slot.FirstUnknown > 0)
             {
                 // From here on there may be messages that were skipped and can now be read.
+                _reached = Reached;
                 _slot.Handled = Math.Min(_slot.Handled, _slot.FirstUnknown - 1);
                 _slot.FirstUnknown = 0;
             }
@@ -127,6 +132,16 @@ internal sealed class Bookmark
         }
     }
 
+    /// <summary>Notes that the actor waits for the node, for example for a full disk.</summary>
+    public void AwaitNode()
+    {
+        lock (_gate)
+        {
+            _slot.Current = 0;
+            _write?.Invoke(_slot);
+        }
+    }
+
     /// <summary>Notes the end of an entry.</summary>
     public void Leave(DeliveredEntry entry, bool isHandled, bool hadUnknownType)
     {
@@ -141,9 +156,10 @@ internal sealed class Bookmark
             if (isHandled)
             {
                 Advance(entry.Position, entry.Entry.Id);
-                _slot.Suspect = entry.Position == _slot.Suspect ? 0 : _slot.Suspect;
             }
 
+            // An exception also clears an entry: the actor may have been waiting out an outage.
+            _slot.Suspect = entry.Position == _slot.Suspect ? 0 : _slot.Suspect;
             _write?.Invoke(_slot);
         }
     }

@@ -17,7 +17,7 @@ internal sealed class ReplayPlanner(TopicActorParts parts, TopicActorProgress pr
     private bool _hasHolds;
     private long _messagesLeft;
 
-    /// <summary>Whether the stored snapshot says too little about unknown types.</summary>
+    /// <summary>Whether the stored snapshot has an old format, or lacks unknown types.</summary>
     public bool NeedsSnapshot { get; set; }
 
     private TopicActorOptions Options => progress.Registration.Options;
@@ -30,9 +30,9 @@ internal sealed class ReplayPlanner(TopicActorParts parts, TopicActorProgress pr
     /// </summary>
     /// <exception cref="SkippedMessagesLostException">It cannot get those messages.</exception>
     public TopicActorBeginning? Begin(
-        TopicActorMessage.Begun begun, ActorSnapshot? snapshot, TopicActorBeginning beginning,
-        DeliveryHistory history)
+        TopicActorMessage.Begun begun, ActorRecovery recovery, TopicActorBeginning beginning)
     {
+        var snapshot = recovery.Snapshot;
         (_start, _savesCheaply) = (snapshot, begun.SavesCheaply);
         _messagesLeft = snapshot is null
             ? 1
@@ -41,20 +41,21 @@ internal sealed class ReplayPlanner(TopicActorParts parts, TopicActorProgress pr
         _hasHolds = _unknown.Holds.Any() || _unknown.Stored.Late.Count > 0;
         if (beginning.IsAnew)
         {
-            _unknown = Track(_unknown.ForReplay(snapshot, progress.Bookmark.Handled));
+            _unknown = Track(_unknown.ForReplay(snapshot, progress.Bookmark.Reached));
         }
         else if (_unknown.Learned is [_, ..] learned)
         {
             if (!beginning.ForgetsSkipped)
             {
-                return Rewind(snapshot!, string.Join(", ", learned), history);
+                return Rewind(snapshot!, string.Join(", ", learned), recovery.History);
             }
 
             _unknown.ForgetLearned();
             NeedsSnapshot = true;
         }
 
-        NeedsSnapshot |= _unknown.Expire(Now);
+        // Even an idle actor stores its state by name before a later version changes the type.
+        NeedsSnapshot |= _unknown.Expire(Now) || snapshot?.Version < SnapshotFormat.Version;
         Hold(releasesOthers: false);
         return null;
 
@@ -73,7 +74,7 @@ internal sealed class ReplayPlanner(TopicActorParts parts, TopicActorProgress pr
         var (before, hadTooMany) = (_unknown.Stored, _unknown.HasTooMany);
         foreach (var type in taken.Unknown)
         {
-            _unknown.Skip(type, () => _latest?.ToSnapshot() ?? _start!, Now);
+            _unknown.Skip(type, () => _latest?.ToSnapshot() ?? _start, Now);
         }
 
         if (!ReferenceEquals(before, _unknown.Stored))

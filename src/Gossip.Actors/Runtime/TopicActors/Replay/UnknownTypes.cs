@@ -37,7 +37,7 @@ internal sealed class UnknownTypes(
 
     /// <summary>The positions after which retention must keep entries, and until when.</summary>
     public IEnumerable<(long After, long Until)> Holds =>
-        Stored.Points.Select(point => ((long)point.Before.Position, EndOf(point)));
+        Stored.Points.Select(point => ((long?)point.Before?.Position ?? 0, EndOf(point)));
 
     /// <summary>Whether more types were skipped than are listed.</summary>
     public bool HasTooMany => Stored.Points.Count > 0 && Stored.Points[^1].HasMore;
@@ -46,9 +46,12 @@ internal sealed class UnknownTypes(
 
     /// <summary>Notes a skipped message.</summary>
     /// <param name="type">The type of the message.</param>
-    /// <param name="before">Returns a snapshot from before the message.</param>
+    /// <param name="before">
+    /// Returns a snapshot from before the message. There is none while a replay from the first
+    /// entry has events left, and the point then stands for the beginning of the topic.
+    /// </param>
     /// <param name="now">The time in Unix milliseconds.</param>
-    public void Skip(string type, Func<ActorSnapshot> before, long now)
+    public void Skip(string type, Func<ActorSnapshot?> before, long now)
     {
         Expire(now);
         if (keep == TimeSpan.Zero || readable.Contains(type) || Stored.Expired.Contains(type)
@@ -68,8 +71,8 @@ internal sealed class UnknownTypes(
         Stored = Stored.Clone();
         if (!isOpen)
         {
-            var snapshot = before().Clone();
-            snapshot.Unknown = null;
+            var snapshot = before()?.Clone();
+            snapshot?.Unknown = null;
             Stored.Points.Add(
                 new ActorRewindPoint { Before = snapshot, TakenAt = now, Readable = { readable } });
         }
