@@ -88,7 +88,7 @@ public sealed class ReaderTests
         await using var body = await first.Content.ReadAsStreamAsync();
         var last = await SseParser.Create(body).EnumerateAsync().SingleAsync();
         Assert.Equal("error", last.EventType);
-        Assert.Contains("read by second since", last.Data, StringComparison.Ordinal);
+        Assert.Contains("in use by second since", last.Data, StringComparison.Ordinal);
     }
 
     [Fact]
