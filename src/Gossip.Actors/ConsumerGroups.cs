@@ -125,6 +125,11 @@ public sealed class ConsumerGroups
         return result;
     }
 
+    /// <summary>Whether an entry of a group's dead-letter topic has been sent back.</summary>
+    internal bool IsSentBack(string topic, string group, Entry letter) =>
+        ViewOf(topic, group)?.State.Epoch.SentBack
+            .Contains(LogKey.Of(letter.Header.Log), new MessageSlot(letter.Header.Seq, 0)) == true;
+
     /// <summary>Each group with what this node's workers have counted.</summary>
     internal IEnumerable<(ConsumerGroupStatus Status, KnownGroup Group)> Measure() =>
         from known in _groups.Directory.All

@@ -63,6 +63,7 @@ public sealed record ConsumerGroupOptions
     /// <summary>
     /// The time after which a fetched message that was not acknowledged counts as failed. It does
     /// not apply to a handler, which may run as long as it needs.
+    /// <see cref="Timeout.InfiniteTimeSpan"/> turns it off.
     /// </summary>
     public TimeSpan AckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -77,7 +78,11 @@ public sealed record ConsumerGroupOptions
         RequireTime(WorkerTimeout, 100, nameof(WorkerTimeout));
         RequireTime(JoinTimeout, 0, nameof(JoinTimeout));
         RequireTime(LeaveTimeout, 0, nameof(LeaveTimeout));
-        RequireTime(AckTimeout, 1, nameof(AckTimeout));
+        if (AckTimeout != Timeout.InfiniteTimeSpan)
+        {
+            RequireTime(AckTimeout, 1, nameof(AckTimeout));
+        }
+
         Require(
             name.Length > 0 && PublishKey.IsText(name) && !name.Any(char.IsControl)
                 && Encoding.UTF8.GetByteCount(name) <= GroupStatusFormat.WorkerNameBytesMax,

@@ -71,6 +71,8 @@ internal sealed class NodeApi(
             new VerifyRoute(node, pump).Map(routes);
             new TraceRoutes(node).Map(routes);
             new SubscriptionRoutes(node).Map(routes);
+            new GroupRoutes(node).Map(routes);
+            new GroupWorkRoutes(node, time, stopping).Map(routes);
             new ActorRoutes(node).Map(routes);
             new EntityRoutes(node, entities, options, pump).Map(routes);
             new TrustRoutes(node, options).Map(routes);

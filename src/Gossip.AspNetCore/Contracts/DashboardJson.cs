@@ -12,6 +12,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(RecentEntryShape))]
 [JsonSerializable(typeof(PeerShape))]
 [JsonSerializable(typeof(ActorShape))]
+[JsonSerializable(typeof(GroupShape))]
 [JsonSerializable(typeof(LimitShape))]
 [JsonSerializable(typeof(EventShape))]
 internal sealed partial class DashboardJson : JsonSerializerContext

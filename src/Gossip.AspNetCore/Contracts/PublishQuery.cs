@@ -13,6 +13,7 @@ internal static class PublishQuery
     public const string Acks = "acks";
     public const string AcksTimeout = "acks-timeout";
     public const string Key = "key";
+    public const string PartitionKey = "partition-key";
 
     /// <summary>Longest timeout: the same as for the node's own setting.</summary>
     private const double TimeoutMaxMilliseconds = 3_600_000;
@@ -26,6 +27,7 @@ internal static class PublishQuery
             Acks = One(query, Acks) is { } acks ? ParseAcks(acks) : Actors.Acks.Local,
             AcksTimeout = One(query, AcksTimeout) is { } timeout ? ParseTimeout(timeout) : null,
             Key = One(query, Key) is { } key ? ParseKey(key) : null,
+            PartitionKey = One(query, PartitionKey),
         };
         return options.AcksTimeout is null || options.Acks.PeerCount > 0
             ? options

@@ -4,7 +4,7 @@ namespace Gossip.Host.Client;
 
 /// <summary>Query string of a publish: acknowledgements, their timeout, and the key.</summary>
 internal sealed record PublishQueryString(
-    int Acks = 0, string? AcksTimeout = null, string? Key = null)
+    int Acks = 0, string? AcksTimeout = null, string? Key = null, string? PartitionKey = null)
 {
     public static readonly PublishQueryString None = new();
 
@@ -15,6 +15,7 @@ internal sealed record PublishQueryString(
             (PublishQuery.Acks, Acks > 0 ? $"peers({Acks})" : null),
             (PublishQuery.AcksTimeout, AcksTimeout),
             (PublishQuery.Key, Key),
+            (PublishQuery.PartitionKey, PartitionKey),
         };
         var query = string.Join('&', pairs
             .Where(pair => pair.Value is not null)

@@ -39,6 +39,21 @@ internal sealed class Tail(
 
     private bool IsDone => _printed >= count && (cursor is null || !_isInsideEntry);
 
+    /// <summary>Whether a tail that could end stops waiting for its reader. If so, it says why.
+    /// </summary>
+    public static bool GivesUpOn(TailOutput output, TimeSpan waited, Terminal terminal)
+    {
+        var givesUp = output.IsUntouched && waited > FirstReadTimeout;
+        if (givesUp)
+        {
+            terminal.Note(
+                $"nothing was read from the pipe for {FirstReadTimeout.TotalSeconds} s, so its "
+                + "lines are not acknowledged and will be delivered again");
+        }
+
+        return givesUp;
+    }
+
     /// <summary>Runs from the start given, else from the subscription or the first entry.</summary>
     public async Task RunAsync(TailStart? start, bool follows, CancellationToken stop)
     {
@@ -174,11 +189,8 @@ internal sealed class Tail(
         var left = await cursor!.AcknowledgeAsync(node, _output, stop);
         while (_output.HasUnread && next is not { IsCompleted: true })
         {
-            if (mayEnd && _output.IsUntouched && time.GetElapsedTime(begun) > FirstReadTimeout)
+            if (mayEnd && GivesUpOn(_output, time.GetElapsedTime(begun), terminal))
             {
-                terminal.Note(
-                    $"nothing was read from the pipe for {FirstReadTimeout.TotalSeconds} s, so its "
-                    + "lines are not acknowledged and will be delivered again");
                 return true;
             }
 

@@ -103,8 +103,10 @@ internal static class GossipCommand
             [
                 PublishCommand.Create(time),
                 TailCommand.Create(time),
+                WorkCommand.Create(time),
                 TopicsCommand.Create(),
                 SubscriptionCommand.Create(),
+                GroupCommand.Create(time),
                 EraseCommand.Create(),
                 KeyValueCommand.Create(time),
                 ActorCommand.Create(),

@@ -8,6 +8,7 @@ namespace Gossip.Host.Contracts;
 /// <summary>JSON serialization of the shapes that only commands write.</summary>
 [JsonSerializable(typeof(ReadyShape))]
 [JsonSerializable(typeof(PublishSummary))]
+[JsonSerializable(typeof(WorkResultShape))]
 [JsonSerializable(typeof(DemoReport))]
 [JsonSerializable(typeof(ConfigShape))]
 [JsonSerializable(typeof(FindingsShape))]

@@ -127,6 +127,14 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         await Expect(page.Locator(".chosen button.command")).ToHaveTextAsync("Sync now");
         await Expect(page.Locator("#entries form")).ToBeVisibleAsync();
 
+        await Expect(page.Locator("#groups")).ToBeHiddenAsync();
+        await rig.Node.PublishAsync("news", "waiting");
+        await using var worker = await rig.Node.Groups.JoinAsync(
+            "news", "billing", new() { WorkerName = "<b>one</b>" });
+        await Expect(page.Locator("#groups tbody tr > *"))
+            .ToHaveTextAsync(["billing", "news", "<b>one</b>", "1", "0", "0", "0"]);
+        await Expect(page.Locator("#groups")).ToBeVisibleAsync();
+
         async Task GiveAsync(string token)
         {
             await page.GetByLabel("Token").FillAsync(token);

@@ -64,7 +64,9 @@ internal sealed class LocalWorker(
             new GroupCall.Fetch(id, call, messagesMax, wait)
             {
                 IsForOneBucket = isForHandler,
-                AckTimeout = isForHandler ? null : options.AckTimeout,
+                AckTimeout = isForHandler || options.AckTimeout == Timeout.InfiniteTimeSpan
+                    ? null
+                    : options.AckTimeout,
             });
 
     /// <summary>Returns the number of tokens that were still valid.</summary>

@@ -29,13 +29,13 @@ internal sealed class Caller(Func<Scope> scopes)
         context.Features.Get<Caller>()?.Scopes ?? Scope.Open;
 
     /// <summary>Refuses a caller that may only view: subscriptions belong to consumers.</summary>
-    public static void CheckConsumer(HttpContext context)
+    public static void CheckConsumer(
+        HttpContext context, string action = "use or move a named subscription")
     {
         if (!ScopesOf(context).HasFlag(Scope.Read))
         {
             throw new ApiException(StatusCodes.Status403Forbidden, "scope-missing",
-                "A token with the scope view cannot use or move a named subscription. That needs "
-                + "the scope read.");
+                $"A token with the scope view cannot {action}. That needs the scope read.");
         }
     }
 }

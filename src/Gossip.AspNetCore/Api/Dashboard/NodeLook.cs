@@ -33,6 +33,11 @@ internal sealed class NodeLook(
             view.Set($"actors/{actor.Topic}/{actor.Name}", ResponseMapper.Shape(actor));
         }
 
+        foreach (var group in node.Groups.List())
+        {
+            view.Set($"groups/{group.Topic}/{group.Name}", GroupShape.Of(group));
+        }
+
         foreach (var limit in node.Limits().Where(limit => limit.Use is not null))
         {
             view.Set($"limits/{limit.Limit}", LimitShape.Of(limit));

@@ -27,7 +27,9 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             .Needs(Scope.Admin);
         routes.MapPost("/topics/{name}/entries", PublishAsync)
             .ReadsBody()
-            .ReadsQuery(PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.Key)
+            .ReadsQuery(
+                PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.Key,
+                PublishQuery.PartitionKey)
             .Needs(Scope.Publish);
         routes.MapGet("/topics/{name}/entries", Json(ReadAsync))
             .ReadsQuery("after", "limit")

@@ -19,6 +19,9 @@ internal static class PublishCommand
             + "without its LF or CR LF, and an empty line is an empty message.");
         var type = Option<string?>("--content-type", "TYPE",
             "With --whole, the value of the message's content-type header.");
+        var partitionKey = Option<string?>("--partition-key", "KEY",
+            "The partition key of all messages. A consumer group handles messages with the same "
+            + "key one at a time and in order.");
         var terms = new AcksOptions();
         var command = new Command("publish",
             CommandHelp.Of(
@@ -27,7 +30,7 @@ internal static class PublishCommand
                 + "if it does not replicate it yet.",
                 "gossip publish news messages.txt --acks 1"))
         {
-            topic, input, whole, type,
+            topic, input, whole, type, partitionKey,
         };
         terms.AddTo(command);
         return command.Asks(async call =>
@@ -35,7 +38,9 @@ internal static class PublishCommand
             var result = call.Result;
             await using var source = Open(result.GetValue(input));
             var run = new PublishRun(
-                call.Node, result.GetValue(topic)!, terms.Of(result), call.Terminal, time);
+                call.Node, result.GetValue(topic)!,
+                terms.Of(result) with { PartitionKey = result.GetValue(partitionKey) },
+                call.Terminal, time);
             return await run.RunAsync(
                 source, result.GetValue(whole), result.GetValue(type), call.Stop);
         });

@@ -21,6 +21,10 @@ internal static class TailCommand
             + "subscription first.");
         var takeOver = Flag("--take-over",
             "With --name, disconnect the subscription's current reader instead of failing.");
+        var group = Option<string?>("--group", "GROUP",
+            "Read as a worker of a consumer group, which gives each message to one of its workers. "
+            + "Messages are acknowledged as with --name. With --no-follow, exit when the group has "
+            + "no lag.");
         var follow = Option("--follow", null,
             "Keep printing new messages, also after the node restarts.", true);
         var noFollow = Flag("--no-follow", "Exit after the last stored message.");
@@ -35,19 +39,34 @@ internal static class TailCommand
                 + "instead of data). The node joins the topic if it does not replicate it yet.",
                 "gossip tail news --from now"))
         {
-            topic, from, name, takeOver, follow, noFollow, count,
-        }.Follows((result, connect, terminal, stop) =>
+            topic, from, name, takeOver, group, follow, noFollow, count,
+        }.Follows(async (result, connect, terminal, stop) =>
         {
             var carried = result.GetValue(topic)!;
+            var follows = result.GetValue(follow) && !result.GetValue(noFollow);
+            if (result.GetValue(group) is { } shared)
+            {
+                if (result.GetValue(takeOver)
+                    || (result.GetValue(from) ?? result.GetValue(name)) is not null)
+                {
+                    throw CommandException.Usage(
+                        "--group cannot be combined with --from, --name or --take-over. To move a "
+                        + "group, use gossip group reset.");
+                }
+
+                await using var client = new GroupClient(connect, carried, shared, terminal, time);
+                await new GroupTail(client, terminal, time)
+                    .RunAsync(result.GetValue(count), follows, stop);
+                return;
+            }
+
             var tail = new Tail(
                 connect, carried,
                 result.GetValue(name) is { } named
                     ? new SubscriptionCursor(carried, named, result.GetValue(takeOver))
                     : null,
                 terminal, result.GetValue(count) ?? long.MaxValue, time);
-            return tail.RunAsync(
-                Start(result.GetValue(from)),
-                result.GetValue(follow) && !result.GetValue(noFollow), stop);
+            await tail.RunAsync(Start(result.GetValue(from)), follows, stop);
         });
     }
 

@@ -5,6 +5,7 @@ import { Entries } from './entries.js';
 import { events } from './events.js';
 import { follow, useToken } from './feed.js';
 import { findings, verdict } from './findings.js';
+import { groups } from './groups.js';
 import { lookAtLanes } from './lanes.js';
 import { limits } from './limits.js';
 import { mark, remark } from './mark.js';
@@ -37,6 +38,7 @@ function draw() {
   events($('#events'), model);
   entries.draw(model);
   nodes.draw(model);
+  groups($('#groups'), model);
   limits($('#limits'), model);
 }
 

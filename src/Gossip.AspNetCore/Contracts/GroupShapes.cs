@@ -1,0 +1,64 @@
+using System.Text.Json.Serialization;
+using Gossip.Actors;
+using static System.Text.Json.Serialization.JsonIgnoreCondition;
+
+namespace Gossip.AspNetCore.Contracts;
+
+/// <summary>A consumer group; see <see cref="ConsumerGroupStatus"/>.</summary>
+internal sealed record GroupShape(
+    string Topic, string Name, GroupWorkerShape[] Workers, long Lag, long Duplicates,
+    long LostEntries, long DeadLetters, string DeadLetterTopic, string[] Problems)
+{
+    public static GroupShape Of(ConsumerGroupStatus group) => new(
+        group.Topic, group.Name,
+        [.. group.Workers.Select(w => new GroupWorkerShape(w.Name, w.Node, w.State, w.Buckets))],
+        group.Lag, group.Duplicates, group.LostEntries, group.DeadLetters, group.DeadLetterTopic,
+        [.. group.Problems]);
+}
+
+internal sealed record GroupWorkerShape(string Name, string Node, string State, int Buckets);
+
+internal sealed record GroupsShape(GroupShape[] Groups);
+
+/// <summary>Request for messages of a consumer group.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record FetchRequestShape(
+    int Max = 1, double WaitSeconds = 20, double AckTimeoutSeconds = 30);
+
+internal sealed record FetchedShape(FetchedMessageShape[] Messages);
+
+/// <summary>A fetched message. Its token settles this delivery, on this node only.</summary>
+internal sealed record FetchedMessageShape(
+    long Token, int Attempt, string Id, string Author, long Time,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Data,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
+    [property: JsonIgnore(Condition = WhenWritingNull)] SortedDictionary<string, string>? Headers)
+{
+    public static FetchedMessageShape Of(FetchedMessage fetched)
+    {
+        var message = fetched.Message;
+        var (data, base64, headers) =
+            ResponseMapper.Shape(new Actors.Protocol.Payload(message.Value, [.. message.Headers]));
+        return new(
+            fetched.Token, fetched.Attempt, message.Id, message.Author,
+            message.Time.ToUnixTimeMilliseconds(), data, base64, headers);
+    }
+}
+
+/// <summary>Names fetched messages. Only a rejection has an error.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record SettleRequestShape(
+    long[]? Tokens, [property: JsonIgnore(Condition = WhenWritingNull)] string? Error = null);
+
+/// <summary>The number of tokens that were still valid.</summary>
+internal sealed record SettledShape(int Valid);
+
+/// <summary>Whether the node's worker leaves the group now.</summary>
+internal sealed record GroupLeaveShape(bool Leaving);
+
+/// <summary>Request to reset a group to start, now, a position or an event's id.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record GroupResetShape(string? Position, bool Create = false);
+
+/// <summary>The result of sending dead letters back; see <see cref="DeadLetterRetry"/>.</summary>
+internal sealed record SentBackShape(int SentBack, int Unavailable, bool HasMore);

@@ -1,0 +1,175 @@
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+
+namespace Gossip.Host.Client;
+
+/// <summary>
+/// Fetches and settles the messages of a consumer group, and waits for a node that restarts.
+/// Disposing of it lets the node hand its buckets over to other workers.
+/// </summary>
+internal sealed class GroupClient(
+    Func<NodeClient> connect, string topic, string group, Terminal terminal, TimeProvider time)
+    : IAsyncDisposable
+{
+    /// <summary>The messages of a killed command are delivered again after this time.</summary>
+    private static readonly TimeSpan AckTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Four extensions in a row can fail before a message times out.</summary>
+    private static readonly TimeSpan ExtendInterval = AckTimeout / 5;
+
+    /// <summary>A connection that is silent for longer than any fetch counts as broken.</summary>
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly string _path = Path(topic, group);
+    private NodeClient? _node;
+
+    public string Topic => topic;
+
+    public string Group => group;
+
+    public static string Path(string topic, string group) => group is "" or "." or ".."
+        ? throw CommandException.Usage($"The group '{group}' cannot be named in a URL.")
+        : NodeClient.Path(topic, $"/groups/{Uri.EscapeDataString(group)}");
+
+    /// <summary>Joins the topic. Unlike later calls, it fails if the node is unreachable.</summary>
+    public Task OpenAsync(CancellationToken stop) =>
+        (_node = connect()).JoinIfMayAsync(topic, terminal, stop);
+
+    public async Task<FetchedMessageShape[]> FetchAsync(
+        int max, TimeSpan wait, CancellationToken stop)
+    {
+        var request = new FetchRequestShape(max, wait.TotalSeconds, AckTimeout.TotalSeconds);
+        return (await RetryAsync<FetchedShape>(() => Post("fetch", request), stop)).Messages;
+    }
+
+    public Task<GroupShape> StatusAsync(CancellationToken stop) =>
+        RetryAsync<GroupShape>(() => new(HttpMethod.Get, _path), stop);
+
+    /// <summary>Returns false, and warns, if the messages may be delivered again.</summary>
+    public async Task<bool> AcknowledgeAsync(FetchedMessageShape[] messages)
+    {
+        var late = messages.Length - await SettleAsync("acknowledge", messages);
+        if (late > 0)
+        {
+            terminal.Note(
+                $"warning: {(messages is [var one] ? $"message {one.Id}" : $"{late} messages")} "
+                + "could not be acknowledged and may be delivered again, because the node "
+                + "restarted or did not hear from this command in time");
+        }
+
+        return late == 0;
+    }
+
+    public Task RejectAsync(FetchedMessageShape message, string error) =>
+        SettleAsync("reject", [message], error);
+
+    public Task ReleaseAsync(FetchedMessageShape[] messages) => SettleAsync("release", messages);
+
+    /// <summary>Keeps messages from timing out for as long as some work runs.</summary>
+    public async Task<T> HoldAsync<T>(FetchedMessageShape[] messages, Func<Task<T>> work)
+    {
+        using var done = new CancellationTokenSource();
+        var extending = ExtendAsync(messages, done.Token);
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            await done.CancelAsync();
+            await extending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_node is not null)
+        {
+            // If this fails, the worker leaves a few seconds later by itself.
+            using var late = new CancellationTokenSource(ExtendInterval, time);
+            Task leave = _node.SendAsync(new(HttpMethod.Post, $"{_path}/leave"), late.Token);
+            await leave.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _node.Dispose();
+        }
+    }
+
+    private static bool IsTemporary(Exception e) => e is OperationCanceledException
+        or CommandException { ExitCode: ExitCode.Unreachable }
+        or CommandException { Code: "stopped" or "not-started" or "topic-busy" or "rate-exceeded" };
+
+    private static SettleRequestShape TokensOf(FetchedMessageShape[] messages, string? error) =>
+        new([.. messages.Select(message => message.Token)], error);
+
+    private HttpRequestMessage Post<T>(string verb, T body) =>
+        new(HttpMethod.Post, $"{_path}/{verb}") { Content = ApiJson.Content(body) };
+
+    /// <summary>Ctrl+C does not cancel this. It gives up when the tokens have timed out.</summary>
+    private async Task<int> SettleAsync(
+        string verb, FetchedMessageShape[] messages, string? error = null)
+    {
+        using var late = new CancellationTokenSource(AckTimeout, time);
+        try
+        {
+            return messages.Length == 0
+                ? 0
+                : (await RetryAsync<SettledShape>(
+                    () => Post(verb, TokensOf(messages, error)), late.Token)).Valid;
+        }
+        catch (OperationCanceledException)
+        {
+            return 0;
+        }
+    }
+
+    private async Task ExtendAsync(FetchedMessageShape[] messages, CancellationToken done)
+    {
+        while (true)
+        {
+            await Task.Delay(ExtendInterval, time, done);
+            try
+            {
+                using var late = new CancellationTokenSource(2 * ExtendInterval, time);
+                using var either =
+                    CancellationTokenSource.CreateLinkedTokenSource(done, late.Token);
+
+                // The work may be using the other connection, or replacing it.
+                using var node = connect();
+                await node.SendAsync(Post("extend", TokensOf(messages, null)), either.Token);
+            }
+            catch (Exception e) when (IsTemporary(e))
+            {
+                // If the messages time out because of this, their acknowledgement reports it.
+            }
+        }
+    }
+
+    private async Task<T> RetryAsync<T>(Func<HttpRequestMessage> request, CancellationToken stop)
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            using var late = new CancellationTokenSource(RequestTimeout, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
+            try
+            {
+                return await (_node ??= connect()).SendAsync<T>(request(), either.Token);
+            }
+            catch (Exception e) when (IsTemporary(e))
+            {
+                stop.ThrowIfCancellationRequested();
+                if (isFirst)
+                {
+                    terminal.Note("the node is not available; trying again");
+                }
+
+                // A node that is named by its data directory may return at another address.
+                _node?.Dispose();
+                _node = null;
+            }
+
+            await Task.Delay(RetryInterval, time, stop);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.CommandLine;
+using Gossip.Host.Client;
+using static Gossip.Host.Commands.Inputs;
+
+namespace Gossip.Host.Commands;
+
+/// <summary><c>gossip work</c>: runs a program for each message of a consumer group.</summary>
+internal static class WorkCommand
+{
+    public static Command Create(TimeProvider time)
+    {
+        var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
+        var program = new Argument<string[]>("COMMAND")
+        {
+            Arity = ArgumentArity.OneOrMore,
+            Description = "The program and its arguments, after --. No shell interprets them.",
+        };
+        var group = Option<string>("--group", "GROUP",
+            "The consumer group. A new group begins with the oldest message.");
+        group.Required = true;
+        var count = Option<long?>("--count", "N", "Exit after this number of runs.")
+            .Check(AtLeastOne);
+        return new Command("work",
+            CommandHelp.Of(
+                "Runs a command for each message of a consumer group.",
+                "The command gets the message on standard input, and the variables MESSAGE_ID, "
+                + "MESSAGE_TOPIC, MESSAGE_GROUP and MESSAGE_ATTEMPT. It may run as long as it "
+                + "needs. Exit code 0 acknowledges the message. After any other, the message is "
+                + "retried, and finally becomes a dead letter with the end of standard error. "
+                + "Ctrl+C waits for the running command. With --json, each run prints its result, "
+                + "and the command's output goes to standard error.",
+                "gossip work orders --group invoicing -- ./write-invoice"))
+        {
+            topic, program, group, count,
+        }.Follows(async (result, connect, terminal, stop) =>
+        {
+            var command = new WorkProgram(result.GetValue(program)!, terminal.IsJson, time);
+            await using var client = new GroupClient(
+                connect, result.GetValue(topic)!, result.GetValue(group)!, terminal, time);
+            await new GroupWork(client, command, terminal)
+                .RunAsync(result.GetValue(count) ?? long.MaxValue, stop);
+        });
+    }
+}
