@@ -17,6 +17,7 @@ public static class ShopProgram
         var builder = Host.CreateApplicationBuilder(args);
         builder.Services.AddGossipNode();
         builder.Services.AddAkka("shop", akka => akka
+            .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithGossip(builder.Configuration.GetSection("Gossip"), gossip => gossip
                 .AddMessage<OrderPlaced>("order-placed"))
             .WithTopicActor<Sales>("orders", name: "sales"));
