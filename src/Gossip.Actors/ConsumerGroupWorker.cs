@@ -36,7 +36,7 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
     /// <param name="wait">How long to wait for the first message, up to one hour.</param>
     /// <param name="cancellationToken">Ends the wait. No message is lost by that.</param>
     /// <returns>The messages; none if the wait has passed or the worker is leaving.</returns>
-    /// <exception cref="GossipException">topic-busy, stopped.</exception>
+    /// <exception cref="GossipException">topic-busy, store-…, stopped.</exception>
     /// <exception cref="ObjectDisposedException">The worker has begun to leave.</exception>
     public async Task<IReadOnlyList<FetchedMessage>> FetchAsync(
         int maxMessages, TimeSpan wait, CancellationToken cancellationToken = default)

@@ -4,6 +4,7 @@ using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -52,6 +53,90 @@ public sealed class ConsumerGroupTests
 
         Task<DeadLetterRetry> SendBackAsync() =>
             node.Groups.RetryDeadLettersAsync("news", "invoicing");
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_message_that_is_erased_after_it_was_read_is_neither_retried_nor_copied(
+        int maxAttempts)
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var key = new PublishOptions { PartitionKey = "customer-1" };
+        await node.PublishAsync("news", "bad", key);
+        var entries = await node.ReadAsync(new("news"), 0, 10, default);
+        var attempts = 0;
+        _rig.Before = async (text, token) =>
+        {
+            if (text == "bad")
+            {
+                attempts++;
+                await node.EraseAsync(entries[0].Entry.Id, token);
+                await node.PublishAsync("news", "after", key, token);
+                throw new IOException();
+            }
+        };
+        await _rig.JoinAsync(node, "a", GroupRig.Options with { MaxAttempts = maxAttempts });
+        await _rig.FinishedAsync(1, node);
+
+        Assert.Equal(["after"], _rig.Messages);
+        Assert.Equal((1, 0L), (attempts, _rig.StatusOf(node)!.DeadLetters));
+    }
+
+    [Fact]
+    public async Task A_fetch_ends_before_an_erased_message_and_the_next_one_passes_over_it()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        var key = new PublishOptions { PartitionKey = "k" };
+        foreach (var text in GroupRig.Numbers(1, 4))
+        {
+            await node.PublishAsync("news", text, key);
+        }
+
+        var worker = await node.Groups.JoinAsync(
+            "news", "pull", GroupRig.Options with { AckTimeout = Patience });
+        Assert.Equal("0001", await TakeAsync(1));
+        await node.EraseAsync((await node.ReadAsync(new("news"), 0, 10, default))[2].Entry.Id);
+        await node.PublishAsync("news", "0005", key);
+
+        Assert.Equal("0002", await TakeAsync(10));
+        Assert.Equal("0004", await TakeAsync(1));
+
+        async Task<string> TakeAsync(int count)
+        {
+            var batch = await worker.FetchAsync(count, Patience);
+            await worker.AcknowledgeAsync(batch.Select(fetched => fetched.Token));
+            return string.Concat(batch.Select(f => Encoding.UTF8.GetString(f.Message.Value.Span)));
+        }
+    }
+
+    [Fact]
+    public async Task A_repair_keeps_progress_but_leaves_none_of_a_lost_topic_to_a_new_one()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        await node.PublishAsync("news", "handled");
+        await node.Groups.ResetAsync("news", "invoicing", StartAt.Now);
+        await node.Groups.ResetAsync("lost", "orphan", StartAt.Now);
+        await cluster.StopAsync(node);
+        var data = cluster.DirectoryOf("a");
+        using (var session = SqliteSession.OpenWriter(GossipStoreFile.In(data)))
+        {
+            session.Execute(
+                "UPDATE topics SET name = name || 'x' "
+                + "WHERE number >= (SELECT number FROM topics WHERE name = 'lost')");
+        }
+
+        GossipStoreFile.Repair(data, force: true, null, default);
+        node = await cluster.StartAsync("a", null);
+        await node.PublishAsync("new", "unhandled");
+        await cluster.StopAsync(node);
+        node = await cluster.StartAsync("a", null);
+
+        var group = Assert.Single(node.Groups.List());
+        Assert.Equal(("invoicing", 0L), (group.Name, group.Lag));
     }
 
     [Fact]

@@ -44,6 +44,11 @@ internal sealed class GroupEntry
     /// <summary>Whether later entries of its log were delivered before it.</summary>
     public bool IsLate { get; init; }
 
+    /// <summary>
+    /// For the reader of the store only: its count of removals when it last saw the entry there.
+    /// </summary>
+    public long Removals { get; set; }
+
     public int BucketOf(int index) => _buckets[index];
 
     public MessageSlot SlotOf(int index) => new(Entry.Header.Seq, index);

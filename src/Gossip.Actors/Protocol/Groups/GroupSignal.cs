@@ -76,6 +76,9 @@ internal enum DeliveryOutcome
 
     /// <summary>It was not tried, so no attempt is counted.</summary>
     Returned,
+
+    /// <summary>It was erased or withdrawn after it was read, so its bucket reads again.</summary>
+    Removed,
 }
 
 internal readonly record struct Settlement(long Token, DeliveryOutcome Outcome, string Error = "");

@@ -69,6 +69,9 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
                 bucket.Finish(item);
                 Handled.Add(item.Range.Log, item.Entry!.SlotOf(item.Index), bucket.Number, now);
                 break;
+            case DeliveryOutcome.Removed:
+                bucket.IsClosing = true;
+                break;
             case DeliveryOutcome.Failed when wasDeadLetter:
                 bucket.RetryAt = now + settings.RetryDelayMax;
                 break;

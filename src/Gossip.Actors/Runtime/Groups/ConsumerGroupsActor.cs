@@ -104,10 +104,10 @@ internal sealed class ConsumerGroupsActor(
 
     private async Task WriteDeadLetterAsync(GroupId id, GroupDelivery delivery, string error)
     {
-        var isWritten = await groups.DeadLetters.WriteAsync(id, delivery, error)
+        var outcome = await groups.DeadLetters.WriteAsync(id, delivery, error)
             .ConfigureAwait(false);
-        groups.Directory[id].Count(GroupCounter.DeadLettersWritten, isWritten ? 1 : 0);
-        var outcome = isWritten ? DeliveryOutcome.Handled : DeliveryOutcome.Failed;
+        groups.Directory[id].Count(
+            GroupCounter.DeadLettersWritten, outcome == DeliveryOutcome.Handled ? 1 : 0);
         Answer(new GroupCall.Settle(id, default, [new(delivery.Token, outcome)]));
     }
 }

@@ -33,8 +33,8 @@ internal sealed class GroupDeadLetters(
     /// Called by the actor only. Dead letters are written one after the other, so that each has an
     /// entry of its own and they can be counted without being read.
     /// </summary>
-    /// <returns>Whether the dead letter is durable.</returns>
-    public Task<bool> WriteAsync(GroupId group, GroupDelivery delivery, string error)
+    /// <returns>Handled if the dead letter is durable.</returns>
+    public Task<DeliveryOutcome> WriteAsync(GroupId group, GroupDelivery delivery, string error)
     {
         var write = WriteAfterAsync(_lastWrite, group, delivery, error);
         _lastWrite = write;
@@ -122,7 +122,7 @@ internal sealed class GroupDeadLetters(
             : new(ReadOnlyMemory<byte>.Empty, [.. headers]);
     }
 
-    private async Task<bool> WriteAfterAsync(
+    private async Task<DeliveryOutcome> WriteAfterAsync(
         Task previous, GroupId group, GroupDelivery delivery, string error)
     {
         await previous.ConfigureAwait(
@@ -132,16 +132,22 @@ internal sealed class GroupDeadLetters(
         try
         {
             await JoinAsync(group).ConfigureAwait(false);
+            if (await reader.IsRemovedAsync(group.Topic, delivery.Entry, default)
+                .ConfigureAwait(false))
+            {
+                return DeliveryOutcome.Removed;
+            }
+
             await publisher
                 .PublishAsync(target.Id, [LetterOf(delivery, source, id, error)], new(), default)
                 .ConfigureAwait(false);
             node.Logger.DeadLetterWritten(group.Name, source, id, delivery.Attempt, target.Name);
-            return true;
+            return DeliveryOutcome.Handled;
         }
         catch (GossipException e)
         {
             node.Logger.GroupCannot(group.Name, source, "write a dead letter", e.Message);
-            return false;
+            return DeliveryOutcome.Failed;
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class GroupDirectory(
             ? await groups.ReadGroupsAsync(node.Stopping).ConfigureAwait(false)
             : [])
         {
-            if (GroupStatusFormat.DecodeStored(bytes) is { } state)
+            if (GroupId.IsName(id.Name) && GroupStatusFormat.DecodeStored(bytes) is { } state)
             {
                 this[id].View = this[id].View with { State = state };
             }

@@ -17,6 +17,7 @@ internal sealed class GroupTopicReader(
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<GroupPage> ReadAsync(TopicId topic, long after, CancellationToken stop)
     {
+        var removals = watermarks.RemovalsOf(topic);
         var page = await new TopicReader(storage, watermarks, topic) { PageBytes = PageBytes }
             .ReadPageAsync(after, watermarks.DisturbancesOf(topic), stop).ConfigureAwait(false);
         var headers = new RepeatedHeaders();
@@ -30,8 +31,29 @@ internal sealed class GroupTopicReader(
                     delivered.Position, keys[delivered.Entry.Header.Log], delivered.Entry, headers)
                 {
                     IsLate = delivered.IsLate,
+                    Removals = removals,
                 }),
             ]);
+    }
+
+    /// <summary>
+    /// Whether an entry was erased or withdrawn since it was read, which may be long ago. The store
+    /// is asked only if something in the topic was.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async ValueTask<bool> IsRemovedAsync(
+        TopicId topic, GroupEntry entry, CancellationToken stop)
+    {
+        var removals = watermarks.RemovalsOf(topic);
+        if (entry.Removals != removals
+            && await new TopicReader(storage, watermarks, topic).FindAsync(entry.Position, stop)
+                .ConfigureAwait(false) is null or { IsErased: true })
+        {
+            return true;
+        }
+
+        entry.Removals = removals;
+        return false;
     }
 
     /// <summary>Waits for an entry after a position, and returns the newest position.</summary>

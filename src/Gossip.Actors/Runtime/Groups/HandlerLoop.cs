@@ -44,7 +44,8 @@ internal sealed class HandlerLoop<T>(
             }
             catch (GossipException)
             {
-                // The actor is restarting, and has logged why; or the node has stopped.
+                // The actor is restarting or the store has failed, which is logged; or the node has
+                // stopped.
                 await Task.Delay(RestartBackoff.Min, node.Time, node.Stopping)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -57,17 +57,28 @@ internal sealed class LocalWorker(
     /// <param name="messagesMax">The most messages in the answer.</param>
     /// <param name="wait">How long to wait for the first one.</param>
     /// <param name="isForHandler">A handler takes one bucket, for as long as it needs.</param>
-    public Task<ImmutableArray<GroupDelivery>> FetchAsync(
-        int messagesMax, TimeSpan wait, bool isForHandler) => IsLeaving
-        ? Task.FromResult(ImmutableArray<GroupDelivery>.Empty)
-        : groups.CallAsync<ImmutableArray<GroupDelivery>>(call =>
-            new GroupCall.Fetch(id, call, messagesMax, wait)
+    public async Task<ImmutableArray<GroupDelivery>> FetchAsync(
+        int messagesMax, TimeSpan wait, bool isForHandler)
+    {
+        for (var until = node.Now.Elapsed + wait; !IsLeaving; wait = until - node.Now.Elapsed)
+        {
+            var fetched = await groups.CallAsync<ImmutableArray<GroupDelivery>>(call =>
+                new GroupCall.Fetch(id, call, messagesMax, wait)
+                {
+                    IsForOneBucket = isForHandler,
+                    AckTimeout = isForHandler || options.AckTimeout == Timeout.InfiniteTimeSpan
+                        ? null
+                        : options.AckTimeout,
+                }).ConfigureAwait(false);
+            var count = await CountPresentAsync(fetched).ConfigureAwait(false);
+            if (count > 0 || fetched.IsEmpty)
             {
-                IsForOneBucket = isForHandler,
-                AckTimeout = isForHandler || options.AckTimeout == Timeout.InfiniteTimeSpan
-                    ? null
-                    : options.AckTimeout,
-            });
+                return count == fetched.Length ? fetched : fetched[..count];
+            }
+        }
+
+        return [];
+    }
 
     /// <summary>Returns the number of tokens that were still valid.</summary>
     public Task<int> SettleAsync(ImmutableArray<Settlement> settlements)
@@ -75,7 +86,7 @@ internal sealed class LocalWorker(
         var group = groups.Directory[id];
         foreach (var (_, outcome, _) in settlements)
         {
-            if (outcome != DeliveryOutcome.Returned)
+            if (outcome is DeliveryOutcome.Handled or DeliveryOutcome.Failed)
             {
                 group.Count(
                     outcome == DeliveryOutcome.Failed ? GroupCounter.Failed : GroupCounter.Handled,
@@ -105,5 +116,43 @@ internal sealed class LocalWorker(
         }
 
         await _left.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Counts the messages before the first that was removed, and gives back the rest. That one
+    /// makes its bucket read again only once it is the first, so that the messages before it keep
+    /// their count of attempts.
+    /// </summary>
+    private async ValueTask<int> CountPresentAsync(ImmutableArray<GroupDelivery> fetched)
+    {
+        var (count, first) = (0, DeliveryOutcome.Returned);
+        try
+        {
+            while (count < fetched.Length && !await groups.Reader
+                .IsRemovedAsync(id.Topic, fetched[count].Entry, default).ConfigureAwait(false))
+            {
+                count++;
+            }
+
+            first = count == 0 ? DeliveryOutcome.Removed : first;
+        }
+        catch (GossipException) when (count > 0)
+        {
+            // The next fetch reports the error.
+        }
+        finally
+        {
+            if (count < fetched.Length)
+            {
+                await SettleAsync(
+                [
+                    new(fetched[count].Token, first),
+                    .. fetched.Skip(count + 1)
+                        .Select(rest => new Settlement(rest.Token, DeliveryOutcome.Returned)),
+                ]).ConfigureAwait(false);
+            }
+        }
+
+        return count;
     }
 }

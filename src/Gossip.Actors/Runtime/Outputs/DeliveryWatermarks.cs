@@ -28,6 +28,12 @@ internal sealed class DeliveryWatermarks
     public long DisturbancesOf(TopicId topic) =>
         _marks.GetValueOrDefault(topic)?.Disturbances ?? 0;
 
+    public void CountErasure(TopicId topic) => _marks.GetOrAdd(topic, _ => new()).CountErasure();
+
+    /// <summary>Grows after each erasure or withdrawal, for a reader that reads ahead.</summary>
+    public long RemovalsOf(TopicId topic) =>
+        _marks.GetValueOrDefault(topic) is { } mark ? mark.Disturbances + mark.Erasures : 0;
+
     /// <summary>The last position of a topic that can be read.</summary>
     public long Of(TopicId topic) => _marks.GetValueOrDefault(topic)?.Position ?? 0;
 
@@ -97,10 +103,13 @@ internal sealed class DeliveryWatermarks
         private readonly Pulse _moved = new();
         private long _position;
         private long _disturbances;
+        private long _erasures;
 
         public IntervalSet Gaps { get; set; } = IntervalSet.Empty;
 
         public long Disturbances => Interlocked.Read(ref _disturbances);
+
+        public long Erasures => Interlocked.Read(ref _erasures);
 
         public Task Moved => _moved.Next;
 
@@ -115,6 +124,8 @@ internal sealed class DeliveryWatermarks
                 _moved.Beat();
             }
         }
+
+        public void CountErasure() => Interlocked.Increment(ref _erasures);
 
         public void Wake() => _moved.Beat();
 

@@ -125,6 +125,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
 
         if (happened is NodeEvent.Erased erased)
         {
+            outputs.Watermarks.CountErasure(topics.IdOf(erased.Topic));
             outputs.Erasures.Tell(erased);
         }
 

@@ -68,6 +68,10 @@ internal sealed class SqliteRecount(SqliteSession session)
             .ForEach(number => session.Run("DELETE FROM topics WHERE number = ?1", number));
         session.Execute("DELETE FROM logs WHERE topic NOT IN (SELECT number FROM topics)");
         session.Execute("DELETE FROM position_gaps WHERE topic NOT IN (SELECT number FROM topics)");
+
+        // A new topic can get the number of a deleted one, and must not inherit its progress.
+        session.Execute(
+            "DELETE FROM consumer_groups WHERE topic NOT IN (SELECT number FROM topics)");
         DamagedPolicies(session)
             .ForEach(number => session.Run("DELETE FROM policies WHERE number = ?1", number));
 
