@@ -20,6 +20,9 @@ internal static class GroupStatusFormat
     /// <summary>Each of the other sets, which only affect what is reported.</summary>
     private const int OtherBytesMax = 16 * 1024;
 
+    /// <summary>The messages last sent back: more than the most that one call sends.</summary>
+    private const int ReopenedBytesMax = 40 * 1024;
+
     private static readonly MessageParser<Proto.GroupStatus> Statuses =
         Proto.GroupStatus.Parser.WithDiscardUnknownFields(true);
 
@@ -116,10 +119,20 @@ internal static class GroupStatusFormat
     }
 
     /// <summary>Returns null if the bytes are damaged.</summary>
-    public static GroupState? DecodeStored(ReadOnlySpan<byte> bytes) => bytes.Length >= 8
-        && BinaryPrimitives.ReadUInt64BigEndian(bytes) == Buckets.HashOf(bytes[8..])
-            ? Decode(Proto.GroupState.Parser.ParseFrom(bytes[8..]))
-            : null;
+    public static GroupState? DecodeStored(ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            return bytes.Length >= 8
+                && BinaryPrimitives.ReadUInt64BigEndian(bytes) == Buckets.HashOf(bytes[8..])
+                ? Decode(Proto.GroupState.Parser.ParseFrom(bytes[8..]))
+                : null;
+        }
+        catch (Exception e) when (e is FormatException or InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
 
     private static Proto.GroupState Encode(GroupState state, int otherBytesMax) => new()
     {
@@ -152,8 +165,11 @@ internal static class GroupStatusFormat
     private static GroupStatus Decode(Proto.GroupStatus status)
     {
         var name = LinkMessageDecoder.Text(status.Group.Memory, GroupId.NameLengthMax);
+
+        // The receiver repeats the reopened messages in its own status, which must fit its limit.
         if (!GroupId.IsName(name) || status.Role > (uint)WorkerRole.Leaving
-            || status.Seen.Length % 16 != 0)
+            || status.Seen.Length % 16 != 0 || status.Missing.Length > OtherBytesMax
+            || status.State?.Reopened.Length > ReopenedBytesMax)
         {
             throw new FormatException("A group's status is malformed.");
         }

@@ -184,6 +184,92 @@ public sealed class GroupCoordinatorTests
         Assert.InRange(bytes.Length, 1, WireLimits.GroupStatusBytesMax);
     }
 
+    [Fact]
+    public void A_peer_cannot_make_a_node_send_or_store_what_nobody_can_read()
+    {
+        var last = StateUpTo(1) with { Epoch = new(GroupStatusFormat.NumberMax, 1) };
+        var large = StateUpTo(1).Reopen(1, Logs(0, 10_000), MessageFrontier.Empty);
+
+        foreach (var state in new[] { last, large })
+        {
+            var effects = Tell(Heard(StatusOfPeer(1) with { State = state }));
+            Assert.Single(effects.OfType<Effect.Refuse>());
+            Assert.Empty(effects.OfType<GroupEffect.Changed>());
+        }
+
+        Assert.Null(GroupStatusFormat.DecodeStored(
+            GroupStatusFormat.EncodeStored(last.Reset(1, MessageFrontier.Empty))));
+    }
+
+    [Fact]
+    public void The_largest_status_that_a_node_can_be_led_to_send_is_accepted()
+    {
+        var many = Logs(0, 30_000);
+        var nodes = Enumerable.Range(0, WireLimits.GroupNodesMax).Select(n => (ulong)n).ToArray();
+        var state = new GroupState { Progress = many, Lost = many }
+            .Reopen(1, FrontierFormat.Truncate(Logs(30_000, 5000), 40 * 1024), many);
+
+        var (bytes, _) = GroupStatusFormat.Encode(StatusOfPeer(1) with
+        {
+            State = state,
+            Missing = many,
+            Seen = [.. nodes.Select(node => (node, 1L))],
+            Recipients = [.. nodes],
+        });
+
+        Assert.InRange(bytes.Length, 1, WireLimits.GroupStatusBytesMax);
+        Assert.True(GroupStatusFormat.TryDecode(bytes, out _));
+    }
+
+    [Fact]
+    public void Progress_from_a_peer_stops_growing_at_a_limit_and_a_reset_still_counts()
+    {
+        var effects = Tell([.. Enumerable.Range(1, 4).Select(n => Heard(StatusOfPeer(1) with
+        {
+            Version = n,
+            State = new() { Progress = Logs(n * 20_000, 20_000) },
+        }))]);
+        var state = effects.OfType<GroupEffect.Changed>().Last().View.State;
+
+        Assert.Equal(60_000, state.Progress.Logs.Length);
+        Assert.Equal(RefusalCode.LimitReached, effects.OfType<Effect.Refuse>().Single().Code);
+        var reset = state.Reset(1, StateUpTo(3).Progress);
+        Assert.Equal((reset, true), state.MergeWithinLimits(reset));
+    }
+
+    [Fact]
+    public void The_groups_of_peers_are_limited_for_each_topic_and_leave_room_for_own_ones()
+    {
+        var effects = Tell([.. Enumerable.Range(0, GroupCoordinator.GroupsOfPeersMax + 1)
+            .Select(n => Heard(StatusOfPeer(1) with { Group = $"other-{n}" }))]);
+
+        Assert.Single(effects.OfType<Effect.Refuse>());
+        Assert.Single(Tell(Join()).OfType<GroupEffect.Done>());
+        Assert.Empty(Tell(Heard(StatusOfPeer(1))).OfType<Effect.Refuse>());
+    }
+
+    [Fact]
+    public void A_status_that_comes_back_after_it_has_expired_is_not_relayed_forever()
+    {
+        Tell(new Signal.Subscribed(new(2), Some.Author(3), Group.Topic, true)
+        {
+            TakesPartInGroups = true,
+        });
+        var heard = Heard(StatusOfPeer(1) with { Lifetime = TimeSpan.FromMilliseconds(100) });
+        var status = ((GossipMessage.GroupReport)heard.Message).Status.ToArray();
+        var rounds = 0;
+        while (Tell(heard).OfType<Effect.Tell>().Select(tell => tell.Signal).OfType<Signal.Send>()
+            .Select(send => send.Message).OfType<GossipMessage.GroupReport>()
+            .FirstOrDefault(report => report.Status.Span.SequenceEqual(status)) is { } relayed)
+        {
+            Assert.InRange(++rounds, 1, 64);
+            heard = heard with { Message = relayed };
+            Wait(1);
+        }
+
+        Assert.InRange(rounds, 32, 64);
+    }
+
     /// <summary>If these changed, workers of two versions would pass over each other's messages.
     /// </summary>
     [Fact]
@@ -228,6 +314,10 @@ public sealed class GroupCoordinatorTests
 
     private static GroupCall.Join Join() => new(
         Group, default, new ConsumerGroupOptions { JoinTimeout = default }.ToSettings(Keys.Self));
+
+    private static MessageFrontier Logs(int first, int count) => MessageFrontier.Of(
+        Enumerable.Range(first, count)
+            .Select(i => MessageRange.Of(new((ulong)i, 0), new SeqRange(1, 1))));
 
     private static GroupState StateUpTo(long seq) => new()
     {

@@ -19,6 +19,9 @@ internal sealed class MessageFrontier : IEquatable<MessageFrontier>
 
     public bool IsEmpty => Logs.IsEmpty;
 
+    /// <summary>A measure of the memory that the set takes.</summary>
+    public int StepCount => Logs.Sum(log => log.Steps.Length);
+
     public IEnumerable<MessageRange> Ranges => Logs.SelectMany(log => log.Ranges);
 
     /// <summary>The buckets that occur in any range.</summary>

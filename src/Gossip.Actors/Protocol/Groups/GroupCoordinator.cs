@@ -13,6 +13,15 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// <summary>Each group has a dead-letter topic, and a node has a limit on topics.</summary>
     public const int GroupsMax = 1024;
 
+    /// <summary>
+    /// In a topic with so many groups, peers can add no more. So the writers of one topic cannot
+    /// use up the groups of the whole node.
+    /// </summary>
+    public const int GroupsOfPeersMax = 64;
+
+    /// <summary>The statuses held for one topic: twice those of the largest group.</summary>
+    public const int StatusBytesMax = 64 * 1024 * 1024;
+
     private readonly Dictionary<TopicId, SortedDictionary<string, GroupReplica>> _groups = [];
     private readonly Dictionary<TopicId, ImmutableDictionary<LogId, IntervalSet>> _missing = [];
 
@@ -123,6 +132,10 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         {
             outbox.Refuse(RefusalCode.SignatureWrong, $"{sender.Did.Tail}: a group's status");
         }
+        else if (LimitExceededBy(id, status, report.Status.Length, now) is { } limit)
+        {
+            outbox.Refuse(RefusalCode.LimitReached, $"{sender.Did.Tail}: {limit}");
+        }
         else if (Open(id, now, outbox) is { } group)
         {
             group.Hear(status, report, sender, now.Elapsed, outbox);
@@ -133,6 +146,18 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             outbox.Refuse(RefusalCode.LimitReached, $"more than {GroupsMax} consumer groups");
         }
     }
+
+    /// <summary>
+    /// The limit of the epoch grows with the clock, so that a reset can always outbid a peer.
+    /// </summary>
+    private string? LimitExceededBy(GroupId id, GroupStatus status, int bytes, ClockReading now) =>
+        status.State.Epoch.Number > int.MaxValue + now.UnixMilliseconds
+            ? $"group '{id.Name}' claims more resets than are possible"
+        : Find(id) is null && GroupsOf(id.Topic).Count() >= GroupsOfPeersMax
+            ? $"more than {GroupsOfPeersMax} consumer groups in one topic"
+        : GroupsOf(id.Topic).Sum(group => group.BytesHeld) + bytes > StatusBytesMax
+            ? $"more than {StatusBytesMax} bytes of statuses in the consumer groups of one topic"
+        : null;
 
     private GroupReplica? Find(GroupId id) =>
         _groups.GetValueOrDefault(id.Topic)?.GetValueOrDefault(id.Name);

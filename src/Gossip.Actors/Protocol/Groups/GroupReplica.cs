@@ -28,6 +28,9 @@ internal sealed class GroupReplica(
     /// <summary>Whether the assignment and the view must be computed again.</summary>
     private bool _isChanged = true;
 
+    /// <inheritdoc cref="StatusExchange.BytesHeld"/>
+    public long BytesHeld => _others.BytesHeld;
+
     public void Restore(GroupState stored) =>
         (_state, _isChanged, _isUrgent) = (_state.Merge(stored), true, true);
 
@@ -66,7 +69,13 @@ internal sealed class GroupReplica(
             _state = _state with { Duplicates = _state.Duplicates + duplicates };
         }
 
-        (_state, _isChanged) = (_state.Merge(status.State), true);
+        (_state, var isComplete) = _state.MergeWithinLimits(status.State);
+        _isChanged = true;
+        if (!isComplete)
+        {
+            outbox.Refuse(RefusalCode.LimitReached, $"group '{id.Name}' has too many logs");
+        }
+
         if (_others.Overtake(status))
         {
             (_isUrgent, _askAt) = (true, now);
@@ -305,7 +314,7 @@ internal sealed class GroupReplica(
         if (_missing.FindLost(_state, _others, worker.Settings.Timeout, now)
             is { IsEmpty: false } lost)
         {
-            var entries = lost.CountEntries();
+            var entries = Math.Min(lost.CountEntries(), long.MaxValue - _state.LostEntries);
             _state = _state with
             {
                 Lost = _state.Lost.Union(lost),

@@ -7,6 +7,11 @@ internal sealed record GroupState
 {
     public static readonly GroupState None = new();
 
+    /// <summary>A few megabytes, and three times the logs that one status can carry.</summary>
+    private const int ProgressStepsMax = 128 * 1024;
+
+    private const int LostStepsMax = ProgressStepsMax / 8;
+
     /// <summary>Whether a worker has ever started, or the group was reset.</summary>
     public bool Exists { get; init; }
 
@@ -41,6 +46,23 @@ internal sealed record GroupState
             Duplicates = Math.Max(Duplicates, other.Duplicates),
         };
         return merged == this ? this : merged;
+    }
+
+    /// <summary>
+    /// Merges the state of a peer, but leaves out a set that would grow beyond its limit: a peer
+    /// can name ever new logs. That can only repeat messages, or the report of their loss.
+    /// </summary>
+    public (GroupState State, bool IsComplete) MergeWithinLimits(GroupState other)
+    {
+        var merged = Merge(other);
+        var limited = merged with
+        {
+            Progress = merged.Progress.StepCount <= ProgressStepsMax
+                ? merged.Progress
+                : merged.Epoch.Keep(Epoch, Progress),
+            Lost = merged.Lost.StepCount <= LostStepsMax ? merged.Lost : Lost,
+        };
+        return limited == merged ? (merged, true) : (limited, false);
     }
 
     /// <summary>Starts an epoch in which only these messages count as handled.</summary>

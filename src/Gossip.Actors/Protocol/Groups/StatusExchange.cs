@@ -14,6 +14,12 @@ internal sealed record GroupPeers(ImmutableArray<(Link Link, Did Did)> Members, 
 /// </summary>
 internal sealed class StatusExchange(GroupId group, LocalNode self, ISigner signer, long version)
 {
+    /// <summary>
+    /// Each relay adds this fraction of its lifetime to the age of a status. Otherwise one that
+    /// expires sooner than it travels around a ring of nodes would be news to each of them forever.
+    /// </summary>
+    private const int RelaysMax = 64;
+
     private readonly SortedDictionary<Did, Heard> _heard = [];
 
     /// <summary>When each worker that has expired was last heard.</summary>
@@ -34,6 +40,9 @@ internal sealed class StatusExchange(GroupId group, LocalNode self, ISigner sign
 
     /// <summary>The size of this node's last status.</summary>
     public int BytesSent { get; private set; }
+
+    /// <summary>The size of the statuses that are held for relaying.</summary>
+    public long BytesHeld { get; private set; }
 
     public bool IsProgressTruncated { get; private set; }
 
@@ -82,11 +91,15 @@ internal sealed class StatusExchange(GroupId group, LocalNode self, ISigner sign
             SendAll(sender.Link, now, outbox);
         }
 
-        _heard[status.Node] = new(status, report, now - report.Age);
+        // The state is merged already, and a slice would keep its whole frame in memory.
+        var heard = _heard[status.Node] = new(
+            status with { State = GroupState.None },
+            new(report.Topic, report.Status.ToArray(), report.Signature.ToArray(), report.Age),
+            now - report.Age);
         foreach (var (link, _) in Peers.Members.Where(peer => peer.Did != sender.Did
             && peer.Did != status.Node && !status.Recipients.Contains(GroupStatus.TagOf(peer.Did))))
         {
-            outbox.Send(link, report);
+            outbox.Send(link, heard.Relayed(now));
         }
 
         Index();
@@ -160,18 +173,25 @@ internal sealed class StatusExchange(GroupId group, LocalNode self, ISigner sign
     {
         foreach (var heard in _heard.Values)
         {
-            outbox.Send(link, heard.Report with { Age = now - heard.At });
+            outbox.Send(link, heard.Relayed(now));
         }
     }
 
     private void Index()
     {
         Statuses = [.. _heard.Values.Select(heard => heard.Status)];
+        BytesHeld = _heard.Values.Sum(heard => (long)heard.Report.Status.Length);
         NextExpiry = _heard.Count == 0 ? TimeSpan.MaxValue : _heard.Values.Min(h => h.Expiry);
     }
 
     private sealed record Heard(GroupStatus Status, GossipMessage.GroupReport Report, TimeSpan At)
     {
         public TimeSpan Expiry => At + Status.Lifetime;
+
+        /// <summary>Adds at least a millisecond, which is the unit on the wire.</summary>
+        public GossipMessage.GroupReport Relayed(TimeSpan now) => Report with
+        {
+            Age = now - At + (Status.Lifetime / RelaysMax) + TimeSpan.FromMilliseconds(1),
+        };
     }
 }
