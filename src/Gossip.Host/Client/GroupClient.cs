@@ -98,7 +98,8 @@ internal sealed class GroupClient(
 
     private static bool IsTemporary(Exception e) => e is OperationCanceledException
         or CommandException { ExitCode: ExitCode.Unreachable }
-        or CommandException { Code: "stopped" or "not-started" or "topic-busy" or "rate-exceeded" };
+        or CommandException { Code: "stopped" or "not-started" or "topic-busy" or "rate-exceeded" }
+        or CommandException { Code: "store-closed" or "store-locked" };
 
     private static SettleRequestShape TokensOf(FetchedMessageShape[] messages, string? error) =>
         new([.. messages.Select(message => message.Token)], error);

@@ -1,6 +1,5 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
-using Gossip.Actors;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;

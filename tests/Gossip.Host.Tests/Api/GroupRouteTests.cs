@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Actors;
+using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Server;
 using Gossip.Tests.Nodes;
@@ -49,8 +51,18 @@ public sealed class GroupRouteTests : IDisposable
         Assert.Contains("\"lag\":1,", await http.GetStringAsync(Group));
     }
 
+    [Theory]
+    [InlineData(1, 4)]
+    [InlineData(5, 1)]
+    public void An_answer_is_limited_in_bytes_but_is_never_empty(int mebibytes, int expected)
+    {
+        var message = new FetchedMessage(1, 1, new(new byte[mebibytes << 20]));
+        Assert.Equal(
+            expected, SharedGroupWorker.FirstThatFit(Enumerable.Repeat(message, 9)).Length);
+    }
+
     [Fact]
-    public async Task An_answer_is_limited_in_bytes_and_the_rest_follows()
+    public async Task A_large_backlog_is_delivered_once_in_batches()
     {
         await using var rig = await ApiRig.StartAsync(new());
         var http = rig.Client();
@@ -64,13 +76,12 @@ public sealed class GroupRouteTests : IDisposable
         {
             var messages = (await PostAsync(http, $"{Group}/fetch", "{\"max\":500}"))["messages"]!
                 .AsArray();
-            Assert.InRange(messages.Count, 0, 64);
             ids.AddRange(messages.Select(message => (string)message!["id"]!));
             var tokens = string.Join(',', messages.Select(message => message!["token"]));
             await PostAsync(http, $"{Group}/acknowledge", $"{{\"tokens\":[{tokens}]}}");
         }
 
-        Assert.Equal(80, ids.Distinct().Count());
+        Assert.Equal((80, 80), (ids.Count, ids.Distinct().Count()));
     }
 
     [Fact]

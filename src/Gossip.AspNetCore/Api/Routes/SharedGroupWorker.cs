@@ -115,6 +115,16 @@ internal sealed class SharedGroupWorker
         }
     }
 
+    internal static FetchedMessage[] FirstThatFit(IEnumerable<FetchedMessage> messages)
+    {
+        var bytes = 0L;
+        return
+        [
+            .. messages.TakeWhile((fetched, index) =>
+                (bytes += fetched.Message.Value.Length) <= AnswerBytesMax || index == 0),
+        ];
+    }
+
     private async Task<FetchedMessage[]> LeaseAsync(
         IReadOnlyList<FetchedMessage> messages, TimeSpan timeout)
     {
@@ -127,12 +137,7 @@ internal sealed class SharedGroupWorker
             }
         }
 
-        var bytes = 0L;
-        FetchedMessage[] answer =
-        [
-            .. messages.TakeWhile((fetched, index) =>
-                (bytes += fetched.Message.Value.Length) <= AnswerBytesMax || index == 0),
-        ];
+        var answer = FirstThatFit(messages);
         await ReleaseAsync([.. messages.Skip(answer.Length).Select(message => message.Token)]);
         return answer;
     }
