@@ -131,6 +131,11 @@ public sealed class ClusterMembershipTests
         Assert.Equal(
             "peer-alive",
             Assert.Throws<GossipException>(() => a.RemovePeer(b.Address!)).Code);
+
+        // Being in the cluster does not yet mean that c knows the topics of a.
+        await Cluster.UntilAsync(
+            async () => (await c.LanesAsync(Cluster.Topic)).Any(lane => lane.Did == $"{a.Did}"),
+            () => "c has no lane to a");
         await cluster.KillAsync(b);
 
         await Cluster.PublishAsync(c, "last words");

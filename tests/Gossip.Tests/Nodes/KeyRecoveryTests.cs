@@ -100,7 +100,7 @@ public sealed class KeyRecoveryTests : IAsyncLifetime, IDisposable
 
         await PublishAsync(node, "order-17", "two");
 
-        Assert.Single(_warnings.With("topic news has not caught up"));
+        Assert.Single(_warnings.With("Topic news has not caught up"));
     }
 
     [Fact]

@@ -134,7 +134,8 @@ public sealed class RestartingActorTests : Akka.TestKit.Xunit2.TestKit
             : Machine(_ => { }));
         await Assert.ThrowsAsync<StoreException>(() => starting);
         await UntilAsync(() => !_actors.Faults.Any());
-        Assert.EndsWith("moment: No room is left.", Assert.Single(_log), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "shortly: No room is left.", Assert.Single(_log), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -174,8 +174,8 @@ public sealed class TopicReplica : IStateMachine
 
         _delivery.Headers.Read(outbox);
         _status.Show(outbox); // Before the answer: a caller then finds its entry in the status.
+        Push(stored, outbox); // Before the answer too: a caller may then shut the node down.
         CommitReport.Acknowledge(stored, _deduplication, outbox);
-        Push(stored, outbox);
         _topic.Advance(stored, outbox);
         if (stored.ChangesRights)
         {
