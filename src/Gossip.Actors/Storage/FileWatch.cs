@@ -13,6 +13,7 @@ internal sealed class FileWatch
     private readonly Dictionary<string, Folder> _folders = new(StringComparer.Ordinal);
     private readonly List<WatchedFile> _open = [];
     private volatile string? _fault;
+    private bool _isClosed;
 
     /// <summary>The result of the last check: the problem and what to do, or null.</summary>
     public string? Fault => _fault;
@@ -72,10 +73,29 @@ internal sealed class FileWatch
     /// <summary>Checks every file.</summary>
     public string? CheckAll() => Check(isThorough: true);
 
+    /// <summary>
+    /// Checks every file for the last time. Closing the store replaces and deletes files, which a
+    /// late check by another thread would report as a fault.
+    /// </summary>
+    public string? Close()
+    {
+        lock (_gate)
+        {
+            CheckAll();
+            _isClosed = true;
+            return _fault;
+        }
+    }
+
     private string? Check(bool isThorough)
     {
         lock (_gate)
         {
+            if (_isClosed)
+            {
+                return _fault;
+            }
+
             string? problem = null;
             foreach (var folder in _folders.Values)
             {

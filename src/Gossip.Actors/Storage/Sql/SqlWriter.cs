@@ -154,7 +154,7 @@ internal sealed class SqlWriter
         await _loop.ConfigureAwait(false);
         try
         {
-            if (_watch.CheckAll() is null && _lost is null)
+            if (_watch.Close() is null && _lost is null)
             {
                 _session.Files?.Reclaim();
                 last(_session);
