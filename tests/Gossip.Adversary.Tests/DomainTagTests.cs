@@ -32,7 +32,7 @@ public sealed partial class DomainTagTests
         ["src/Gossip.TestKit/Contracts/TestLog.cs"] = (1, "as in LogWriter.cs"),
         ["Wire/HashMask.cs"] = (1, "as in LogWriter.cs"),
         ["Transport/WebSocketUpgrade.cs"] = (1, "the answer that RFC 6455 asks for, never signed"),
-        ["GossipBackup.cs"] = (
+        ["Maintenance/GossipBackup.cs"] = (
             2, "of a backup's files and its FORMAT, as sha256sum reads them, never signed"),
         ["src/Gossip.Host/Node/StartupProfile.cs"] = (1, "a local file's checksum, never signed"),
         ["Entities/Runtime/EntityRegion.Commands.cs"] = (

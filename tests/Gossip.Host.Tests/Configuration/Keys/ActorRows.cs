@@ -33,8 +33,8 @@ internal static class ActorRows
             }),
         new("actor-database", "\"Host=127.0.0.1;Port=1;Database=gossip\"", "away", s =>
             WithActorAsync(
-                s, new(), new(),
-                actor => actor.Position == 5 || actor.LastError is not null,
+                s, new(), new() { AwaitsFault = s.Options.ActorDatabase is not null },
+                actor => actor.Position == 5,
                 actor => actor.Position == 5 ? "here" : "away")),
         new("sizes.actor-failures-max", "1", "parked after 1", s => WithActorAsync(
             s, new() { Throws = true }, new(),
@@ -101,11 +101,18 @@ internal static class ActorRows
 
         await node.AttachAsync(Cluster.Topic, "actor", () => new Actor(life), default);
         await Cluster.UntilAsync(
-            () => Task.FromResult(isReady(node.Actors()[0])), () => $"{node.Actors()[0]}");
+            () => Task.FromResult(isReady(node.Actors()[0])
+                || (parts.AwaitsFault && node.Status().ConsumerFault is not null)),
+            () => $"{node.Actors()[0]}");
         return observe(node.Actors()[0]);
     }
 
-    private sealed record Parts(IEntryStore? Store = null, TimeProvider? Time = null);
+    private sealed record Parts(IEntryStore? Store = null, TimeProvider? Time = null)
+    {
+        /// <summary>Whether the wait also ends when the node reports that the actor is stuck.
+        /// </summary>
+        public bool AwaitsFault { get; init; }
+    }
 
     private sealed class Life
     {
