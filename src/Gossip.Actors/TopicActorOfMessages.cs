@@ -19,7 +19,7 @@ public abstract class TopicActor<T> : TopicActor
     private long _incomplete;
 
     /// <summary>The message that is being handled, with its id, headers, author and time.</summary>
-    protected Message<T> Message { get; private set; } = null!;
+    protected Message<T> CurrentMessage { get; private set; } = null!;
 
     /// <summary>Entry that holds the current message, with its author and time.</summary>
     protected DeliveredEntry Entry { get; private set; } = null!;
@@ -62,7 +62,7 @@ public abstract class TopicActor<T> : TopicActor
         {
             if (reader.Read(OwnTopic, entry, index, out var error) is { } message)
             {
-                Message = message;
+                CurrentMessage = message;
                 return OnMessageAsync(message.Value, stop);
             }
 

@@ -50,7 +50,7 @@ internal sealed class Recorder : TopicActor<Note>
 
     protected override async Task OnMessageAsync(Note message, CancellationToken stop)
     {
-        _outside.Calls.Enqueue((Message, IsReplaying));
+        _outside.Calls.Enqueue((CurrentMessage, IsReplaying));
         await _outside.OnNote(message).WaitAsync(stop);
         _texts.Add(message.Text);
         if (message.Text.Split('>', 2) is [var topic, var text])

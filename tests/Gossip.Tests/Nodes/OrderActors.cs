@@ -107,7 +107,7 @@ internal sealed class OrderBook : TopicActor<OrderEvent>
 
     protected override async Task OnMessageAsync(OrderEvent message, CancellationToken stop)
     {
-        var text = (message is OrderPlaced ? "+" : "-") + Message.Value.Id;
+        var text = (message is OrderPlaced ? "+" : "-") + CurrentMessage.Value.Id;
         _open.RemoveAll(id => message is OrderCancelled && id == message.Id);
         _open.AddRange(message is OrderPlaced ? [message.Id] : []);
         await _script.OnMessage(text);

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json.Serialization;
 using Akka.Actor;
 using Gossip.Actors;
-using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using static Gossip.Tests.Nodes.OrderScript;

@@ -4,7 +4,6 @@ using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
