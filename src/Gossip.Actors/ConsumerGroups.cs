@@ -33,7 +33,7 @@ public sealed class ConsumerGroups
     /// <param name="cancellationToken">Cancels the start, not the worker.</param>
     /// <exception cref="ArgumentException">A name or an option is not valid.</exception>
     /// <exception cref="GossipException">
-    /// group-joined, groups-too-many, topic-unknown, store-…, stopped.
+    /// group-joined, groups-too-many, message-type-unknown, topic-unknown, store-…, stopped.
     /// </exception>
     public async Task<ConsumerGroupWorker> JoinAsync<T>(
         string topic, string group, Func<Message<T>, CancellationToken, Task> handler,
@@ -41,6 +41,7 @@ public sealed class ConsumerGroups
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(handler);
+        new MessageReader<T>(_node.Messages).ThrowIfSelectsNothing();
         var worker = await StartAsync(topic, group, options, cancellationToken)
             .ConfigureAwait(false);
         for (var i = 0; i < worker.Options.MaxConcurrency; i++)

@@ -125,15 +125,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
 
     private async Task<IAsyncEnumerator<DeliveredEntry>> OpenAsync()
     {
-        // Such a reader would acknowledge every message of a registered type without getting it.
-        if (_reader.SelectsNothing)
-        {
-            throw new GossipException(
-                "message-type-unknown",
-                $"No registered message type can be read as {typeof(T)}. Register the type, or "
-                + "those that derive from it, with AddMessage.");
-        }
-
+        _reader.ThrowIfSelectsNothing();
         await _node.UseAsync(_topic, _stop).ConfigureAwait(false);
         if (_options.Name is not { } name)
         {

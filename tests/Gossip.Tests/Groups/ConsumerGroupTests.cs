@@ -282,6 +282,9 @@ public sealed class ConsumerGroupTests
         var unknown = await Assert.ThrowsAsync<GossipException>(
             () => groups.RetryDeadLettersAsync("news", "other"));
         Assert.Equal(("group-joined", "group-unknown"), (twice.Code, unknown.Code));
+        var unregistered = await Assert.ThrowsAsync<GossipException>(
+            () => groups.JoinAsync<Version>("news", "h", (_, _) => Task.CompletedTask));
+        Assert.Equal("message-type-unknown", unregistered.Code);
         await Assert.ThrowsAsync<ArgumentException>(() => groups.JoinAsync("news", "a/b"));
         await Assert.ThrowsAsync<ArgumentException>(
             () => groups.JoinAsync(new GroupId(default, "g").DeadLetterTopic.Name.Value, "h"));

@@ -39,7 +39,7 @@ internal sealed class LocalWorker(
             throw new GossipException(
                 "group-joined",
                 $"This node already runs a worker of the consumer group '{id.Name}' of topic "
-                + $"'{topic}'. Use that worker, or dispose of it first.");
+                + $"'{topic}'. A node runs one worker for each group.");
         }
 
         try

@@ -41,9 +41,22 @@ internal sealed class MessageReader<T>(MessageTypes types)
     /// </summary>
     public Action<GossipException>? OnIncomplete { get; init; }
 
-    /// <summary>Whether no message at all can be a <typeparamref name="T"/>.</summary>
-    public bool SelectsNothing => !_isRaw && typeof(T) != typeof(object)
-        && !types.Registered.Any(registered => MayMatch(registered.Type));
+    /// <summary>
+    /// Refuses a <typeparamref name="T"/> that no message can be. Such a reader would acknowledge
+    /// every message of a registered type without getting it.
+    /// </summary>
+    /// <exception cref="GossipException">message-type-unknown.</exception>
+    public void ThrowIfSelectsNothing()
+    {
+        if (!_isRaw && typeof(T) != typeof(object)
+            && !types.Registered.Any(registered => MayMatch(registered.Type)))
+        {
+            throw new GossipException(
+                "message-type-unknown",
+                $"No registered message type can be read as {typeof(T)}. Register the type, or "
+                + "those that derive from it, with AddMessage.");
+        }
+    }
 
     /// <summary>Makes the message with an index below <c>entry.Entry.PayloadCount</c>.</summary>
     /// <returns>

@@ -36,7 +36,8 @@ internal sealed class SqliteSession : SqlSession
     /// power. Ids are random, so each batch touches many pages of their index: a checkpoint at 16
     /// MiB writes most of them once instead of four times. What is erased is overwritten with
     /// zeros. That works only if secure_delete is also on during inserts: see
-    /// tests/upstream/sqlite-secure-delete-too-late.sh.
+    /// tests/upstream/sqlite-secure-delete-too-late.sh. Larger pages would speed up large batches,
+    /// but every small commit would write more. Small caches save about 50 MB for each node.
     /// </summary>
     public static SqliteSession OpenWriter(string file) => Open(
         file,
