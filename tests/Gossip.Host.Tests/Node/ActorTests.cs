@@ -216,8 +216,8 @@ public sealed class ActorTests : IDisposable
             "actor", "resume", "numbers", "sum", "--skip", "--data", _data);
 
         Assert.Equal(
-            "numbers/sum discards its saved state and starts again from the oldest entry that is "
-            + "left\n",
+            "numbers/sum discards its saved state and starts again from the oldest remaining "
+            + "entry\n",
             text);
     }
 

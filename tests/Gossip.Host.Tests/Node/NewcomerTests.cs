@@ -1,9 +1,7 @@
-using System.Text;
 using System.Text.Json;
 using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
-using Gossip.Actors.Storage;
 using Gossip.Host.Contracts;
 using Gossip.Tests;
 using Microsoft.Extensions.Logging;
@@ -62,6 +60,13 @@ public sealed class NewcomerTests : IDisposable
             Readme.Split("sealed class Printer")[1].Split("\n```")[0],
             shown,
             StringComparison.Ordinal);
+        var (code, _, error) = await GossipProcess.RunAsync(
+            """{"text": "hello"}""",
+            [
+                "publish", "greetings", "--whole", "--api", seed.Api,
+                "--content-type", "application/json; type=greeting",
+            ]);
+        Assert.True(code == ExitCode.Done, error);
         var (console, written) = (Console.Out, new StringWriter { NewLine = "\n" });
         var synchronized = TextWriter.Synchronized(written);
         Console.SetOut(synchronized);
@@ -70,17 +75,18 @@ public sealed class NewcomerTests : IDisposable
             var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
             builder.Logging.ClearProviders();
             builder.Services.AddGossipNode();
-            builder.Services.AddAkka("app", (akka, services) => akka
-                .WithGossip(new GossipOptions
-                {
-                    DataDirectory = Path.Combine(_folder, "data"),
-                    Listen = "127.0.0.1:0",
-                    Bootstrap = [seed.Listen],
-                })
-                .WithTopicActor<Printer>("news", "printer"));
+            var options = new GossipOptions
+            {
+                DataDirectory = Path.Combine(_folder, "data"),
+                Listen = "127.0.0.1:0",
+                Bootstrap = [seed.Listen],
+            };
+            builder.Services.AddAkka("app", akka => akka
+                .WithGossip(options, gossip => gossip.AddMessage<Greeting>("greeting"))
+                .WithTopicActor<Printer>("greetings", name: "printer"));
             using var host = builder.Build();
             await host.StartAsync();
-            await UntilAsync(() => Task.FromResult(Lines().Contains("Received: hello")));
+            await UntilAsync(() => Task.FromResult(Lines().Contains("Greeting 1: hello")));
             await host.StopAsync();
         }
         finally
@@ -136,15 +142,18 @@ public sealed class NewcomerTests : IDisposable
     }
 }
 
-public sealed class Printer : TopicActor
-{
-    protected override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop)
-    {
-        foreach (var payload in entry.Payloads)
-        {
-            Console.WriteLine($"Received: {Encoding.UTF8.GetString(payload.Data.Span)}");
-        }
+public sealed record Greeting(string Text);
 
+public sealed class Printer : TopicActor<Greeting>
+{
+    private int _count;
+
+    // The node saves this state together with the actor's position in the topic.
+    public Printer() => State(() => _count, count => _count = count);
+
+    protected override Task OnMessageAsync(Greeting greeting, CancellationToken stop)
+    {
+        Console.WriteLine($"Greeting {++_count}: {greeting.Text}");
         return Task.CompletedTask;
     }
 }
