@@ -23,25 +23,22 @@ public static class PrivateFile
     private const UnixFileMode OthersWrite = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
 
     /// <summary>
-    /// Reads a file as UTF-8, without its byte order mark. Checks the permissions of the open file,
-    /// so it cannot be swapped.
+    /// Reads a text file in UTF-8, UTF-16 or UTF-32, without its byte order mark. Checks the
+    /// permissions of the open file, so it cannot be swapped.
     /// </summary>
     /// <exception cref="FileExposedException">With what to do.</exception>
-    /// <exception cref="IOException">It cannot be read, is larger, or is UTF-16.</exception>
+    /// <exception cref="IOException">It cannot be read, or is larger.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not read it.</exception>
-    public static string Read(string path, int bytesMax)
-    {
-        // UTF-16 has a zero byte beside each ASCII character, with or without a byte order mark.
-        var text = ReadVerbatim(path, bytesMax);
-        return text.AsSpan().Count('\0') > text.Length / 3
-            ? throw new IOException($"{path} is not UTF-8 text (is it UTF-16?). Save it as UTF-8.")
-            : text.TrimStart(ByteOrderMark);
-    }
+    public static string Read(string path, int bytesMax) =>
+        SavedText.Decode(ReadBytes(path, bytesMax), isStrict: false);
 
     /// <summary>
     /// Reads a file with its byte order mark. Bytes that are not UTF-8 become U+FFFD.
     /// </summary>
-    internal static string ReadVerbatim(string path, int bytesMax)
+    internal static string ReadVerbatim(string path, int bytesMax) =>
+        Encoding.UTF8.GetString(ReadBytes(path, bytesMax));
+
+    private static ReadOnlySpan<byte> ReadBytes(string path, int bytesMax)
     {
         using var file = File.OpenHandle(path);
         if (!OperatingSystem.IsWindows())
@@ -53,7 +50,7 @@ public static class PrivateFile
         var bytes = new byte[bytesMax + 1];
         var read = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         return read <= bytesMax
-            ? Encoding.UTF8.GetString(bytes, 0, read)
+            ? bytes.AsSpan(0, read)
             : throw new IOException($"{path} has more than {bytesMax} bytes.");
     }
 

@@ -1,7 +1,9 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Host.Client;
 
@@ -14,14 +16,25 @@ internal sealed class LineBatch : IDisposable
     /// <summary>Bytes of a batch: few, as an interrupted command leaves it undecided.</summary>
     public const int BytesMax = 256 * 1024;
 
+    /// <summary>Room for headers that the node adds, such as the partition key.</summary>
+    private const int HeadersOfNode = 8;
+
     private readonly ArrayBufferWriter<byte> _body = new();
     private readonly Utf8JsonWriter _json;
+    private readonly KeyValuePair<string, string>[] _headers;
+    private readonly int _headerBytes;
+    private readonly int _linesMax;
     private int _bytes;
 
-    public LineBatch() => _json = new(_body, new JsonWriterOptions
+    /// <param name="headers">The headers of every line.</param>
+    public LineBatch(IReadOnlyDictionary<string, string>? headers = null)
     {
-        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-    });
+        _json = new(_body, new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+        _headers = [.. headers ?? Enumerable.Empty<KeyValuePair<string, string>>()];
+        _headerBytes = _headers.Sum(pair => Encoding.UTF8.GetByteCount(pair.Key + pair.Value));
+        var fields = 2 + 3 * (_headers.Length + HeadersOfNode);
+        _linesMax = Math.Min(LinesMax, ProtocolLimits.PayloadFieldsMax / fields);
+    }
 
     public int Count { get; private set; }
 
@@ -30,7 +43,7 @@ internal sealed class LineBatch : IDisposable
     /// <summary>Adds a line; false when the batch is full. A large line is sent alone.</summary>
     public bool TryAdd(ReadOnlySequence<byte> line)
     {
-        if (Count > 0 && (Count == LinesMax || _bytes + line.Length > BytesMax))
+        if (Count > 0 && (Count >= _linesMax || _bytes + _headerBytes + line.Length > BytesMax))
         {
             return false;
         }
@@ -47,10 +60,17 @@ internal sealed class LineBatch : IDisposable
             _json.WriteBase64String("base64"u8, bytes);
         }
 
+        if (_headers.Length > 0)
+        {
+            _json.WriteStartObject("headers"u8);
+            Array.ForEach(_headers, header => _json.WriteString(header.Key, header.Value));
+            _json.WriteEndObject();
+        }
+
         _json.WriteEndObject();
         _json.Flush();
         _body.Write("\n"u8);
-        _bytes += bytes.Length;
+        _bytes += _headerBytes + bytes.Length;
         Count++;
         return true;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
-using System.IO.Pipelines;
+using System.Text;
+using System.Text.Unicode;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;
 
@@ -11,27 +12,39 @@ namespace Gossip.Host.Client;
 /// input is one request, so that a retry is the same publish.
 /// </summary>
 internal sealed class LinePublisher(
-    NodeClient client, string topic, PublishQueryString terms, int lineBytesMax,
+    NodeClient client, string topic, PublishQueryString terms,
+    IReadOnlyDictionary<string, string> headers, int lineBytesMax,
     Action<ReceiptsShape> acknowledged, TimeProvider time) : IDisposable
 {
     // An interrupted command lets the request on its way end, so that its outcome is known.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
 
-    private readonly LineBatch _batch = new();
+    private readonly LineBatch _batch = new(headers);
     private long _line;
+    private bool _endsWithCr;
+    private bool _hasWarned;
+
+    /// <summary>The encoding of an input without a byte order mark; null to detect it.</summary>
+    public Encoding? Encoding { get; init; }
+
+    /// <summary>Receives a warning about the first line that is probably misread.</summary>
+    public Action<string>? Warn { get; init; }
 
     /// <exception cref="CommandException">A line is too long, or the node refused.</exception>
     public async Task RunAsync(Stream input, CancellationToken stop)
     {
-        var reader = PipeReader.Create(input, new StreamPipeReaderOptions(
-            bufferSize: LineBatch.BytesMax, leaveOpen: true));
+        var reader = new Utf8Input(input, Encoding);
         while (true)
         {
-            // Standard input cannot be cancelled; the wait for it can.
-            var read = await reader.ReadAsync(stop).AsTask().WaitAsync(stop);
+            var read = await reader.ReadAsync(stop);
             var rest = read.Buffer;
-            while (TakeLine(ref rest, read.IsCompleted) is { } line)
+
+            // CR alone ends the lines of an input only once no LF can end its first line.
+            _endsWithCr |= _line == 0 && (read.IsCompleted || rest.Length > lineBytesMax + 1)
+                && rest.PositionOf((byte)'\n') is null;
+            while (TakeLine(ref rest, read.IsCompleted, _endsWithCr) is { } line)
             {
+                WarnIfMisread(line);
                 await AddAsync(line, stop);
             }
 
@@ -45,7 +58,7 @@ internal sealed class LinePublisher(
                 throw TooLong();
             }
 
-            reader.AdvanceTo(rest.Start, rest.End);
+            reader.Keep(rest);
             if (read.IsCompleted)
             {
                 return;
@@ -53,16 +66,28 @@ internal sealed class LinePublisher(
         }
     }
 
+    /// <summary>Publishes each item as one message, also if it has several lines.</summary>
+    /// <exception cref="CommandException">A message is too long, or the node refused.</exception>
+    public async Task RunAsync(IEnumerable<byte[]> messages, CancellationToken stop)
+    {
+        foreach (var message in messages)
+        {
+            await AddAsync(new(message), stop);
+        }
+
+        await SendAsync(stop);
+    }
+
     public void Dispose() => _batch.Dispose();
 
     /// <summary>
-    /// The next line without its end (\n or \r\n); null when it has not ended yet.
+    /// The next line without its end (LF, CR LF or, if asked, CR); null if it has not ended yet.
     /// </summary>
     internal static ReadOnlySequence<byte>? TakeLine(
-        ref ReadOnlySequence<byte> rest, bool isCompleted)
+        ref ReadOnlySequence<byte> rest, bool isCompleted, bool endsWithCr = false)
     {
         ReadOnlySequence<byte> line;
-        if (rest.PositionOf((byte)'\n') is { } end)
+        if (rest.PositionOf((byte)(endsWithCr ? '\r' : '\n')) is { } end)
         {
             line = rest.Slice(0, end);
             rest = rest.Slice(rest.GetPosition(1, end));
@@ -81,6 +106,28 @@ internal sealed class LinePublisher(
         return line.Slice(beforeLast).FirstSpan.SequenceEqual("\r"u8)
             ? line.Slice(0, beforeLast)
             : line;
+    }
+
+    /// <summary>Nothing reveals a code page, so such a line is published as it is.</summary>
+    private void WarnIfMisread(ReadOnlySequence<byte> line)
+    {
+        if (_hasWarned)
+        {
+            return;
+        }
+
+        var bytes = line.IsSingleSegment ? line.FirstSpan : line.ToArray();
+        var problem = !Utf8.IsValid(bytes) || bytes.Contains((byte)0)
+            ? "is not UTF-8 text, and is published byte for byte. If the input has another "
+                + "encoding, name it, as in --encoding windows-1252. For binary data, use --whole."
+            : bytes.Contains((byte)'\r')
+            ? "contains a CR, which stays in the message because the input's lines end with LF."
+            : null;
+        if (problem is not null)
+        {
+            _hasWarned = true;
+            Warn?.Invoke($"Line {_line + 1} {problem}");
+        }
     }
 
     private async Task AddAsync(ReadOnlySequence<byte> line, CancellationToken stop)

@@ -91,24 +91,21 @@ public sealed class SecretFileEncodingTests : IDisposable
     }
 
     [Fact]
-    public void Token_and_secret_files_may_have_a_byte_order_mark_and_must_not_be_UTF16()
+    public void Token_and_secret_files_are_read_in_any_Unicode_encoding_and_line_ending()
     {
         var (secret, token) = (new byte[32], AccessToken.Draw());
         var line = new AccessToken("one", Scope.Read, AccessToken.HashOf(token));
         (string Text, Action<string> Check)[] files =
         [
             (token, path => Assert.Equal(token, ApiEndpoint.ReadToken(path))),
-            ($"# note\r\n{line}", path => Assert.Single(new TokenFile(path).Read())),
+            ($"# note\n{line}", path => Assert.Single(new TokenFile(path).Read())),
             (Convert.ToBase64String(secret),
                 path => Assert.Equal(secret, MemberSecret.ReadOrCreate(path))),
         ];
 
         foreach (var (text, check) in files)
         {
-            check(Write("f", Encoding.UTF8.GetBytes($"\uFEFF{text}\r\n")));
-            var refusal = Assert.ThrowsAny<Exception>(
-                () => check(Write("f", Encoding.Unicode.GetBytes($"\uFEFF{text}\r\n"))));
-            Assert.Contains("Save it as UTF-8", refusal.Message, StringComparison.Ordinal);
+            Assert.All(SavedForms.Of($"{text}\n"), bytes => check(Write("f", bytes)));
         }
     }
 

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text;
+using Gossip.Actors.Diagnostics;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
@@ -7,18 +9,13 @@ using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
 
-/// <summary><c>gossip publish</c>: publishes lines, or a whole input, to a topic.</summary>
+/// <summary><c>gossip publish</c>: publishes texts, lines or a whole input to a topic.</summary>
 internal static class PublishCommand
 {
     public static Command Create(TimeProvider time)
     {
         var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
-        var input = OptionalArgument("FILE", "The file to publish. Default, or -: standard input.");
-        var whole = Flag("--whole",
-            "Publish the input as one message, byte for byte. Otherwise each line is a message, "
-            + "without its LF or CR LF, and an empty line is an empty message.");
-        var type = Option<string?>("--content-type", "TYPE",
-            "With --whole, the value of the message's content-type header.");
+        var inputs = new PublishInputOptions();
         var partitionKey = Option<string?>("--partition-key", "KEY",
             "The partition key of all messages. A consumer group handles messages with the same "
             + "key one at a time and in order.");
@@ -28,30 +25,26 @@ internal static class PublishCommand
                 "Publishes messages to a topic.",
                 "Exits when all messages are stored on the node's disk. The node joins the topic "
                 + "if it does not replicate it yet.",
-                "gossip publish news messages.txt --acks 1"))
+                "gossip publish news --message hello --header lang=en"))
         {
-            topic, input, whole, type, partitionKey,
+            topic,
         };
+        inputs.AddTo(command);
+        command.Options.Add(partitionKey);
         terms.AddTo(command);
         return command.Asks(async call =>
         {
             var result = call.Result;
-            await using var source = Open(result.GetValue(input));
+            var input = inputs.Open(result, options => ShellCommand.Format(
+                "gossip publish", [result.GetValue(topic)!], options + call.Again));
+            await using var source = input.Stream;
             var run = new PublishRun(
                 call.Node, result.GetValue(topic)!,
                 terms.Of(result) with { PartitionKey = result.GetValue(partitionKey) },
                 call.Terminal, time);
-            return await run.RunAsync(
-                source, result.GetValue(whole), result.GetValue(type), call.Stop);
+            return await run.RunAsync(input, call.Stop);
         });
     }
-
-    private static Stream Open(string? path) => CommandException.Reading(
-        () => path is not (null or "-") ? File.OpenRead(path)
-            : StandardStream.IsClosed(StandardStream.Input)
-                ? throw new IOException("Standard input is closed.")
-            : Console.OpenStandardInput(),
-        "Specify a readable file, or - for standard input.");
 
     private sealed class PublishRun(
         NodeClient node,
@@ -73,8 +66,7 @@ internal static class PublishCommand
         private long _positionBefore;
         private bool _isRetry;
 
-        public async Task<int> RunAsync(
-            Stream source, bool isWhole, string? type, CancellationToken stop)
+        public async Task<int> RunAsync(PublishInput input, CancellationToken stop)
         {
             var joined = await node.JoinIfMayAsync(topic, terminal, stop);
 
@@ -82,13 +74,24 @@ internal static class PublishCommand
             _positionBefore = terms.Key is null || terminal.IsJson
                 ? 0
                 : await node.PositionIfMayAsync(topic, stop);
+            if (input.IsTyped && !terminal.IsJson)
+            {
+                terminal.Note("reading standard input; end it with "
+                    + (OperatingSystem.IsWindows() ? "Ctrl+Z and Enter" : "Ctrl+D"));
+            }
+
             try
             {
                 using var lines = new LinePublisher(
-                    node, topic, terms, joined.PayloadBytesMax, Acknowledged, time);
-                await (isWhole
-                    ? PublishWholeAsync(source, type, joined.PayloadBytesMax, stop)
-                    : lines.RunAsync(source, stop));
+                    node, topic, terms, input.Headers, joined.PayloadBytesMax, Acknowledged, time)
+                {
+                    Encoding = input.Encoding,
+                    Warn = terminal.Warn,
+                };
+                await (input.Messages.Length > 0
+                        ? lines.RunAsync(input.Messages.Select(Encoding.UTF8.GetBytes), stop)
+                    : input.IsWhole ? PublishWholeAsync(input, lines, joined.PayloadBytesMax, stop)
+                    : lines.RunAsync(input.Stream, stop));
                 Summarize(true);
                 return ExitCode.Done;
             }
@@ -114,11 +117,11 @@ internal static class PublishCommand
         }
 
         private async Task PublishWholeAsync(
-            Stream source, string? type, int bytesMax, CancellationToken stop)
+            PublishInput input, LinePublisher batch, int bytesMax, CancellationToken stop)
         {
             using var content = new MemoryStream();
             var chunk = new byte[64 * 1024];
-            for (int read; (read = await source.ReadAsync(chunk, stop).AsTask()
+            for (int read; (read = await input.Stream.ReadAsync(chunk, stop).AsTask()
                 .WaitAsync(stop)) > 0;)
             {
                 content.Write(chunk, 0, read);
@@ -128,6 +131,16 @@ internal static class PublishCommand
                         $"The input has more than {bytesMax} bytes, the node's limit for a "
                         + "message. Publish its hash, or raise sizes.payload-bytes-max.");
                 }
+            }
+
+            // A plain body is smaller than a batch, but its only header is its content type, and
+            // the API would split it into messages if that were the type of a batch.
+            var type = input.Headers.GetValueOrDefault(PublishInputOptions.ContentType);
+            if (input.Headers.Count > (type is null ? 0 : 1)
+                || type?.StartsWith(ApiNames.BatchType, StringComparison.OrdinalIgnoreCase) == true)
+            {
+                await batch.RunAsync([content.ToArray()], stop);
+                return;
             }
 
             Acknowledged(await node.PublishAsync(topic, content.ToArray(), type, terms, stop));

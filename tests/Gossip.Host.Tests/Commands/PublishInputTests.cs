@@ -1,0 +1,179 @@
+using System.Text;
+using Gossip.Actors.Protocol;
+using Gossip.Host.Client;
+using Gossip.Host.Contracts;
+using Gossip.Host.Tests.Api;
+
+namespace Gossip.Host.Tests.Commands;
+
+/// <summary>What <c>gossip publish</c> makes of texts, headers and files.</summary>
+public sealed class PublishInputTests : IAsyncLifetime
+{
+    private readonly string _file = Path.GetTempFileName();
+    private ApiRig _rig = null!;
+    private long _position;
+
+    public async Task InitializeAsync() => _rig = await ApiRig.StartAsync(new());
+
+    public async Task DisposeAsync()
+    {
+        File.Delete(_file);
+        await _rig.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Each_message_option_is_one_message_with_all_headers()
+    {
+        var (payloads, error) = await PublishAsync(
+            "--message", "two\nlines", "--message", "", "--message", "żółć",
+            "--header", "a=b=c", "--header", "empty=", "--content-type", "text/plain");
+
+        Assert.Equal(["two\nlines", "", "żółć"], Texts(payloads));
+        Assert.All(payloads, payload => Assert.Equal(
+            ["a=b=c", "content-type=text/plain", "empty="],
+            payload.Headers.Select(header => $"{header.Key}={header.Value}")));
+        Assert.Empty(error);
+    }
+
+    [Fact]
+    public async Task Lines_are_the_same_in_every_Unicode_encoding_and_with_every_line_ending()
+    {
+        foreach (var bytes in SavedForms.Of("Zoë says 😀 to you\n\nthe third line\n"))
+        {
+            var (payloads, error) = await PublishFileAsync(bytes);
+
+            Assert.Equal(["Zoë says 😀 to you", "", "the third line"], Texts(payloads));
+            Assert.Empty(error);
+        }
+    }
+
+    [Fact]
+    public async Task A_code_page_gets_one_warning_unless_it_is_named()
+    {
+        byte[] bytes = [.. "one\nZo"u8, 0xEB, .. "\n5 "u8, 0x80];
+
+        var (kept, warning) = await PublishFileAsync(bytes);
+        var (converted, none) = await PublishFileAsync(bytes, "--encoding", "windows-1252");
+
+        Assert.Equal([(byte)'Z', (byte)'o', 0xEB], kept[1].Data.ToArray());
+        Assert.Matches("^gossip: warning: Line 2 is not UTF-8 .*--encoding .*\n$", warning);
+        Assert.Equal(["one", "Zoë", "5 €"], Texts(converted));
+        Assert.Empty(none);
+    }
+
+    [Fact]
+    public async Task A_whole_file_stays_byte_for_byte_whatever_its_content_type_is()
+    {
+        byte[] marked = [0xFF, 0xFE, (byte)'a', 0, (byte)'\r', 0];
+        var lines = "{\"data\":\"a\"}\n{\"data\":\"b\"}\n"u8.ToArray();
+
+        var (plain, _) = await PublishFileAsync(marked, "--whole");
+        var (headed, _) = await PublishFileAsync(marked, "--whole", "--header", "a=b");
+        var (batch, _) = await PublishFileAsync(
+            lines, "--whole", "--content-type", "application/x-ndjson");
+
+        Assert.Equal(marked, Assert.Single(plain).Data.ToArray());
+        Assert.Equal(marked, Assert.Single(headed).Data.ToArray());
+        Assert.Equal(lines, Assert.Single(batch).Data.ToArray());
+    }
+
+    [Fact]
+    public async Task Many_lines_with_many_or_large_headers_are_split_into_entries_that_fit()
+    {
+        var lines = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("x\n", 500)));
+        string[] many = [.. Enumerable.Range(0, 22).Select(i => $"--header=h{i}=")];
+
+        var (first, _) = await PublishFileAsync(lines, many);
+        var (second, _) = await PublishFileAsync(lines, "--header", $"a={new string('v', 2100)}");
+
+        Assert.Equal((500, 500), (first.Length, second.Length));
+    }
+
+    [Theory]
+    [InlineData("hello", "run: gossip publish news --message hello --api http")]
+    [InlineData("--message hello world", "Put a message with spaces in quotes")]
+    [InlineData("--message a --header b", "must have the form NAME=VALUE, not 'b'")]
+    [InlineData("--message a --header b=1 --header b=2", "'b' is specified twice")]
+    [InlineData("--message a --header Content-Type=a/b --content-type c/d", "specified twice")]
+    [InlineData("- --whole --content-type json", "must be a media type")]
+    [InlineData("- --encoding klingon", "The encoding 'klingon' is unknown")]
+    [InlineData("- --whole --encoding latin1", "--encoding applies only to lines")]
+    public async Task A_mistake_is_named_and_publishes_nothing(string arguments, string message)
+    {
+        var (code, _, error) = await RunAsync(arguments.Split(' '));
+
+        Assert.Equal(ExitCode.Usage, code);
+        Assert.Contains(message, error, StringComparison.Ordinal);
+        Assert.Empty(await NewPayloadsAsync());
+    }
+
+    [Fact]
+    public async Task Half_a_character_of_UTF16_is_an_error_and_not_a_replacement_character()
+    {
+        await File.WriteAllBytesAsync(_file, [0xFF, 0xFE, 0x00, 0xD8, (byte)'\n', 0]);
+
+        var (code, _, error) = await RunAsync([_file]);
+
+        Assert.Equal(ExitCode.Failed, code);
+        Assert.Contains("The input is not valid utf-16", error, StringComparison.Ordinal);
+        Assert.Empty(await NewPayloadsAsync());
+    }
+
+    [Fact]
+    public async Task A_mark_and_characters_may_arrive_byte_by_byte()
+    {
+        using var stream = new OneByteAtATime(Encoding.Unicode.GetBytes("\uFEFFa😀"));
+        var input = new Utf8Input(stream, null);
+        var read = await input.ReadAsync(default);
+        while (!read.IsCompleted)
+        {
+            input.Keep(read.Buffer);
+            read = await input.ReadAsync(default);
+        }
+
+        Assert.Equal("a😀", Encoding.UTF8.GetString(read.Buffer));
+    }
+
+    private static IEnumerable<string> Texts(Payload[] payloads) =>
+        payloads.Select(payload => Encoding.UTF8.GetString(payload.Data.Span));
+
+    private async Task<(Payload[] Payloads, string Error)> PublishFileAsync(
+        byte[] content, params string[] options)
+    {
+        await File.WriteAllBytesAsync(_file, content);
+        return await PublishAsync([_file, .. options]);
+    }
+
+    private async Task<(Payload[] Payloads, string Error)> PublishAsync(params string[] arguments)
+    {
+        var (code, _, error) = await RunAsync(arguments);
+        Assert.True(code == ExitCode.Done, error);
+
+        // A loaded machine may add lines of progress.
+        return (await NewPayloadsAsync(), string.Concat(error.Split('\n')
+            .Where(line => line.Length > 0 && !line.EndsWith("/s", StringComparison.Ordinal))
+            .Select(line => $"{line}\n")));
+    }
+
+    private Task<(int Code, string Output, string Error)> RunAsync(string[] arguments) =>
+        InProcess.RunAsync(["publish", "news", .. arguments, "--api", _rig.Server.Address]);
+
+    private async Task<Payload[]> NewPayloadsAsync()
+    {
+        var payloads = new List<Payload>();
+        while (await _rig.Node.ReadAsync(new("news"), _position, 1, default) is [var entry])
+        {
+            _position = entry.Position;
+            payloads.AddRange(entry.Entry.Payloads);
+        }
+
+        return [.. payloads];
+    }
+
+    private sealed class OneByteAtATime(byte[] bytes) : MemoryStream(bytes)
+    {
+        public override ValueTask<int> ReadAsync(
+            Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            base.ReadAsync(buffer[..1], cancellationToken);
+    }
+}
