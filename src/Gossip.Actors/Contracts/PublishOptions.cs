@@ -35,19 +35,30 @@ public sealed record PublishOptions
     /// </summary>
     public string? PartitionKey { get; init; }
 
-    /// <summary>The headers with the partition key.</summary>
-    internal IReadOnlyDictionary<string, string>? AllHeaders => PartitionKey is null
-        ? Headers
-        : new Dictionary<string, string>(Headers ?? ImmutableDictionary<string, string>.Empty)
-        {
-            [Buckets.KeyHeader] = PartitionKey,
-        };
+    /// <summary>
+    /// The subject of every message of the call, such as <c>orders.eu.placed</c>: tokens separated
+    /// by dots, without white space and wildcards, and at most 256 bytes. It is stored in the
+    /// header <c>subject</c>. Readers select by it with a <see cref="MessageSelector"/>.
+    /// </summary>
+    public string? Subject { get; init; }
+
+    /// <summary>The headers with the partition key and the subject.</summary>
+    internal IReadOnlyDictionary<string, string>? AllHeaders =>
+        With(With(Headers, Buckets.KeyHeader, PartitionKey), Payload.SubjectHeader, Subject);
 
     /// <summary>
     /// Whether the key may be repeated with other content. A topic actor that is replayed may
     /// compute other bytes.
     /// </summary>
     internal bool AllowsAnyContent { get; init; }
+
+    private static IReadOnlyDictionary<string, string>? With(
+        IReadOnlyDictionary<string, string>? headers, string name, string? value) => value is null
+        ? headers
+        : new Dictionary<string, string>(headers ?? ImmutableDictionary<string, string>.Empty)
+        {
+            [name] = value,
+        };
 }
 
 /// <summary>Where an entry must be durable: on this node, or also on a number of peers.</summary>

@@ -14,6 +14,7 @@ internal static class PublishQuery
     public const string AcksTimeout = "acks-timeout";
     public const string Key = "key";
     public const string PartitionKey = "partition-key";
+    public const string Subject = "subject";
 
     /// <summary>Longest timeout: the same as for the node's own setting.</summary>
     private const double TimeoutMaxMilliseconds = 3_600_000;
@@ -28,6 +29,7 @@ internal static class PublishQuery
             AcksTimeout = One(query, AcksTimeout) is { } timeout ? ParseTimeout(timeout) : null,
             Key = One(query, Key) is { } key ? ParseKey(key) : null,
             PartitionKey = One(query, PartitionKey),
+            Subject = One(query, Subject),
         };
         return options.AcksTimeout is null || options.Acks.PeerCount > 0
             ? options
@@ -74,7 +76,7 @@ internal static class PublishQuery
             $"The idempotency key (parameter {Key}) must have 1 to {PublishKey.BytesMax} bytes of "
             + $"UTF-8, but has {text.Length} characters.");
 
-    private static string? One(IQueryCollection query, string name) => query[name] switch
+    internal static string? One(IQueryCollection query, string name) => query[name] switch
     {
         [] => null,
         [var text] => text,

@@ -18,6 +18,12 @@ public sealed record Payload(
     /// <summary>Marks the events of an entity.</summary>
     internal const string EntityHeader = "entity";
 
+    /// <summary>Holds the subject of a message; see <see cref="SubjectPattern"/>.</summary>
+    internal const string SubjectHeader = "subject";
+
+    /// <summary>Holds the id by which a publisher identifies a message.</summary>
+    internal const string MessageIdHeader = "message-id";
+
     /// <summary>The first header of the W3C Trace Context.</summary>
     internal const string TraceParent = "traceparent";
 
@@ -27,5 +33,19 @@ public sealed record Payload(
     public Payload(ReadOnlyMemory<byte> data)
         : this(data, [])
     {
+    }
+
+    /// <summary>Returns the first value of a header; null if there is none.</summary>
+    internal string? HeaderOf(string name)
+    {
+        foreach (var header in Headers)
+        {
+            if (header.Key == name)
+            {
+                return header.Value;
+            }
+        }
+
+        return null;
     }
 }

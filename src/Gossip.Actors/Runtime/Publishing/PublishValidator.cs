@@ -70,9 +70,15 @@ internal static class PublishValidator
         }
     }
 
-    /// <exception cref="GossipException">acks-timeout-invalid.</exception>
+    /// <exception cref="GossipException">acks-timeout-invalid, subject-invalid.</exception>
     public static void Check(PublishOptions options)
     {
+        if (options.Subject is { } subject
+            && SubjectPattern.RefusalOf(subject, isPattern: false) is { } refusal)
+        {
+            throw new GossipException("subject-invalid", refusal);
+        }
+
         if (options.AcksTimeout is { } timeout
             && (timeout < GossipTimeoutOptions.Shortest || timeout > GossipTimeoutOptions.Longest))
         {

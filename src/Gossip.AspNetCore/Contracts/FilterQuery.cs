@@ -1,0 +1,58 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.AspNetCore.Contracts;
+
+/// <summary>
+/// Reads and writes the filter of a reader: <c>subject=orders.*.placed</c>, and
+/// <c>header=region=eu</c> any number of times.
+/// </summary>
+internal static class FilterQuery
+{
+    public const string Subject = "subject";
+    public const string Header = "header";
+
+    /// <summary>Returns null if the query has no filter.</summary>
+    public static MessageSelector? Read(IQueryCollection query) =>
+        Parse(PublishQuery.One(query, Subject), [.. query[Header].OfType<string>()]);
+
+    /// <param name="subject">A pattern, or null.</param>
+    /// <param name="headers">Each as NAME=VALUE.</param>
+    /// <exception cref="ApiException">subject-invalid, header-invalid.</exception>
+    public static MessageSelector? Parse(string? subject, string[] headers)
+    {
+        if (subject is not null && SubjectPattern.RefusalOf(subject, isPattern: true) is { } reason)
+        {
+            throw ApiException.Invalid("subject-invalid", reason);
+        }
+
+        Dictionary<string, string> values = [];
+        foreach (var header in headers)
+        {
+            if (header.Split('=', 2) is not [{ Length: > 0 } name, var value]
+                || !values.TryAdd(name, value))
+            {
+                throw ApiException.Invalid("header-invalid",
+                    $"The header filter '{header}' is invalid. Write it as NAME=VALUE, and use "
+                    + "each name only once.");
+            }
+        }
+
+        return subject is null && values.Count == 0
+            ? null
+            : new() { Subject = subject, Headers = values };
+    }
+
+    /// <summary>Returns a path, which may have a query, with the parameters of a filter.</summary>
+    public static string AddTo(string path, MessageSelector? filter)
+    {
+        var query = QueryString.Create(
+            (filter?.Headers?.Select(h => Pair(Header, $"{h.Key}={h.Value}")) ?? [])
+            .Concat(filter?.Subject is { } subject ? [Pair(Subject, subject)] : []));
+        return !query.HasValue ? path
+            : $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}"
+                + query.Value![1..];
+
+        static KeyValuePair<string, string?> Pair(string name, string value) => new(name, value);
+    }
+}
