@@ -44,17 +44,20 @@ public sealed class BenchmarkCommandTests
     }
 
     [Fact]
-    public void The_picture_of_a_comparison_shows_the_median_of_each_system()
+    public void The_picture_of_a_comparison_shows_the_median_of_each_system_and_row()
     {
-        var picture = Picture.Of("391".Select(digit => new JsonObject
+        var picture = Picture.Of("3917".Select(digit => new JsonObject
         {
             ["case"] = "compare",
             ["system"] = "nats",
+            ["callers"] = digit == '7' ? 32 : 1,
             ["payloads_per_second"] = (digit - '0') * 1000,
             ["cpu_seconds_per_1000_deliveries"] = 0.004,
             ["p50_ms"] = 1,
         }));
-        Assert.Matches("NATS core.*3,000.*4.0 µs", XDocument.Parse(picture).Root!.Value);
+        Assert.Matches(
+            "1 caller.*NATS core.*3,000.*4.0 µs.*32 callers.*NATS core.*7,000",
+            XDocument.Parse(picture).Root!.Value);
     }
 
     /// <summary>With as many nodes as are simulated in a moment.</summary>

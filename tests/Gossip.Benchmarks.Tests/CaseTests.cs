@@ -9,7 +9,9 @@ public sealed class CaseTests
     [InlineData(
         "throughput --count 50",
         "payloads_per_second cpu_seconds_per_1000_deliveries wire_bytes_per_delivery lost")]
-    [InlineData("disseminate --rate 100", "copies_mean hops_p99 p50_ms p99_ms max_ms lost")]
+    [InlineData(
+        "disseminate --rate 100 --topics 3",
+        "copies_mean hops_p99 p50_ms p99_ms max_ms disk_bytes_per_delivery lost")]
     [InlineData("catch-up --count 50", "entries seconds wire_bytes payload_bytes cpu_seconds")]
     [InlineData(
         "slow-link --count 20 --kbit 2000 --round-trip 10",
@@ -19,7 +21,8 @@ public sealed class CaseTests
     [InlineData("repair --count 2000", "entries differences seconds metadata_bytes_max")]
     [InlineData("idle", "memory_bytes_per_node cpu_percent_per_node idle_bytes_per_second")]
     [InlineData(
-        "compare --count 50 --against pubsub,baseline", "system payloads_per_second p50_ms ratio")]
+        "compare --count 50 --against pubsub,baseline",
+        "system callers payloads_per_second p50_ms ratio")]
     [InlineData("typed-reading --count 200", "typed_cpu_ns by_hand_cpu_ns ratio")]
     [InlineData("groups --count 50 --against none", "messages_per_second duplicates memory_bytes")]
     [InlineData("micro", "step microseconds")]

@@ -41,16 +41,16 @@ internal static class BenchmarkCommand
         Description = "Node processes: 5; budgets: 50. scale: up to so many are simulated, 1,000.",
     };
 
-    private static readonly Option<double> Seconds = new("--seconds")
+    private static readonly Option<double?> Seconds = new("--seconds")
     {
-        Description = "How long the measured part lasts.",
-        DefaultValueFactory = _ => 10,
+        Description = "How long the measured part lasts: 10; compare 3, slow-link 60.",
     };
 
     private static readonly Option<double?> WarmUp = new("--warm-up")
     {
         Description =
-            "Seconds of the same work before: 10; latency 30, idle 40: the JIT rests then.",
+            "Seconds of the same work before, for the JIT compiler: 10; latency 30, idle 40; "
+            + "compare at most 20.",
     };
 
     private static readonly Option<int> Repetitions = new("--repetitions")
@@ -92,7 +92,8 @@ internal static class BenchmarkCommand
 
     private static readonly Option<int?> Concurrency = new("--concurrency")
     {
-        Description = "Calls open at once at each publisher: throughput 8,192, catch-up 200.",
+        Description = "Calls open at once at each publisher: throughput 8,192, catch-up 200; "
+            + "compare has rows for 1, 32 and 8,192.",
     };
 
     private static readonly Option<bool> OneByOne = new("--one-by-one")
@@ -103,6 +104,12 @@ internal static class BenchmarkCommand
     private static readonly Option<int> Publishers = new("--publishers")
     {
         Description = "Nodes that publish.",
+        DefaultValueFactory = _ => 1,
+    };
+
+    private static readonly Option<int> Topics = new("--topics")
+    {
+        Description = "throughput, latency: the number of topics, which get the payloads in turn.",
         DefaultValueFactory = _ => 1,
     };
 
@@ -136,7 +143,7 @@ internal static class BenchmarkCommand
         var root = new RootCommand("Measures nodes in processes of their own.")
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
-            Publishers, Profile, Against, Data, PictureFile, Json, Kilobits, RoundTrip,
+            Publishers, Profile, Against, Data, PictureFile, Json, Kilobits, RoundTrip, Topics,
         };
         root.Validators.Add(result =>
         {
@@ -200,10 +207,12 @@ internal static class BenchmarkCommand
             "budgets" => Budgets.NodesUnlessSaid,
             _ => 5,
         },
-        Seconds = result.GetValue(Case) == "slow-link"
-            && result.GetResult(Seconds) is { Implicit: true }
-                ? SlowLink.DefaultSeconds
-                : result.GetValue(Seconds),
+        Seconds = result.GetValue(Seconds) ?? result.GetValue(Case) switch
+        {
+            "slow-link" => SlowLink.DefaultSeconds,
+            "compare" => Compare.DefaultSeconds,
+            _ => 10,
+        },
         WarmUp = result.GetValue(WarmUp),
         Repetitions = result.GetValue(Repetitions),
         Size = result.GetValue(Size),
@@ -216,9 +225,9 @@ internal static class BenchmarkCommand
         Concurrency = result.GetValue(Concurrency),
         IsOneByOne = result.GetValue(OneByOne),
         Publishers = result.GetValue(Publishers),
+        Topics = Math.Max(1, result.GetValue(Topics)),
         IsProfiled = result.GetValue(Profile),
-        Against = (result.GetValue(Against)
-            ?? $"nats,jetstream,redis{(result.GetValue(Case) == "compare" ? ",pubsub" : "")}")
+        Against = (result.GetValue(Against) ?? Compare.DefaultSystems(result.GetValue(Concurrency)))
             .Split(',', StringSplitOptions.RemoveEmptyEntries),
         Directory = result.GetValue(Data)?.FullName ?? Path.GetTempPath(),
     };

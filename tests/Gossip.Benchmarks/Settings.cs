@@ -44,6 +44,9 @@ internal sealed record Settings
     /// <summary>The number of nodes that publish.</summary>
     public required int Publishers { get; init; }
 
+    /// <summary>The number of topics, which get the payloads in turn.</summary>
+    public required int Topics { get; init; }
+
     /// <summary>Says where CPU and bytes go.</summary>
     public required bool IsProfiled { get; init; }
 

@@ -5,13 +5,29 @@ using Gossip.Benchmarks.Peers;
 namespace Gossip.Benchmarks.Cases;
 
 /// <summary>
-/// This project and others in turn, with the same publisher and the same subscribers: bursts as
-/// fast as they go, then a steady rate. Bursts, since some systems never make a publisher wait.
+/// Measures Gossip and other systems in turn, with the same publisher and the same subscribers.
+/// For each number of callers, it publishes as fast as possible and then at a steady rate.
 /// </summary>
 internal sealed class Compare : ICase
 {
+    /// <summary>Short, because there are many systems and rows.</summary>
+    public const double DefaultSeconds = 3;
+
+    /// <summary>The warm-up of a row ends earlier when no process compiles any more.</summary>
+    private const double WarmUpSecondsMax = 20;
+
+    /// <summary>The share of a core below which the JIT compilers count as finished.</summary>
+    private const double CompilerShareMax = 0.05;
+
+    // Some systems never make a publisher wait, so a burst has a size as well as a duration.
     private const int BurstPayloadsMax = 100_000;
     private const int BurstBytesMax = 64 * 1024 * 1024;
+    private const double BurstSecondsMax = 1;
+
+    /// <summary>The other systems if none are named. One row has few, to end in a minute.</summary>
+    public static string DefaultSystems(int? concurrency) => concurrency is null
+        ? "gossip-peer,baseline,jetstream,jetstream-1,redis,nats,nats-1,pubsub"
+        : "baseline,jetstream";
 
     public async Task RunAsync(Settings settings, Report report)
     {
@@ -19,48 +35,102 @@ internal sealed class Compare : ICase
             [ComparedSystem.All[0], .. settings.Against.Select(ComparedSystem.Named)];
         for (var i = 0; i < settings.Repetitions; i++)
         {
-            double? ours = null;
-            foreach (var system in systems)
+            // The order alternates, so that a machine that slows down favors no system.
+            var rows = new Dictionary<ComparedSystem, List<JsonObject>>();
+            foreach (var system in i % 2 == 0 ? Enumerable.Reverse(systems) : systems)
             {
-                var figures = await MeasureAsync(system, settings);
-                var rate = (double)figures["payloads_per_second"]!;
-                figures["ratio"] = Math.Round((ours ??= rate) / rate, 2);
-                report.Add(figures);
+                rows[system] = await MeasureAsync(system, settings);
+            }
+
+            var ours = rows[systems[0]].ToDictionary(CallersOf, RateOf);
+            foreach (var row in systems.SelectMany(system => rows[system]).OrderBy(CallersOf))
+            {
+                row["ratio"] = Math.Round(ours[CallersOf(row)] / RateOf(row), 2);
+                report.Add(row);
             }
         }
     }
 
-    private static async Task<JsonObject> MeasureAsync(ComparedSystem system, Settings settings)
+    private static int CallersOf(JsonObject row) => (int)row["callers"]!;
+
+    private static double RateOf(JsonObject row) => (double)row["payloads_per_second"]!;
+
+    private static async Task<List<JsonObject>> MeasureAsync(
+        ComparedSystem system, Settings settings)
     {
         using var cluster = new NodeCluster(settings);
         await system.StartAsync(cluster, settings.Nodes);
         var load = new Load(cluster, settings);
-        var burst = new Work(
-            settings.Concurrency ?? system.Concurrency ?? Work.OpenCalls(settings.Size))
+        var flood = Work.OpenCalls(settings.Size);
+        int[] counts = settings.Concurrency is { } chosen ? [chosen]
+            : system.HasReceipts ? [Math.Min(1, flood), Math.Min(32, flood), flood]
+            : [flood];
+        var rows = new List<JsonObject>();
+        foreach (var callers in counts.Distinct())
+        {
+            rows.Add(await MeasureRowAsync(system, callers, cluster, load, settings));
+        }
+
+        return rows;
+    }
+
+    private static async Task<JsonObject> MeasureRowAsync(
+        ComparedSystem system, int callers, NodeCluster cluster, Load load, Settings settings)
+    {
+        // Without receipts a call only fills a buffer, and several would queue at its lock.
+        var burst = new Work(system.HasReceipts ? callers : 1)
         {
             Count = settings.Count ?? Math.Min(BurstPayloadsMax, BurstBytesMax / settings.Size),
+            Seconds = Math.Min(BurstSecondsMax, settings.Seconds),
         };
-        var steady = new Work(burst.Concurrency) { Rate = settings.Rate };
-        await load.RunAsync(steady with { Seconds = settings.WarmUpSeconds });
-        await RepeatAsync(load, burst, settings.WarmUpSeconds);
+        var warmUp = await WarmUpAsync(cluster, load, burst, settings.WarmUp ?? WarmUpSecondsMax);
         var bursts = await RepeatAsync(load, burst, settings.Seconds);
-        var paced = await load.RunAsync(steady with { Seconds = settings.Seconds });
+        var paced = await load.RunAsync(
+            new Work(burst.Concurrency) { Rate = settings.Rate, Seconds = settings.Seconds });
         var latencies = await load.LatenciesAsync();
+        var deliveries = (double)Math.Max(1, bursts.Sum(b => b.Received));
         return new()
         {
             ["case"] = "compare",
             ["system"] = system.Name,
+            ["callers"] = callers,
             ["nodes"] = settings.Nodes,
             ["size"] = settings.Size,
             ["payloads_per_second"] =
                 Math.Ceiling(bursts.Sum(b => b.Published) / bursts.Sum(b => b.Seconds)),
-            ["cpu_seconds_per_1000_deliveries"] = Math.Round(bursts.Average(b => b.CpuPer1000), 5),
+            ["cpu_seconds_per_1000_deliveries"] =
+                Math.Round(1000 * bursts.Sum(b => b.Taken.CpuSeconds) / deliveries, 5),
+            ["wire_bytes_per_delivery"] = Math.Round(bursts.Average(b => b.WirePerDelivery)),
+            ["disk_bytes_per_delivery"] =
+                Math.Round(bursts.Sum(b => b.Taken.DiskBytes) / deliveries),
             ["rate"] = settings.Rate,
             ["p50_ms"] = Load.Percentile(latencies, 0.5),
             ["p99_ms"] = Load.Percentile(latencies, 0.99),
             ["lost"] = bursts.Sum(b => b.Lost) + paced.Lost,
+            ["warm_up_seconds"] = Math.Round(warmUp, 1),
             ["memory_bytes_max"] = cluster.Processes.Sum(Machine.MemoryBytesMax),
         };
+    }
+
+    /// <summary>Publishes until the JIT compilers rest for two seconds; returns the time.</summary>
+    private static async Task<double> WarmUpAsync(
+        NodeCluster cluster, Load load, Work burst, double secondsMax)
+    {
+        var elapsed = 0.0;
+        for (var quiet = 0; quiet < 2 && elapsed < secondsMax;)
+        {
+            var before = cluster.Processes.Select(Machine.CompilerSeconds).ToArray();
+            var seconds = (await RepeatAsync(load, burst, burst.Seconds)).Sum(b => b.Taken.Seconds);
+
+            // The compiler's thread ends when it is idle, and its time then disappears.
+            var compiled = cluster.Processes
+                .Select((process, i) => Math.Max(0, Machine.CompilerSeconds(process) - before[i]))
+                .Sum();
+            quiet = compiled < CompilerShareMax * seconds ? quiet + 1 : 0;
+            elapsed += seconds;
+        }
+
+        return elapsed;
     }
 
     private static async Task<List<Phase>> RepeatAsync(Load load, Work burst, double seconds)

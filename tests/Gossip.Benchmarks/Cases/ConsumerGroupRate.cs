@@ -92,9 +92,10 @@ internal sealed class ConsumerGroupRate : ICase
     private static async Task MeasureJetStreamAsync(
         NodeCluster cluster, Settings settings, int count, byte[] payload, Report report)
     {
-        var connections = (await Brokers.NatsAsync(cluster)).Select(NatsWorker.Connect).ToArray();
+        var servers = await Brokers.NatsAsync(cluster, 3);
+        var connections = servers.Select(NatsWorker.Connect).ToArray();
         var clients = connections.Select(connection => new NatsJSContext(connection)).ToArray();
-        await JetStreamWorker.CreateStreamAsync(clients[0]);
+        await JetStreamWorker.CreateStreamAsync(clients[0], servers.Length);
         await PublishAsync(count, async () =>
             (await clients[0].PublishAsync(NatsWorker.Subject, payload)).EnsureSuccess());
         for (var run = 0; run < settings.Repetitions; run++)

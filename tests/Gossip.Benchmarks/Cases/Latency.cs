@@ -62,6 +62,7 @@ internal sealed class Latency(string name) : ICase
         ["case"] = name,
         ["nodes"] = settings.Nodes,
         ["size"] = settings.Size,
+        ["topics"] = settings.Topics,
         ["rate"] = settings.Rate,
         ["p50_ms"] = Load.Percentile(sorted, 0.5),
         ["p90_ms"] = Load.Percentile(sorted, 0.9),
@@ -72,6 +73,7 @@ internal sealed class Latency(string name) : ICase
         ["samples"] = sorted.Length,
         ["cpu_seconds_per_1000_deliveries"] = Math.Round(phase.CpuPer1000, 5),
         ["wire_bytes_per_delivery"] = Math.Round(phase.WirePerDelivery, 1),
+        ["disk_bytes_per_delivery"] = phase.Taken.DiskBytes / Math.Max(1, phase.Received),
         ["share_of_others"] = Math.Round(phase.Taken.ShareOfOthers, 3),
     };
 }

@@ -11,13 +11,17 @@ internal static class Machine
     private static readonly int[] Busy = [1, 2, 3, 6, 7];
 
     /// <summary>User and system time of a process.</summary>
-    public static double CpuSeconds(int process)
-    {
-        // The name in parentheses may hold blanks: fields are counted behind it.
-        var text = File.ReadAllText($"/proc/{process}/stat");
-        var fields = text[(text.LastIndexOf(')') + 2)..].Split(' ');
-        return (Number(fields[11]) + Number(fields[12])) / TicksPerSecond;
-    }
+    public static double CpuSeconds(int process) =>
+        CpuSecondsIn(File.ReadAllText($"/proc/{process}/stat"));
+
+    /// <summary>The time of the thread that optimizes code in the background, or 0.</summary>
+    public static double CompilerSeconds(int process) =>
+        Directory.GetDirectories($"/proc/{process}/task").Select(StatisticsOf)
+            .Where(text => text.Contains("(.NET Tiered", StringComparison.Ordinal))
+            .Sum(CpuSecondsIn);
+
+    /// <summary>The bytes that a process has caused to be written to a disk.</summary>
+    public static long DiskBytes(int process) => Field($"/proc/{process}/io", "write_bytes:");
 
     /// <summary>User and system time of everything that runs on this machine.</summary>
     public static double CpuSecondsOfAll()
@@ -27,9 +31,9 @@ internal static class Machine
         return Busy.Sum(i => Number(fields[i])) / TicksPerSecond;
     }
 
-    public static long MemoryBytes(int process) => Field(process, "VmRSS:");
+    public static long MemoryBytes(int process) => StatusBytes(process, "VmRSS:");
 
-    public static long MemoryBytesMax(int process) => Field(process, "VmHWM:");
+    public static long MemoryBytesMax(int process) => StatusBytes(process, "VmHWM:");
 
     /// <summary>Everything that went over the loopback, with TCP's and IP's headers.</summary>
     public static long LoopbackBytes()
@@ -43,8 +47,31 @@ internal static class Machine
     public static double LoadAverage() => double.Parse(
         File.ReadAllText("/proc/loadavg").Split(' ')[0], CultureInfo.InvariantCulture);
 
-    private static long Field(int process, string name) => 1024 * Number(
-        File.ReadLines($"/proc/{process}/status")
+    private static string StatisticsOf(string thread)
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(thread, "stat"));
+        }
+        catch (IOException)
+        {
+            // The thread has ended since it was listed.
+            return "";
+        }
+    }
+
+    private static double CpuSecondsIn(string statistics)
+    {
+        // The name in parentheses may hold blanks: fields are counted behind it.
+        var fields = statistics[(statistics.LastIndexOf(')') + 2)..].Split(' ');
+        return (Number(fields[11]) + Number(fields[12])) / TicksPerSecond;
+    }
+
+    private static long StatusBytes(int process, string name) =>
+        1024 * Field($"/proc/{process}/status", name);
+
+    private static long Field(string path, string name) => Number(
+        File.ReadLines(path)
             .First(l => l.StartsWith(name, StringComparison.Ordinal))
             .Split((char[])[' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1]);
 

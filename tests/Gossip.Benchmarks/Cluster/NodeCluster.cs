@@ -15,10 +15,15 @@ internal sealed class NodeCluster : IDisposable
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly List<NodeProcess> _nodes = [];
+    private readonly int _topics;
 
     /// <summary>A cluster without nodes.</summary>
-    public NodeCluster(Settings settings) => Folder = Directory.CreateDirectory(Path.Combine(
-        settings.Directory, $"gossip-benchmark-{Environment.ProcessId}")).FullName;
+    public NodeCluster(Settings settings)
+    {
+        _topics = settings.Topics;
+        Folder = Directory.CreateDirectory(Path.Combine(
+            settings.Directory, $"gossip-benchmark-{Environment.ProcessId}")).FullName;
+    }
 
     /// <summary>Runs a node of ours.</summary>
     public static string[] NodeCommand { get; } = [.. Self.Command, NodeWorker.Verb];
@@ -79,6 +84,7 @@ internal sealed class NodeCluster : IDisposable
     public NodeProcess Launch(string[] command)
     {
         _nodes.Add(NodeProcess.Launch(Path.Combine(Folder, $"node{_nodes.Count}"), command));
+        _nodes[^1].Topics = _topics;
         return _nodes[^1];
     }
 

@@ -25,6 +25,9 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>The <see cref="ShapingProxy"/> in front of the node; null for none.</summary>
     public string? ProxyAddress { get; set; }
 
+    /// <summary>The number of topics over which the node spreads its payloads.</summary>
+    public int Topics { get; set; } = 1;
+
     /// <summary>From the launch of the process to a node that is ready.</summary>
     public double ReadySeconds { get; private set; }
 
@@ -59,6 +62,7 @@ internal sealed class NodeProcess : IDisposable
             ["after"] = after,
             ["overlay"] = isOverlay,
             ["proxy"] = ProxyAddress,
+            ["topics"] = Topics,
         });
         Address = ready["address"]!.GetValue<string>();
         ReadySeconds = TimeProvider.System.GetElapsedTime(_launched).TotalSeconds;
@@ -75,9 +79,7 @@ internal sealed class NodeProcess : IDisposable
             question["do"] = what;
             await _process.StandardInput.WriteLineAsync(question.ToJsonString());
             await _process.StandardInput.FlushAsync();
-            var line = await _process.StandardOutput.ReadLineAsync().WaitAsync(Deadline)
-                ?? throw new BenchmarkException($"A node process ended at '{what}'.");
-            var answer = JsonNode.Parse(line)!.AsObject();
+            var answer = await ReadAsync(what);
             return answer["error"] is { } error
                 ? throw new BenchmarkException($"'{what}' failed: {error}")
                 : answer;
@@ -87,6 +89,12 @@ internal sealed class NodeProcess : IDisposable
             _turn.Release();
         }
     }
+
+    /// <summary>Reads the next line of JSON that the process prints.</summary>
+    /// <param name="what">What it is doing, for the error.</param>
+    public async Task<JsonObject> ReadAsync(string what) => JsonNode.Parse(
+        await _process.StandardOutput.ReadLineAsync().WaitAsync(Deadline)
+            ?? throw new BenchmarkException($"A node process ended at '{what}'."))!.AsObject();
 
     /// <summary>In order.</summary>
     public async Task StopAsync()

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 
 namespace Gossip.Benchmarks.Cluster;
 
@@ -7,7 +8,7 @@ namespace Gossip.Benchmarks.Cluster;
 /// </summary>
 internal static class OwnNetwork
 {
-    private const string Mark = "GOSSIP_BENCHMARK_NETWORK";
+    private const string Mark = "BENCHMARK_OWN_NETWORK";
 
     public static bool IsOwn => Environment.GetEnvironmentVariable(Mark) is not null;
 
@@ -57,4 +58,16 @@ internal static class Self
 {
     public static string[] Command { get; } =
         ["dotnet", "exec", Path.Combine(AppContext.BaseDirectory, "Gossip.Benchmarks.dll")];
+
+    /// <summary>The command without the runtime settings of NodeRuntime.props.</summary>
+    /// <param name="folder">Gets the configuration file that the command needs.</param>
+    public static string[] WithDefaultRuntime(string folder)
+    {
+        var settings = JsonNode.Parse(
+            File.ReadAllText(Path.ChangeExtension(Command[^1], "runtimeconfig.json")))!;
+        settings["runtimeOptions"]!.AsObject().Remove("configProperties");
+        var path = Path.Combine(folder, "default.runtimeconfig.json");
+        File.WriteAllText(path, settings.ToJsonString());
+        return [.. Command[..^1], "--runtimeconfig", path, Command[^1]];
+    }
 }

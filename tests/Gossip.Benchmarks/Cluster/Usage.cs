@@ -9,6 +9,7 @@ internal sealed class Usage
     private readonly double _cpu;
     private readonly double _cpuOfAll;
     private readonly long _wire;
+    private readonly long _disk;
 
     public Usage(IEnumerable<int> processes, TimeProvider time)
     {
@@ -17,6 +18,7 @@ internal sealed class Usage
         _cpu = _processes.Sum(Machine.CpuSeconds);
         _cpuOfAll = Machine.CpuSecondsOfAll();
         _wire = Machine.LoopbackBytes();
+        _disk = _processes.Sum(Machine.DiskBytes);
     }
 
     public Taken Stop()
@@ -28,7 +30,8 @@ internal sealed class Usage
             seconds,
             cpu,
             Math.Max(0, others) / seconds / Environment.ProcessorCount,
-            Machine.LoopbackBytes() - _wire);
+            Machine.LoopbackBytes() - _wire,
+            _processes.Sum(Machine.DiskBytes) - _disk);
     }
 }
 
@@ -37,4 +40,4 @@ internal sealed class Usage
 /// could.
 /// </summary>
 internal sealed record Taken(
-    double Seconds, double CpuSeconds, double ShareOfOthers, long WireBytes);
+    double Seconds, double CpuSeconds, double ShareOfOthers, long WireBytes, long DiskBytes);

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Runtime.InteropServices;
 using Gossip.Actors.Protocol;
 using Gossip.Benchmarks.Worker;
 
@@ -59,14 +58,12 @@ internal sealed class BaselineBatch : IDisposable
 
     public void DeliverTo(Receiver receiver)
     {
-        var payloads = new List<ReadOnlyMemory<byte>>();
-        for (var at = HeadBytes; at < _length; at += sizeof(int) + payloads[^1].Length)
+        for (var at = HeadBytes; at < _length;)
         {
             var length = BinaryPrimitives.ReadInt32LittleEndian(_buffer.AsSpan(at));
-            payloads.Add(_buffer.AsMemory(at + sizeof(int), length));
+            receiver.Take(_buffer.AsSpan(at + sizeof(int), length));
+            at += sizeof(int) + length;
         }
-
-        receiver.Take(CollectionsMarshal.AsSpan(payloads), p => p);
     }
 
     public void Dispose() => ArrayPool<byte>.Shared.Return(_buffer);

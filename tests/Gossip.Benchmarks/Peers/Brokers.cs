@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Benchmarks.Cluster;
+using Gossip.Benchmarks.Worker;
 
 namespace Gossip.Benchmarks.Peers;
 
@@ -9,27 +10,57 @@ internal static class Brokers
 {
     private static readonly TimeSpan StartDeadline = TimeSpan.FromMinutes(1);
 
-    /// <summary>Three servers in a cluster, which drop nothing for a slow subscriber.</summary>
-    public static async Task<string[]> NatsAsync(NodeCluster cluster)
+    /// <summary>One server or a cluster, which drops nothing for a slow subscriber.</summary>
+    public static async Task<string[]> NatsAsync(NodeCluster cluster, int servers)
     {
-        var ports = FreePorts(6);
-        var routes = string.Join(", ", ports[3..].Select(port => $"nats://127.0.0.1:{port}"));
-        for (var i = 0; i < 3; i++)
+        var ports = FreePorts(2 * servers);
+        var routes = string.Join(", ", ports[servers..].Select(port => $"nats://127.0.0.1:{port}"));
+        for (var i = 0; i < servers; i++)
         {
             var path = Path.Combine(cluster.Folder, $"nats{i}");
+            var links = $"name: all, listen: \"127.0.0.1:{ports[servers + i]}\"";
             await File.WriteAllTextAsync($"{path}.conf", $$"""
                 server_name: nats{{i}}
                 listen: "127.0.0.1:{{ports[i]}}"
                 log_file: "{{path}}.log"
                 max_pending: 1GB
                 jetstream { store_dir: "{{path}}" }
-                cluster { name: all, listen: "127.0.0.1:{{ports[3 + i]}}", routes: [{{routes}}] }
+                {{(servers == 1 ? "" : $"cluster {{ {links}, routes: [{routes}] }}")}}
                 """);
             Start(cluster, "nats-server", "-c", $"{path}.conf");
         }
 
-        await LoggedAsync(cluster, "Self is new JetStream cluster metadata leader");
-        return [.. ports[..3].Select(port => $"127.0.0.1:{port}")];
+        await LoggedAsync(
+            cluster,
+            servers == 1 ? "Server is ready" : "Self is new JetStream cluster metadata leader");
+        return [.. ports[..servers].Select(port => $"127.0.0.1:{port}")];
+    }
+
+    /// <summary>Three nodes of the gossip program, without a rate limit for requests.</summary>
+    public static async Task<string[]> GossipAsync(NodeCluster cluster)
+    {
+        var own = new DirectoryInfo(AppContext.BaseDirectory);
+        var program = Path.Combine(own.Parent!.Parent!.FullName, "Gossip.Host", own.Name);
+        var settings = Path.Combine(cluster.Folder, "gossip.conf");
+        await File.WriteAllTextAsync(settings, """
+            gossip.http { requests-per-second = 1000000, requests-burst = 1000000 }
+            gossip.log-level = error
+            """);
+        var (peers, apis) = (new List<string>(), new List<string>());
+        for (var i = 0; i < 3; i++)
+        {
+            Start(cluster, [
+                "dotnet", "exec", Path.Combine(program, "gossip.dll"), "seed", "--json",
+                "--config", settings, "--data", Path.Combine(cluster.Folder, $"gossip{i}"),
+                "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0",
+                "--topic", NodeWorker.Topic.Value, .. peers,
+            ]);
+            var ready = await cluster.Servers[^1].ReadAsync("seed");
+            peers.AddRange("--bootstrap", (string)ready["listen"]!);
+            apis.Add((string)ready["api"]!);
+        }
+
+        return [.. apis];
     }
 
     /// <summary>A primary and a replica, whose files are flushed each second.</summary>

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Worker;
 
@@ -19,19 +20,52 @@ internal sealed record ComparedSystem(
     /// <summary>Ours is the first.</summary>
     public static IReadOnlyList<ComparedSystem> All { get; } =
     [
-        new("gossip", "Gossip: fsync, signed, TLS", () => new NodeWorker()),
-        new("nats", "NATS core: nothing kept", () => new NatsWorker(), Brokers.NatsAsync)
+        new("gossip", "Gossip: signed, flushed to one disk", () => new NodeWorker())
         {
-            Concurrency = 1, // A call only fills a buffer; several would queue at its lock.
+            HasNodeRuntime = true,
         },
-        new("jetstream", "JetStream R3: files", () => new JetStreamWorker(), Brokers.NatsAsync),
-        new("redis", "Redis stream, replica: files", () => new RedisWorker(), Brokers.RedisAsync),
-        new("pubsub", "DistributedPubSub: nothing kept", () => new PubSubWorker()),
-        new("baseline", "Fsync, signatures, TLS alone", () => new BaselineWorker()),
+        new("gossip-peer", "Gossip: signed, flushed to two disks",
+            () => new NodeWorker { Options = new() { Acks = Acks.Peers(1) } })
+        {
+            HasNodeRuntime = true,
+        },
+        new("gossip-app", "Gossip: IGossipPublisher, .NET's defaults",
+            () => new NodeWorker { Options = new() }),
+        new("gossip-http", "Gossip over HTTP: three servers", () => new HttpWorker(),
+            Brokers.GossipAsync),
+        new("baseline", "Only signatures, flushes and TLS", () => new BaselineWorker())
+        {
+            HasNodeRuntime = true,
+        },
+        new("jetstream", "JetStream, three servers: not flushed", () => new JetStreamWorker(3),
+            cluster => Brokers.NatsAsync(cluster, 3)),
+        new("jetstream-1", "JetStream, one server: not flushed", () => new JetStreamWorker(1),
+            cluster => Brokers.NatsAsync(cluster, 1)),
+        new("redis", "Redis stream, replica: not flushed", () => new RedisWorker(),
+            Brokers.RedisAsync),
+        new("nats", "NATS core, three servers: not stored", () => new NatsWorker(),
+            cluster => Brokers.NatsAsync(cluster, 3))
+        {
+            HasReceipts = false,
+        },
+        new("nats-1", "NATS core, one server: not stored", () => new NatsWorker(),
+            cluster => Brokers.NatsAsync(cluster, 1))
+        {
+            HasReceipts = false,
+        },
+        new("pubsub", "DistributedPubSub: not stored", () => new PubSubWorker())
+        {
+            HasReceipts = false,
+        },
     ];
 
-    /// <summary>Publish calls that are open at once; null: many.</summary>
-    public int? Concurrency { get; init; }
+    /// <summary>Whether a publish waits for an answer, so that callers matter.</summary>
+    public bool HasReceipts { get; init; } = true;
+
+    /// <summary>Whether it runs with NodeRuntime.props instead of the defaults of .NET.</summary>
+    public bool HasNodeRuntime { get; init; }
+
+    public bool IsGossip => Name.StartsWith("gossip", StringComparison.Ordinal);
 
     public static ComparedSystem Named(string name) => All.FirstOrDefault(s => s.Name == name)
         ?? throw new BenchmarkException(
@@ -40,7 +74,8 @@ internal sealed record ComparedSystem(
     /// <summary>Starts so many subscribers; they are spread over the brokers.</summary>
     public async Task StartAsync(NodeCluster cluster, int nodes)
     {
-        string[] command = [.. Self.Command, Verb, Name];
+        var program = HasNodeRuntime ? Self.Command : Self.WithDefaultRuntime(cluster.Folder);
+        string[] command = [.. program, Verb, Name];
         if (Servers is null)
         {
             await cluster.AddAsync(nodes, command);

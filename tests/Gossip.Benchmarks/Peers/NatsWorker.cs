@@ -25,13 +25,14 @@ internal sealed class NatsWorker : WorkerLoop
     protected override async Task<string> StartAsync(string[] others, JsonObject question)
     {
         _connection = Connect(others[0]);
-        var subscription = await _connection.SubscribeCoreAsync<byte[]>(Subject);
+        var subscription = await _connection.SubscribeCoreAsync<NatsMemoryOwner<byte>>(Subject);
         await _connection.PingAsync();
         Receiver.Following = Task.Run(async () =>
         {
             await foreach (var message in subscription.Msgs.ReadAllAsync())
             {
-                Receiver.Take(message.Data);
+                using var data = message.Data;
+                Receiver.Take(data.Span);
             }
         });
         return "";

@@ -34,7 +34,10 @@ internal sealed class RedisWorker : WorkerLoop
             {
                 var entries = (RedisResult[])read[0][1]!;
                 last = (string)entries[^1][0]!;
-                Receiver.Take(entries, entry => (byte[]?)entry[1][1]);
+                foreach (var entry in entries)
+                {
+                    Receiver.Take((byte[]?)entry[1][1]);
+                }
             }
         }
     }

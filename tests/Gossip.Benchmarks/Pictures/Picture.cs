@@ -14,12 +14,11 @@ internal static class Picture
     {
         // Parsed numbers convert to any type; those in memory only to their own.
         List<JsonNode> figures = [.. lines.Select(line => JsonNode.Parse(line.ToJsonString())!)];
-        var systems = figures.Where(f => (string?)f["case"] == "compare")
-            .ToLookup(f => (string)f["system"]!);
-        return systems.Count > 0
+        var bars = new ComparisonBars(figures.Where(f => (string?)f["case"] == "compare"));
+        return bars.Height > 0
             ? Svg(
-                ComparisonBars.Width, ComparisonBars.HeightOf(systems.Count),
-                "Rate, CPU and latency beside other systems", ComparisonBars.Draw(systems))
+                ComparisonBars.Width, bars.Height, "Rate, CPU and latency beside other systems",
+                bars.Draw())
             : Draw([.. ReconciliationChart.Of(figures), .. ScaleCharts.Of(figures)]);
     }
 

@@ -49,7 +49,10 @@ internal sealed class LinkObserver
     {
         await foreach (var delivered in _node.SubscribeAsync(Topic, 0, stop))
         {
-            _receiver.Take(delivered.Entry.Payloads.AsSpan(), payload => payload.Data);
+            foreach (var payload in delivered.Entry.Payloads)
+            {
+                _receiver.Take(payload.Data.Span);
+            }
         }
     }
 }

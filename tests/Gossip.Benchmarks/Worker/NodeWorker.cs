@@ -24,6 +24,11 @@ internal sealed class NodeWorker : WorkerLoop
     private HopCounter? _hops;
     private LinkObserver? _observer;
     private Task<JsonObject>? _repair;
+    private TopicName[] _topics = [Topic];
+    private int _published;
+
+    /// <summary>If set, the node publishes with them through IGossipPublisher.</summary>
+    public PublishOptions? Options { get; init; }
 
     protected override async Task<JsonObject> AnswerAsync(string what, JsonObject question) =>
         what switch
@@ -45,18 +50,25 @@ internal sealed class NodeWorker : WorkerLoop
             _ => await base.AnswerAsync(what, question),
         };
 
-    protected override Task PublishAsync(byte[] payload) =>
-        _node!.PublishAsync(Topic, payload, CancellationToken.None);
+    protected override Task PublishAsync(byte[] payload)
+    {
+        var topic = _topics[_published++ % _topics.Length];
+        return Options is null
+            ? _node!.PublishAsync(topic, payload, CancellationToken.None)
+            : _node!.PublishAsync(topic.Value, payload, Options, CancellationToken.None);
+    }
 
     protected override async Task<string> StartAsync(string[] others, JsonObject question)
     {
+        _topics = [.. Enumerable.Range(0, question["topics"]!.GetValue<int>())
+            .Select(i => i == 0 ? Topic : new TopicName($"{Topic}-{i}"))];
         var options = new GossipOptions
         {
             Network = Network,
             DataDirectory = question["directory"]!.GetValue<string>(),
             Listen = question["listen"]!.GetValue<string>(),
             Bootstrap = others,
-            Topics = [Topic],
+            Topics = [.. _topics],
         };
         if (question["overlay"]!.GetValue<bool>())
         {
@@ -83,18 +95,26 @@ internal sealed class NodeWorker : WorkerLoop
         // A node that was away may have caught up by now: then the caller says where to begin.
         var after = question["after"]?.GetValue<long>() ?? topic.Position;
         Receiver.Arm(question["phase"]!.GetValue<int>());
-        Receiver.Following = Task.Run(() => FollowAsync(after, _stop.Token));
+        Receiver.Following = Task.WhenAny(_topics.Select(name =>
+            Task.Run(() => FollowAsync(name, name == Topic ? after : 0, _stop.Token)))).Unwrap();
         StartupProfile.End(options.DataDirectory);
         return _node.Address!;
     }
 
-    private async Task FollowAsync(long after, CancellationToken stop)
+    private async Task FollowAsync(TopicName topic, long after, CancellationToken stop)
     {
-        await foreach (var delivered in _node!.SubscribeAsync(Topic, after, stop))
+        await foreach (var delivered in _node!.SubscribeAsync(topic, after, stop))
         {
             using var _ = CpuProfile.Measure(Stage.Deliver);
-            _hops!.Add(delivered.Entry);
-            Receiver.Take(delivered.Entry.Payloads.AsSpan(), payload => payload.Data);
+            if (topic == Topic)
+            {
+                _hops!.Add(delivered.Entry);
+            }
+
+            foreach (var payload in delivered.Entry.Payloads)
+            {
+                Receiver.Take(payload.Data.Span);
+            }
         }
     }
 

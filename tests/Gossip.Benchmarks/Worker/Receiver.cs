@@ -55,24 +55,12 @@ internal sealed class Receiver
         }
     }
 
+    /// <summary>Every system passes its payloads one by one, so this costs all the same.</summary>
     public void Take(ReadOnlySpan<byte> payload)
     {
         lock (_gate)
         {
             Take(Sample.Read(payload), TimeProvider.System.GetTimestamp());
-        }
-    }
-
-    /// <summary>Takes payloads that came together.</summary>
-    public void Take<T>(ReadOnlySpan<T> payloads, Func<T, ReadOnlyMemory<byte>> bytesOf)
-    {
-        var now = TimeProvider.System.GetTimestamp();
-        lock (_gate)
-        {
-            foreach (var payload in payloads)
-            {
-                Take(Sample.Read(bytesOf(payload).Span), now);
-            }
         }
     }
 
