@@ -9,10 +9,13 @@ internal sealed class ConsumerGroupMeter : IDisposable
     private readonly Meter _meter;
     private readonly SharedLook<(ConsumerGroupStatus Status, KnownGroup Group)[]> _groups;
 
-    public ConsumerGroupMeter(GossipNode node)
+    public ConsumerGroupMeter(GossipNode node, SeriesLimit series)
     {
         var did = node.Did.ToString();
-        _groups = new(() => [.. node.Groups.Measure()], node.Time);
+        _groups = new(
+            () => series.Keep(
+                "group", node.Groups.Measure(), g => (g.Status.DeadLetters > 0, g.Status.Lag)),
+            node.Time);
         _meter = new(new MeterOptions(GossipNode.MeterName)
         {
             Version = typeof(ConsumerGroupMeter).Assembly.GetName().Version!.ToString(3),
@@ -33,6 +36,12 @@ internal sealed class ConsumerGroupMeter : IDisposable
         Counter(
             "given.up", "Messages that this node wrote as dead letters.",
             (_, group) => group[GroupCounter.DeadLettersWritten]);
+
+        // Instruments are collected in the order of their creation, and this one counts what all
+        // earlier ones have omitted.
+        _meter.CreateObservableGauge(
+            "gossip.series.omitted", () => series.Omitted, null,
+            "Topics and consumers that have no metrics because of sizes.metric-series-max.");
     }
 
     public void Dispose() => _meter.Dispose();

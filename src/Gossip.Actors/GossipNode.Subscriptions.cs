@@ -87,10 +87,10 @@ public sealed partial class GossipNode
         }
 
         // The holds of entity classes are stored like subscriptions, but nobody reads them.
-        return _meter.Consumers.Subscriptions =
+        return _meter.Consumers.Update(
         [
             .. all.Where(s => !s.Name.StartsWith(RetentionHolds.Prefix, StringComparison.Ordinal)),
-        ];
+        ]);
     }
 
     /// <summary>Deletes a named subscription; does nothing when there is none.</summary>

@@ -34,7 +34,7 @@ public sealed partial class GossipNode : IAsyncDisposable
         _node = node;
         _meter = new(this, node.Outputs, node.Store, node.Time);
         Groups = new(this, node.Context, node.Storage, node.Topics, node.Groups);
-        _groupMeter = new(this);
+        _groupMeter = new(this, _meter.Series);
         Checkpoints = new(this);
     }
 
@@ -315,6 +315,9 @@ public sealed partial class GossipNode : IAsyncDisposable
 
         return topics.DrainToImmutable();
     }
+
+    /// <summary>Updates the metrics of the topics from the store.</summary>
+    internal Task MeasureTopicsAsync() => _meter.Topics.RefreshAsync();
 
     /// <summary>
     /// How a topic's entries travel between this node and each peer that carries it; up to a second

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Akka.Actor;
@@ -326,7 +325,8 @@ public abstract class TopicActor : ReceiveActor
 
         // An actor that replays its past handles what was traced long ago.
         using var span = _isCaughtUp && MessageTracing.IsOn
-            ? MessageTracing.StartProcess(_context.Topic, entry.Payloads)
+            ? MessageTracing.StartProcess(
+                _context.Topic, entry.Payloads, MessageOrigin.IdOf(entry.Entry.Id, 0))
             : null;
         try
         {
@@ -343,7 +343,7 @@ public abstract class TopicActor : ReceiveActor
         catch (Exception e) when (e is not OperationCanceledException
             || !_context.Stopping.IsCancellationRequested)
         {
-            span?.SetStatus(ActivityStatusCode.Error, e.Message);
+            MessageTracing.Fail(span, e);
             throw new TopicActorFault(entry.Position, e)
             {
                 Entry = entry,

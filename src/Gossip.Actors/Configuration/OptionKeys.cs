@@ -65,6 +65,7 @@ internal static class OptionKeys
         new("sizes.topics-per-peer-max", Count(1, MiB)),
         new("sizes.events-max", Count(1, MiB)),
         new("sizes.traces-max", Count(1, MiB)),
+        new("sizes.metric-series-max", Count(1, MiB)),
         new("sizes.actor-failures-max", Count(1, 1000)),
         new("sizes.actor-snapshot-every", Count(1, GiB)),
         new("sizes.actor-snapshot-bytes-max", Bytes(1, GiB)),

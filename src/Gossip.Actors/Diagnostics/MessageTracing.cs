@@ -13,6 +13,7 @@ internal static class MessageTracing
 {
     private const string Parent = Payload.TraceParent;
     private const string State = Payload.TraceState;
+    private const string MessageId = "messaging.message.id";
 
     private static readonly ActivitySource Source = new(
         GossipNode.TraceSourceName, typeof(MessageTracing).Assembly.GetName().Version!.ToString(3));
@@ -21,62 +22,97 @@ internal static class MessageTracing
     public static bool IsOn => Source.HasListeners();
 
     /// <summary>Publishes payloads in a span, if anybody listens.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="payloads">The payloads of one call.</param>
+    /// <param name="publish">Publishes the payloads, which then have the trace context.</param>
+    /// <param name="idOf">Returns the id of the first message from the result.</param>
     public static Task<T> PublishAsync<T>(
         TopicName topic, ImmutableArray<Payload> payloads,
-        Func<ImmutableArray<Payload>, Task<T>> publish) =>
-        IsOn ? TraceAsync(topic, payloads, publish) : publish(payloads);
+        Func<ImmutableArray<Payload>, Task<T>> publish, Func<T, string> idOf) =>
+        IsOn ? TraceAsync(topic, payloads, publish, idOf) : publish(payloads);
+
+    /// <summary>Marks a span as failed.</summary>
+    public static void Fail(Activity? span, Exception failure) => span
+        ?.SetStatus(ActivityStatusCode.Error, failure.Message)
+        .SetTag("error.type", (failure as GossipException)?.Code ?? failure.GetType().FullName);
 
     private static async Task<T> TraceAsync<T>(
         TopicName topic, ImmutableArray<Payload> payloads,
-        Func<ImmutableArray<Payload>, Task<T>> publish)
+        Func<ImmutableArray<Payload>, Task<T>> publish, Func<T, string> idOf)
     {
         using var span = Source.StartActivity(
             ActivityKind.Producer, tags: TagsOf("publish", "send", topic, payloads.Length),
             name: $"publish {topic}");
         try
         {
-            return await publish(Stamp(payloads, span)).ConfigureAwait(false);
+            // A trace that is not sampled has no span here. Its context must travel all the same,
+            // or each consumer would begin a new trace and sample it.
+            var result =
+                await publish(Stamp(payloads, span ?? Activity.Current)).ConfigureAwait(false);
+            if (span is { IsAllDataRequested: true } && payloads.Length == 1)
+            {
+                span.SetTag(MessageId, idOf(result));
+            }
+
+            return result;
         }
         catch (Exception e)
         {
-            span?.SetStatus(ActivityStatusCode.Error, e.Message);
+            Fail(span, e);
             throw;
         }
     }
 
     /// <summary>
-    /// Puts the span's context into the first payload: one header for what is published together.
-    /// Payloads that have one, and those that would not fit an entry then, stay as they are.
+    /// Adds the span's context to each payload that has none, because consumers can receive them
+    /// separately. If they would not fit an entry then, only the first gets it, or none.
     /// </summary>
     private static ImmutableArray<Payload> Stamp(ImmutableArray<Payload> payloads, Activity? span)
     {
-        if (span?.Id is not { } id || payloads.IsEmpty
-            || payloads.Any(payload => ContextOf(payload) != default))
+        if (span is not { IdFormat: ActivityIdFormat.W3C, Id: { } id } || payloads.IsEmpty)
         {
             return payloads;
         }
 
-        var headers = payloads[0].Headers.Add(new(Parent, id));
-        var stamped = payloads.SetItem(0, payloads[0] with
-        {
-            Headers = span.TraceStateString is { } state ? headers.Add(new(State, state)) : headers,
-        });
-        return default(PayloadListSize).With(stamped.AsSpan()).FitsEntry ? stamped : payloads;
+        ImmutableArray<KeyValuePair<string, string>> context = span.TraceStateString is { } state
+            ? [new(Parent, id), new(State, state)]
+            : [new(Parent, id)];
+        return IfFits([.. payloads.Select(WithContext)])
+            ?? IfFits(payloads.SetItem(0, WithContext(payloads[0])))
+            ?? payloads;
+
+        Payload WithContext(Payload payload) => ContextOf(payload) == default
+            ? payload with { Headers = payload.Headers.AddRange(context) }
+            : payload;
+
+        static ImmutableArray<Payload>? IfFits(ImmutableArray<Payload> stamped) =>
+            default(PayloadListSize).With(stamped.AsSpan()).FitsEntry ? stamped : null;
     }
 
     /// <summary>
-    /// Starts the span of a topic actor that handles an entry; null when it is not sampled. It
+    /// Starts the span of a consumer that handles payloads; null when it is not sampled. It
     /// continues the trace of the publish, or is linked to those of several that share the entry.
     /// </summary>
-    public static Activity? StartProcess(TopicName topic, ImmutableArray<Payload> payloads)
+    /// <param name="topic">The topic.</param>
+    /// <param name="payloads">The payloads that are handled together.</param>
+    /// <param name="firstId">The id of the first message.</param>
+    /// <param name="group">The name of the consumer group, if the consumer is one.</param>
+    public static Activity? StartProcess(
+        TopicName topic, ImmutableArray<Payload> payloads, string firstId, string? group = null)
     {
         ActivityContext[] sent =
             [.. payloads.Select(ContextOf).Where(context => context != default).Distinct()];
+
+        // A span with links begins a trace, which would be sampled although no publish was.
+        var isLinked = sent.Length > 1
+            && sent.Any(context => context.TraceFlags.HasFlag(ActivityTraceFlags.Recorded));
         return Source.StartActivity(
-            ActivityKind.Consumer, sent is [var one] ? one : default,
-            TagsOf("process", "process", topic, payloads.Length),
-            sent.Length > 1 ? sent.Select(context => new ActivityLink(context)) : null,
-            name: $"process {topic}");
+                ActivityKind.Consumer, isLinked ? default : sent.FirstOrDefault(),
+                TagsOf("process", "process", topic, payloads.Length),
+                isLinked ? sent.Select(context => new ActivityLink(context)) : null,
+                name: $"process {topic}")
+            ?.SetTag(MessageId, payloads.Length == 1 ? firstId : null)
+            .SetTag("messaging.consumer.group.name", group);
     }
 
     private static ActivityContext ContextOf(Payload payload) =>
@@ -88,12 +124,15 @@ internal static class MessageTracing
             : default;
 
     private static IEnumerable<KeyValuePair<string, object?>> TagsOf(
-        string name, string type, TopicName topic, int payloads) =>
-    [
-        new("messaging.system", "gossip"),
-        new("messaging.operation.name", name),
-        new("messaging.operation.type", type),
-        new("messaging.destination.name", topic.Value),
-        new("messaging.batch.message_count", payloads),
-    ];
+        string name, string type, TopicName topic, int payloads)
+    {
+        yield return new("messaging.system", "gossip");
+        yield return new("messaging.operation.name", name);
+        yield return new("messaging.operation.type", type);
+        yield return new("messaging.destination.name", topic.Value);
+        if (payloads != 1)
+        {
+            yield return new("messaging.batch.message_count", payloads);
+        }
+    }
 }

@@ -102,6 +102,13 @@ public sealed record GossipLimitOptions
     /// </summary>
     public int TracesMax { get; init; } = 4096;
 
+    /// <summary>
+    /// The number of topics, of subscriptions, of consumer groups and of topic actors that get
+    /// metrics of their own. The default stays below OpenTelemetry's limit of 2,000 series for each
+    /// metric.
+    /// </summary>
+    public int MetricSeriesMax { get; init; } = 1000;
+
     /// <summary>Failures in a row on one entry after which a topic actor is parked.</summary>
     public int ActorFailuresMax { get; init; } = 3;
 
@@ -149,6 +156,7 @@ public sealed record GossipLimitOptions
         ("topics-per-peer-max", TopicsPerPeerMax, 1, 1 << 20),
         ("events-max", EventsMax, 1, 1 << 20),
         ("traces-max", TracesMax, 1, 1 << 20),
+        ("metric-series-max", MetricSeriesMax, 1, 1 << 20),
         ("actor-failures-max", ActorFailuresMax, 1, 1000),
         ("actor-snapshot-every", ActorSnapshotEvery, 1, 1 << 30),
         ("actor-snapshot-bytes-max", ActorSnapshotBytesMax, 1, 1 << 30),

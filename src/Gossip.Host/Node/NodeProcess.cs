@@ -25,7 +25,7 @@ internal static class NodeProcess
             new TopicActorRegistration(source.Topic, source.Name, classes.Find(source)))];
         using var logs = NodeLogs.Create(settings.IsJson, settings.LogLevel);
         using var telemetry = TelemetryExport.Start(
-            settings.Collector, settings.Options.Times.StopTimeout);
+            settings.Collector, settings.Options.Times.StopTimeout, logs, time);
         while (true)
         {
             var (code, api) = await RunAsync(

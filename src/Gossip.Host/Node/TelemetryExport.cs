@@ -15,15 +15,19 @@ namespace Gossip.Host.Node;
 internal sealed class TelemetryExport : IDisposable
 {
     private const string EndpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
+    private const string TracesPath = "/v1/traces";
+    private const string MetricsPath = "/v1/metrics";
 
     /// <summary>Time that a stop waits for each of the last messages to a dead collector.</summary>
     private readonly int _lastMilliseconds;
 
     private readonly TracerProvider _traces;
     private readonly MeterProvider _metrics;
+    private readonly ExportFailureListener _failures;
 
-    private TelemetryExport(Uri? collector, TimeSpan stopTimeout)
+    private TelemetryExport(Uri? collector, TimeSpan stopTimeout, ExportFailureListener failures)
     {
+        _failures = failures;
         _lastMilliseconds = (int)(stopTimeout.TotalMilliseconds / 10);
         var resource = ResourceBuilder.CreateEmpty()
             .AddService("gossip", serviceVersion: ApiNames.Version)
@@ -31,31 +35,45 @@ internal sealed class TelemetryExport : IDisposable
             .AddEnvironmentVariableDetector();
         _traces = Sdk.CreateTracerProviderBuilder()
             .SetResourceBuilder(resource)
-            .AddSource(GossipNode.TraceSourceName, "Microsoft.AspNetCore")
-            .AddOtlpExporter(Aim)
+            .AddSource(GossipNode.TraceSourceName)
+            .AddAspNetCoreInstrumentation()
+            .AddOtlpExporter(exporter => Aim(exporter, collector, TracesPath))
             .Build();
         _metrics = Sdk.CreateMeterProviderBuilder()
             .SetResourceBuilder(resource)
             .AddMeter(GossipNode.MeterName, "System.Runtime")
-            .AddOtlpExporter(Aim)
+            .AddOtlpExporter(exporter => Aim(exporter, collector, MetricsPath))
             .Build();
-
-        void Aim(OtlpExporterOptions exporter)
-        {
-            // Once it is set, even to what it was, the environment's is taken as it is, without the
-            // paths of OTLP over HTTP.
-            if (collector is not null)
-            {
-                exporter.Endpoint = collector;
-            }
-        }
     }
 
     /// <summary>Null when neither the setting nor the environment names a collector.</summary>
-    public static TelemetryExport? Start(string? collector, TimeSpan stopTimeout) =>
+    public static TelemetryExport? Start(
+        string? collector, TimeSpan stopTimeout, ILoggerFactory logs, TimeProvider time) =>
         collector is null && Environment.GetEnvironmentVariable(EndpointVariable) is null or ""
             ? null
-            : new(collector is null ? null : new(collector), stopTimeout);
+            : new(
+                collector is null ? null : new(collector), stopTimeout,
+                new(logs.CreateLogger("Gossip.Host.Telemetry"), time));
+
+    /// <summary>
+    /// Sets the exporter's address. The exporter adds the paths of OTLP over HTTP only to an
+    /// address from the environment.
+    /// </summary>
+    internal static void Aim(OtlpExporterOptions exporter, Uri? collector, string signalPath)
+    {
+        if (collector is null)
+        {
+            return;
+        }
+
+        var path = collector.AbsolutePath.TrimEnd('/');
+        path = path.EndsWith(TracesPath, StringComparison.Ordinal) ? path[..^TracesPath.Length]
+            : path.EndsWith(MetricsPath, StringComparison.Ordinal) ? path[..^MetricsPath.Length]
+            : path;
+        exporter.Endpoint = exporter.Protocol == OtlpExportProtocol.HttpProtobuf
+            ? new UriBuilder(collector) { Path = path + signalPath }.Uri
+            : collector;
+    }
 
     /// <summary>Sends the metrics as they are now: those of a node that has stopped are gone.
     /// </summary>
@@ -68,5 +86,6 @@ internal sealed class TelemetryExport : IDisposable
         _metrics.Shutdown(_lastMilliseconds);
         _traces.Dispose();
         _metrics.Dispose();
+        _failures.Dispose();
     }
 }

@@ -180,25 +180,10 @@ public sealed partial class MetricsTests : IDisposable
         Assert.Equal("# HELP a_b Help.\n# TYPE a_b gauge\na_b{c=\"\\\"\\n\\\\\"} -1\n", text);
     }
 
-    /// <summary>Every name that the dashboard for Grafana asks for.</summary>
-    [Fact]
-    public async Task The_dashboard_of_Grafana_asks_for_metrics_that_there_are()
-    {
-        await using var rig = await ApiRig.StartAsync(new());
-        var text = await rig.Client().GetStringAsync("/metrics");
-        var asked = Names().Matches(SourceTree.Read("deploy/grafana.json"))
-            .Select(match => match.Value).Distinct().ToArray();
-        Assert.True(asked.Length > 10);
-        Assert.All(asked, name => Assert.Matches($"(?m)^{name}[ {{]", text));
-    }
-
     private sealed class HourAhead : TimeProvider
     {
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddHours(1);
     }
-
-    [GeneratedRegex("gossip_[a-z_]+")]
-    private static partial Regex Names();
 
     [GeneratedRegex("(?<!^)([A-Z])")]
     private static partial Regex Words();

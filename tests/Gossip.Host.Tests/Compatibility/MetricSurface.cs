@@ -35,11 +35,12 @@ internal static partial class MetricSurface
         // Consumers have metrics of their own.
         await node.AttachAsync("news", "idle", () => new Idle(), null, stop);
         var subscription = await node.SubscribeAsync(new TopicName("news"), "reader", stop);
+        await using var worker = await node.Groups.JoinAsync("news", "workers", null, stop);
         await node.PublishAsync("news", "text", null, stop);
         await subscription.AcknowledgeAsync(1, stop);
 
         // The size of the store is reported only after retention has measured it.
-        while (node.Limits().Any(limit => limit is
+        while (!node.Groups.List().Any() || node.Limits().Any(limit => limit is
             { Limit: LimitKind.StoredBytes or LimitKind.StoredBytesPerTopic, Use: null }))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(10), time, stop);

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Tests.Library;
 
 /// <summary>A trace follows an entry to other nodes, and what is published because of it.</summary>
+[Collection(nameof(TracingTests))]
 public sealed class TracingTests
 {
     private static readonly TopicName Orders = new("traced-orders");

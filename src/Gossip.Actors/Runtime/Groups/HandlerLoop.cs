@@ -72,7 +72,9 @@ internal sealed class HandlerLoop<T>(
     private async ValueTask<Settlement> HandleAsync(GroupDelivery delivery)
     {
         using var span = MessageTracing.IsOn
-            ? MessageTracing.StartProcess(worker.Topic, [delivery.Entry.Payloads[delivery.Index]])
+            ? MessageTracing.StartProcess(
+                worker.Topic, [delivery.Entry.Payloads[delivery.Index]],
+                MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), worker.Id.Name)
             : null;
         try
         {
@@ -94,7 +96,7 @@ internal sealed class HandlerLoop<T>(
                 return new(delivery.Token, DeliveryOutcome.Returned);
             }
 
-            span?.SetStatus(ActivityStatusCode.Error, e.Message);
+            MessageTracing.Fail(span, e);
             node.Logger.HandlerFailed(
                 worker.Id.Name, worker.Topic,
                 MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), delivery.Attempt,

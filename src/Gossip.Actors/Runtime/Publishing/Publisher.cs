@@ -63,7 +63,8 @@ internal sealed class Publisher
     public Task<ImmutableArray<Receipt>> PublishAsync(
         TopicRef topic, ImmutableArray<Payload> payloads, PublishOptions how,
         CancellationToken stop) => MessageTracing.PublishAsync(
-            topic.Name, payloads, stamped => PublishAsync(topic.Id, stamped, how, stop));
+            topic.Name, payloads, stamped => PublishAsync(topic.Id, stamped, how, stop),
+            static receipts => MessageOrigin.IdOf(receipts[0].Entry, receipts[0].Index));
 
     /// <summary>As above, for what the node itself writes: it is in no trace.</summary>
     public Task<ImmutableArray<Receipt>> PublishAsync(

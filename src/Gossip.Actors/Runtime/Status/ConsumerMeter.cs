@@ -6,13 +6,13 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Gauges for the topic actors and the durable subscriptions of a node.</summary>
 internal sealed class ConsumerMeter
 {
-    private readonly GossipNode _node;
-    private readonly Lock _gate = new();
-    private Task _refresh = Task.CompletedTask;
+    private readonly BackgroundReading<SubscriptionStatus> _subscriptions;
 
-    public ConsumerMeter(Meter meter, GossipNode node, Func<NodeStatus> status, TimeProvider time)
+    public ConsumerMeter(
+        Meter meter, GossipNode node, Func<NodeStatus> status, SeriesLimit series,
+        TimeProvider time)
     {
-        _node = node;
+        _subscriptions = new(() => node.AllSubscriptionsAsync(CancellationToken.None), time);
         var actors = new SharedLook<TopicActorStatus[]>(() => [.. node.Actors()], time);
         var all = actors.Reader();
         meter.CreateObservableGauge(
@@ -28,7 +28,10 @@ internal sealed class ConsumerMeter
             "skipped", "Messages and entries that a topic actor has skipped after failures.",
             a => a.Skipped.Length + a.SkippedMessages.Length);
         meter.CreateObservableGauge(
-            "gossip.subscription.lag", ObserveSubscriptions, null,
+            "gossip.subscription.lag",
+            () => series.Keep("subscription", _subscriptions.Collect(), s => s.Lag)
+                .Select(s => Of(s.Lag, s.Topic.Value, "subscription", s.Name)),
+            null,
             "Entries that a durable subscription has not acknowledged yet.");
 
         void ForEachActor(string name, string help, Func<TopicActorStatus, long> value)
@@ -36,38 +39,19 @@ internal sealed class ConsumerMeter
             var read = actors.Reader();
             meter.CreateObservableGauge(
                 $"gossip.actor.{name}",
-                () => read().Select(a => Of(value(a), a.Topic.Value, "actor", a.Name)), null, help);
+                () => series.Keep("actor", read(), a => (IsParked(a), a.Lag))
+                    .Select(a => Of(value(a), a.Topic.Value, "actor", a.Name)),
+                null,
+                help);
         }
     }
 
-    /// <summary>The subscriptions as they were last read from the store.</summary>
-    public ImmutableArray<SubscriptionStatus> Subscriptions { get; set; } = [];
+    /// <summary>Accepts the subscriptions as they were just read, and returns them.</summary>
+    public ImmutableArray<SubscriptionStatus> Update(ImmutableArray<SubscriptionStatus> all) =>
+        _subscriptions.Update(all);
 
     private static bool IsParked(TopicActorStatus actor) => actor.State == TopicActorState.Parked;
 
     private static Measurement<long> Of(long value, string topic, string tag, string name) =>
         new(value, new("topic", topic), new(tag, name));
-
-    /// <summary>A collector must not wait for the store, so each call prepares the next.</summary>
-    private IEnumerable<Measurement<long>> ObserveSubscriptions()
-    {
-        lock (_gate)
-        {
-            _refresh = _refresh.IsCompleted ? Task.Run(RefreshAsync) : _refresh;
-        }
-
-        return Subscriptions.Select(s => Of(s.Lag, s.Topic.Value, "subscription", s.Name));
-    }
-
-    private async Task RefreshAsync()
-    {
-        try
-        {
-            await _node.AllSubscriptionsAsync(CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (GossipException)
-        {
-            // The store reports its own faults, and the last values stay.
-        }
-    }
 }

@@ -65,7 +65,9 @@ internal sealed class GossipMeter : IDisposable
         Measure(store, time);
         MeasureLag(outputs);
 
-        Consumers = new(_meter, node, _status.Reader(), time);
+        Series = new(node.Options.Sizes.MetricSeriesMax, node.Logger);
+        Consumers = new(_meter, node, _status.Reader(), Series, time);
+        Topics = new(_meter, node, Series, time);
         Gauge("ready", "Whether the node is ready: 1 or 0.",
             status => status.NotReady.IsEmpty ? 1 : 0);
         Gauge("peers.connected", "Peers that are connected.", status => status.PeersConnected);
@@ -76,7 +78,11 @@ internal sealed class GossipMeter : IDisposable
         Gauge("limit.max", "The value of a limit; 0 means unlimited.", l => l.Max);
     }
 
+    public SeriesLimit Series { get; }
+
     public ConsumerMeter Consumers { get; }
+
+    public TopicMeter Topics { get; }
 
     public void Dispose() => _meter.Dispose();
 

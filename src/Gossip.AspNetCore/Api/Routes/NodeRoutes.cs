@@ -77,8 +77,11 @@ internal sealed class NodeRoutes(
 
     private async Task MetricsAsync(HttpContext context)
     {
-        // This updates the gauge of their lag.
-        await SubscriptionsAsync(context);
+        // These reads update the gauges. If the store is slow, the last values are served.
+        await Task.WhenAll(
+            SubscriptionsAsync(context),
+            Task.WhenAny(node.MeasureTopicsAsync()
+                .WaitAsync(StoreWaitMax, TimeProvider.System, context.RequestAborted)));
         var text = new MetricsText().Observe(node);
         histograms.All.ToList().ForEach(histogram => text.Add(histogram));
         foreach (var (limit, count) in refusals.All)

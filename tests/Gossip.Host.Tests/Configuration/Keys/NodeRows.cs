@@ -105,7 +105,8 @@ internal static class NodeRows
         }),
         new("collector", "\"http://127.0.0.1:1\"", "exports", s =>
         {
-            using var export = TelemetryExport.Start(s.Collector, TimeSpan.Zero);
+            using var export = TelemetryExport.Start(
+                s.Collector, TimeSpan.Zero, NullLoggerFactory.Instance, TimeProvider.System);
             return export is null ? "keeps all" : "exports";
         }),
         new("data-directory", $"\"{Folder}\"", "on disk", DataDirectoryAsync),
@@ -191,6 +192,13 @@ internal static class NodeRows
                 node.PublishAsync(Cluster.Topic, Payloads(10), default)).ToArray();
             var entries = (await Task.WhenAll(calls)).Select(r => r[0].Entry).Distinct().Count();
             return entries == calls.Length ? "one by one" : "together";
+        })),
+        new("sizes.metric-series-max", "1", "1 topic", s => NodeAsync(s, async node =>
+        {
+            await node.PublishAsync("other", "text");
+            await node.MeasureTopicsAsync();
+            var text = new Gossip.AspNetCore.Api.MetricsText().Observe(node).ToString();
+            return $"{text.Split("\ngossip_topic_bytes{").Length - 1} topic";
         })),
         new("sizes.events-max", "2", "some are missed", s => NodeAsync(s, async node =>
         {

@@ -1,0 +1,106 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Gossip.Actors;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gossip.Tests.Library;
+
+/// <summary>Spans follow OpenTelemetry's conventions, and keep the sampling decision.</summary>
+[Collection(nameof(TracingTests))] // A listener receives the spans of all tests.
+public sealed class SpanTests : IDisposable
+{
+    private static readonly TopicName Topic = new("spans");
+
+    private readonly BlockingCollection<Activity> _spans = [];
+    private readonly ActivityListener _listener;
+
+    /// <summary>Samples as OpenTelemetry does by default: new traces, and sampled ones.</summary>
+    public SpanTests() => ActivitySource.AddActivityListener(_listener = new()
+    {
+        ShouldListenTo = source => source.Name == GossipNode.TraceSourceName,
+        Sample = (ref ActivityCreationOptions<ActivityContext> span) =>
+            span.Tags?.Any(tag => Topic.Value.Equals(tag.Value)) == true
+            && (span.Parent == default
+                || span.Parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded))
+                ? ActivitySamplingResult.AllDataAndRecorded
+                : ActivitySamplingResult.None,
+        ActivityStopped = span =>
+        {
+            if (Topic.Value.Equals(span.GetTagItem("messaging.destination.name")))
+            {
+                _spans.Add(span);
+            }
+        },
+    });
+
+    public void Dispose()
+    {
+        _listener.Dispose();
+        _spans.Dispose();
+    }
+
+    [Fact]
+    public async Task Every_message_of_a_trace_that_is_not_sampled_says_so()
+    {
+        await using var node = await StartAsync();
+        var ids = new List<string?>();
+        for (var i = 0; i < 2; i++)
+        {
+            using var request = new Activity("request").Start();
+            await node.PublishAsync(Topic, [Text("a"), Text("b")], new PublishOptions(), default);
+            ids.AddRange([request.Id, request.Id]);
+        }
+
+        var payloads = (await node.ReadAsync(Topic, 0, 10)).SelectMany(e => e.Payloads).ToList();
+        Assert.Equal(ids, payloads.Select(payload => Assert.Single(payload.Headers).Value));
+        Assert.Null(MessageTracing.StartProcess(Topic, [payloads[1]], "id"));
+        Assert.Null(MessageTracing.StartProcess(Topic, [.. payloads], "id"));
+        Assert.Empty(_spans);
+    }
+
+    [Fact]
+    public async Task A_batch_without_room_for_all_contexts_is_published_with_one()
+    {
+        await using var node = await StartAsync();
+        var payload = new Payload(new byte[(ProtocolLimits.PayloadListBytesMax / 1000) - 40]);
+
+        await node.PublishAsync(
+            Topic, [.. Enumerable.Repeat(payload, 1000)], new PublishOptions(), default);
+
+        var stored = Assert.Single(await node.ReadAsync(Topic, 0, 10)).Payloads;
+        Assert.Equal([1, 0], stored.Select(each => each.Headers.Length).Distinct());
+        var span = Assert.Single(_spans);
+        Assert.Equal(1000, span.GetTagItem("messaging.batch.message_count"));
+        Assert.Null(span.GetTagItem("messaging.message.id"));
+    }
+
+    [Fact]
+    public async Task The_spans_of_one_message_have_its_id_and_the_type_of_a_failure()
+    {
+        await using var node = await StartAsync();
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        var receipt = await node.PublishAsync(Topic.Value, "text");
+        var published = _spans.Take(deadline.Token);
+        await using var worker = await node.Groups.JoinAsync<string>(
+            Topic.Value, "billing", (_, _) => throw new FormatException("no amount"),
+            new() { JoinTimeout = TimeSpan.Zero });
+        var processed = _spans.Take(deadline.Token);
+
+        Assert.All([published, processed], span =>
+        {
+            Assert.Equal(receipt.Id, span.GetTagItem("messaging.message.id"));
+            Assert.Null(span.GetTagItem("messaging.batch.message_count"));
+        });
+        Assert.Null(published.GetTagItem("error.type"));
+        Assert.Equal("System.FormatException", processed.GetTagItem("error.type"));
+        Assert.Equal("billing", processed.GetTagItem("messaging.consumer.group.name"));
+        Assert.Equal(published.SpanId, processed.ParentSpanId);
+    }
+
+    private static Payload Text(string text) => new(System.Text.Encoding.UTF8.GetBytes(text));
+
+    private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(
+        new() { Topics = [Topic] }, NullLoggerFactory.Instance, TimeProvider.System, default);
+}
