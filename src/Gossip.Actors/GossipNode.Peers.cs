@@ -26,10 +26,11 @@ public sealed partial class GossipNode
     public void Vanish(string address) => _node.PeerAdministration.Vanish(address);
 
     /// <summary>
-    /// Removes a peer that is gone for good from the cluster's member list, on all nodes. It is no
-    /// longer dialled, unless it is a bootstrap address. If it comes back, it is a new member.
+    /// Removes a peer that is gone for good, on this node and on all cluster members: from the list
+    /// of peers, the suspected partitions and the Akka cluster. It is no longer dialled, unless it
+    /// is a bootstrap address. If it comes back, it is a new member.
     /// </summary>
-    /// <param name="address">As <see cref="Peers"/> names it.</param>
+    /// <param name="address">Its DID or its address, as <see cref="Peers"/> shows them.</param>
     /// <exception cref="GossipException">peer-unknown, peer-self; peer-alive: it is connected.
     /// </exception>
     public void RemovePeer(string address) => _node.PeerAdministration.Remove(address);

@@ -23,6 +23,7 @@ internal static class OptionKeys
     public static readonly IReadOnlyList<OptionKey> All =
     [
         new("network", Name(ProtocolLimits.NetworkBytesMax)),
+        new("node-name", Name(NodeName.BytesMax).OrNull("none")),
         new("data-directory", Folder.OrNull("nothing is kept on disk")),
         new("key-passphrase-file", FileName.OrNull("the key is not encrypted")),
         new("listen", Address.OrNull("the node only makes outbound connections")),
@@ -32,6 +33,9 @@ internal static class OptionKeys
         new("topics", ListOf<TopicRef>(Topic)),
         new("region", Name(ProtocolLimits.RegionBytesMax).OrNull("none")),
         new("topic-scopes", ListOf<ScopedTopic>(ScopeOfTopic)),
+        new("default-topic-scope", OneOf(
+            "global, region or cluster", ("global", TopicScope.Global),
+            ("region", TopicScope.Region), ("cluster", TopicScope.Cluster))),
         new("database", Database.OrNull("in the data directory")),
         new("actor-database", Database.OrNull("where the entries are")),
         new("push", Switch),

@@ -21,6 +21,9 @@ public sealed record NodeStatus(
     ImmutableSortedDictionary<string, long> Counters,
     ImmutableArray<string> RecentRefusals)
 {
+    /// <summary>The node's <see cref="GossipOptions.NodeName"/>; null: none.</summary>
+    public string? Name { get; init; }
+
     /// <summary>Name of the region that the node is in; null: none.</summary>
     public string? Region { get; init; }
 

@@ -42,6 +42,12 @@ public sealed record GossipOptions
     public string Network { get; init; } = "default";
 
     /// <summary>
+    /// A name for people, which peers show beside the node's DID: up to 64 bytes without control
+    /// characters. It proves nothing, and need not be unique. Null: none.
+    /// </summary>
+    public string? NodeName { get; init; }
+
+    /// <summary>
     /// Directory for the key, the store and the lock. Null: all is in memory, and lost at the end.
     /// </summary>
     public string? DataDirectory { get; init; }
@@ -147,6 +153,9 @@ public sealed record GossipOptions
     /// </summary>
     public IReadOnlyList<ScopedTopic> TopicScopes { get; init; } = [];
 
+    /// <summary>The scope of public topics that <see cref="TopicScopes"/> does not list.</summary>
+    public TopicScope DefaultTopicScope { get; init; }
+
     public GossipTimeoutOptions Times { get; init; } = new();
 
     public GossipLimitOptions Sizes { get; init; } = new();
@@ -194,6 +203,11 @@ public sealed record GossipOptions
         Check(Region is null || System.Text.Encoding.UTF8.GetByteCount(Region)
                 is >= 1 and <= ProtocolLimits.RegionBytesMax,
             $"region: must have 1 to {ProtocolLimits.RegionBytesMax} bytes");
+        Check(NodeName is null || Protocol.NodeName.IsValid(NodeName),
+            $"node-name: must have 1 to {Protocol.NodeName.BytesMax} bytes, and no control "
+            + "characters");
+        Check(RefusalOf(DefaultTopicScope) is null,
+            $"default-topic-scope: {RefusalOf(DefaultTopicScope)}");
         foreach (var topic in TopicScopes)
         {
             var refusal = topic.Topic.Contains('@', StringComparison.Ordinal)
@@ -260,7 +274,7 @@ public sealed record GossipOptions
     private bool HasMembers => Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback;
 
     internal TopicScope ScopeOf(TopicName topic) =>
-        TopicScopes.LastOrDefault(t => t.Topic == topic.Value)?.Scope ?? TopicScope.Global;
+        TopicScopes.LastOrDefault(t => t.Topic == topic.Value)?.Scope ?? DefaultTopicScope;
 
     /// <summary>
     /// Why the node would share topics of a scope with nobody; null when it can share them.

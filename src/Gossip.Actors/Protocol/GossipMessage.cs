@@ -98,6 +98,12 @@ public abstract record GossipMessage
         /// <summary>Whether the sender reads a <see cref="GroupReport"/>.</summary>
         internal bool HasGroups { get; init; }
 
+        /// <summary>The sender's <see cref="NodeName"/>; null for none.</summary>
+        internal string? Name { get; init; }
+
+        /// <summary>Whether the sender reads <see cref="PeerRemovals"/>.</summary>
+        internal bool RemovesPeers { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }
@@ -229,6 +235,9 @@ public abstract record GossipMessage
     /// </summary>
     public sealed record PeersResponse(
         long From, long Through, ImmutableArray<PeerRecord> Peers) : GossipMessage;
+
+    /// <summary>Nodes that an operator has removed. Only cluster members exchange this.</summary>
+    internal sealed record PeerRemovals(ImmutableArray<PeerRemoval> All) : GossipMessage;
 
     /// <summary>
     /// Some policy entries and key rotations of a topic, at least one and oldest first, for a

@@ -74,8 +74,9 @@ public static class Routing
         Signal.PeerRestrictions => (
             [new MachineId.PeerBook(), new MachineId.AntiEntropy()], Everyone.Topics),
         Signal.DialFailed or Signal.RedialDue or Signal.MemberAddresses or Signal.Discovered
-            or Signal.AddressExpired or Signal.PeersKnown or Signal.VisitOver =>
-                To(new MachineId.PeerBook()),
+            or Signal.AddressExpired or Signal.PeersKnown or Signal.VisitOver
+            or Signal.RemovalAsked => To(new MachineId.PeerBook()),
+        Signal.PeerForgotten => To(new MachineId.AntiEntropy(), new MachineId.PeerExchange()),
         Signal.PeerExchangeDue or Signal.PeerUnreachable => To(new MachineId.PeerExchange()),
 
         Signal.Subscribed(_, _, var topic, _) =>
@@ -123,6 +124,7 @@ public static class Routing
         GossipMessage.ErasureRequest request => new MachineId.Topic(request.Topic),
         GossipMessage.ErasureResponse response => new MachineId.Topic(response.Topic),
         GossipMessage.GroupReport => new MachineId.Groups(),
+        GossipMessage.PeerRemovals => new MachineId.PeerBook(),
         GossipMessage.Heads => new MachineId.VersionVectors(),
         GossipMessage.AntiEntropy => new MachineId.AntiEntropy(),
         GossipMessage.PeersRequest or GossipMessage.PeersResponse => new MachineId.PeerExchange(),

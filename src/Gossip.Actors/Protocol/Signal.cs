@@ -164,6 +164,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     public sealed record Unblocked(Did Did) : Signal;
 
+    /// <summary>The operator removes the node with this DID or address, on all members.</summary>
+    internal sealed record RemovalAsked(string Peer) : Signal;
+
     /// <summary>Discovery, for example by a cluster, found the address of a peer.</summary>
     /// <param name="Address">HOST:PORT.</param>
     /// <param name="Holder">Who listens there, if the source can be trusted to know.</param>
@@ -338,6 +341,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     /// <summary>Nobody, or another node, answers where this record says, again and again.</summary>
     public sealed record PeerUnreachable(PeerRecord Peer) : Signal;
+
+    /// <summary>A node was removed or replaced, so it is no longer expected back.</summary>
+    internal sealed record PeerForgotten(Did Peer) : Signal;
 
     /// <summary>Whether the peer at a link carries a topic that this node carries too.</summary>
     public sealed record Subscribed(Link Link, Did Did, TopicId Topic, bool IsSubscribed) : Signal

@@ -15,7 +15,15 @@ public abstract record StatusView
     }
 
     /// <summary>From the peer book: all known peers, connected or not.</summary>
-    public sealed record Peers(ImmutableArray<PeerView> All) : StatusView;
+    public sealed record Peers(ImmutableArray<PeerView> All) : StatusView
+    {
+        /// <summary>Peers that were connected, and have been neither removed nor replaced.
+        /// </summary>
+        internal ImmutableArray<Peer> Absent { get; init; } = [];
+    }
+
+    /// <summary>From a session: why it ended, if an operator has to act.</summary>
+    internal sealed record Problem(PeerProblem Seen) : StatusView;
 
     /// <summary>
     /// From the peer exchange: this node and the others whose addresses are known; complete.
@@ -223,6 +231,11 @@ public sealed record PeerView(
     int Successes,
     string? LastError)
 {
+    /// <summary>
+    /// The name that the peer gave itself; null for none. It proves nothing, unlike the DID.
+    /// </summary>
+    public string? Name { get; init; }
+
     /// <summary>Name of the region that the peer says it is in; empty for none.</summary>
     public string Region { get; init; } = "";
 
@@ -270,7 +283,14 @@ public sealed record LaneView(string Did, bool IsInMesh, int First, int Entries,
 /// A peer that was silent for longer than the threshold, since when (Unix milliseconds), and
 /// whether it is connected again: then a round has still to find both sides equal.
 /// </summary>
-public sealed record PartitionView(string Did, long SilentSince, bool IsBack);
+public sealed record PartitionView(string Did, long SilentSince, bool IsBack)
+{
+    /// <inheritdoc cref="PeerView.Name"/>
+    public string? Name { get; init; }
+
+    /// <summary>Where the peer listened last; null if that is unknown.</summary>
+    public string? Address { get; init; }
+}
 
 /// <summary>
 /// A stored entry that is not delivered yet, and the first dependency it waits for.

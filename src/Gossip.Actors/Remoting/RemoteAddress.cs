@@ -66,6 +66,10 @@ internal static class RemoteAddress
         return new Address(host, node.Port!.Value).ToString();
     }
 
+    /// <summary>Whether an address belongs to the node with this key.</summary>
+    public static bool IsOf(AkkaAddress address, Did node) =>
+        address.Host?.Split('.')[0] == LabelOf(node);
+
     private static string LabelOf(Did node) =>
         Convert.ToHexStringLower(Hash.OfBytes(node.Key).ToArray().AsSpan(0, LabelBytes));
 }

@@ -19,6 +19,8 @@ internal static class LinkMessageDecoder
         var comparesErasures = false;
         var (limitsPages, hasGroups) = (false, false);
         var hasFinalRevocations = false;
+        var removesPeers = false;
+        ReadOnlyMemory<byte> name = default;
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -69,6 +71,12 @@ internal static class LinkMessageDecoder
                 case Proto.Hello.HasGroupsFieldNumber:
                     hasGroups = reader.Varint != 0;
                     break;
+                case Proto.Hello.NameFieldNumber:
+                    name = reader.Bytes;
+                    break;
+                case Proto.Hello.RemovesPeersFieldNumber:
+                    removesPeers = reader.Varint != 0;
+                    break;
                 case Proto.Hello.TracesEntriesFieldNumber:
                     tracesEntries = reader.Varint != 0;
                     break;
@@ -104,6 +112,8 @@ internal static class LinkMessageDecoder
             Region = Text(region, ProtocolLimits.RegionBytesMax),
             TracesEntries = tracesEntries,
             HasGroups = hasGroups,
+            Name = NodeName.Read(name.Span),
+            RemovesPeers = removesPeers,
         };
     }
 

@@ -86,6 +86,7 @@ public static class MessageCodec
         GossipMessage.EntryReport => "EntryReport",
         GossipMessage.PolicyOffer => "PolicyOffer",
         GossipMessage.GroupReport => "GroupReport",
+        GossipMessage.PeerRemovals => "PeerRemovals",
         _ => throw new System.Diagnostics.UnreachableException(
             $"BUG! {message.GetType().Name} has no name on the wire."),
     };

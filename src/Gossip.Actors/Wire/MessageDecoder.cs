@@ -64,7 +64,7 @@ internal sealed class MessageDecoder(
         {
             if (reader.Field is not ((>= (int)Field.Hello and <= (int)Field.AntiEntropy)
                 or (int)Field.ErasureRequest or (int)Field.ErasureResponse
-                or (int)Field.GroupReport
+                or (int)Field.GroupReport or (int)Field.PeerRemovals
                 or (int)Field.PeersRequest or (int)Field.PeersResponse
                 or (>= (int)Field.Graft and <= (int)Field.PolicyOffer)))
             {
@@ -107,6 +107,7 @@ internal sealed class MessageDecoder(
                 Resolve(body), MeshControlDecoder.Logs(body)),
             Field.PeersRequest => LinkMessageDecoder.PeersRequest(body),
             Field.PeersResponse => PeersResponse(body),
+            Field.PeerRemovals => PeerRemovalFormat.Decode(body),
             Field.EntryQuery => EntryTraceFormat.Query(Resolve(body), body),
             Field.EntryReport => EntryTraceFormat.Report(Resolve(body), body),
             Field.PolicyOffer => PolicyOffer(body),

@@ -97,6 +97,8 @@ internal static class MessageEncoder
         {
             EntryReport = EntryTraceFormat.Encode(report, Token(report.Topic, names)),
         },
+        GossipMessage.PeerRemovals removals =>
+            new Proto.Frame { PeerRemovals = PeerRemovalFormat.Encode(removals) },
         GossipMessage.GroupReport report => new Proto.Frame
         {
             GroupReport = GroupStatusFormat.Encode(report, Token(report.Topic, names)),
@@ -128,6 +130,8 @@ internal static class MessageEncoder
         TakesMaskedHashes = hello.TakesMaskedHashes,
         TracesEntries = hello.TracesEntries,
         HasGroups = hello.HasGroups,
+        Name = ByteString.CopyFromUtf8(hello.Name ?? ""),
+        RemovesPeers = hello.RemovesPeers,
     };
 
     /// <summary>Cuts the reason to fit: a character takes three bytes at most.</summary>

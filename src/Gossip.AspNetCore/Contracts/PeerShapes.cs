@@ -7,17 +7,18 @@ namespace Gossip.AspNetCore.Contracts;
 /// A peer: state of the connection, reputation, cluster membership (null: not a member), and
 /// the region that it says it is in (null: none).
 /// Standing is good, quarantined, banned or blocked; times are Unix milliseconds. ClockOffset is
-/// the number of milliseconds by which its clock is ahead (null: unknown).
+/// the number of milliseconds by which its clock is ahead (null: unknown). Name is chosen by the
+/// peer, and proves nothing.
 /// </summary>
 internal sealed record PeerShape(
     string? Did, string Address, string State, long LastSeen, int Attempts, int Successes,
     string? LastError, ReputationShape Reputation, ClusterMemberView? Member,
-    string? Region, long? ClockOffset = null)
+    string? Region, long? ClockOffset = null, string? Name = null)
 {
     public static PeerShape Of(PeerView peer) => new(
         peer.Did, peer.Address, peer.State, peer.LastSeen, peer.Attempts, peer.Successes,
         peer.LastError, Of(peer.Reputation), peer.Member,
-        peer.Region.Length > 0 ? peer.Region : null, peer.ClockOffset);
+        peer.Region.Length > 0 ? peer.Region : null, peer.ClockOffset, peer.Name);
 
     public static ReputationShape Of(PeerReputation reputation) => new(
         ApiJson.NameOf(reputation.Level),

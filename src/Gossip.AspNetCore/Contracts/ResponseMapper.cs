@@ -130,6 +130,7 @@ internal static class ResponseMapper
         new(status.Counters.Concat(refusals).ToDictionary(), StringComparer.Ordinal),
         [.. status.RecentRefusals], status.ForgettingSuspended, status.Cluster, status.Region)
         {
+            Name = status.Name,
             AccessWarnings = [.. status.AccessWarnings],
             AbsentActors = [.. status.AbsentActors],
             ConsumerFault = status.ConsumerFault,

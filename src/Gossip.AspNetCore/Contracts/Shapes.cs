@@ -132,6 +132,10 @@ internal sealed record StatusShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? ForgettingSuspended,
     string Cluster, string? Region)
 {
+    public string? Name { get; init; }
+
+    public string[]? PeerWarnings { get; init; }
+
     public string[]? AccessWarnings { get; init; }
 
     public ActorShape[]? Actors { get; init; }

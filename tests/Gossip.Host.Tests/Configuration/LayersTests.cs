@@ -282,6 +282,7 @@ public sealed class LayersTests : IDisposable
         "true or false" when key.LastWord == "loopback-limited" => ("on", "true"),
         "true or false" or "auto, true or false" => ("off", "false"),
         "a score, 0 to 1" => ("0.3", "0.3"),
+        _ when key.LastWord == "default-topic-scope" => ("cluster", "cluster"),
         _ when key.LastWord == "method" => ("merkle", "merkle"),
         _ when key.LastWord == "partners" => ("random", "random"),
         _ when key.LastWord == "fanout" => ("adaptive", "adaptive"),

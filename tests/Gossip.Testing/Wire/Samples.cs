@@ -54,6 +54,7 @@ internal sealed class Samples(int seed)
             Topic, _random.Next(), [new(Log(), Erased())], [Entry()], _random.Next()),
         new GossipMessage.GroupReport(
             Topic, new byte[] { 1, 2, 3 }, new byte[64], TimeSpan.FromMilliseconds(5)),
+        new GossipMessage.PeerRemovals([new(7, "a:1", TimeSpan.FromMilliseconds(5))]),
     ];
 
     public Entry Entry() => Entry(_random.Next(1, 50), _random.Next(0, 200));

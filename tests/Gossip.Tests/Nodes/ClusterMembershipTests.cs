@@ -183,6 +183,51 @@ public sealed class ClusterMembershipTests
         await MembersAsync(2, a, b);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_dead_node_that_is_replaced_or_removed_leaves_no_alarm(bool isReplaced)
+    {
+        await using var cluster = new Cluster(new MemoryNetwork()) { Akka = Quick };
+        Task<GossipNode> StartAtAsync(string name, string address) => cluster.StartAsync(
+            name, o => AsMember(o, cluster) with
+            {
+                NodeName = name,
+                Listen = address,
+                Bootstrap = name == "a" ? [] : ["a:1"],
+                Discovery = new(),
+                Times = o.Times with { PartitionThreshold = TimeSpan.FromMilliseconds(100) },
+            });
+        var a = await StartAtAsync("a", "a:1");
+        var (b, c) = (await StartAtAsync("b", "b:1"), await StartAtAsync("c", "c:1"));
+        await MembersAsync(3, a, b, c);
+        await Cluster.CompareAsync(a, 2);
+        await Cluster.CompareAsync(b, 2);
+        await cluster.KillAsync(c);
+        GossipNode[] left = [a, b];
+        await Cluster.UntilAsync(
+            () => Task.FromResult(left.All(node => node.Peers().All(
+                    peer => peer.Did != $"{c.Did}" || peer.State != "connected")
+                && node.Status().Partitions is [{ Name: "c", Address: "c:1" }])),
+            () => string.Join("; ", left.SelectMany(node => node.Status().Partitions)));
+
+        if (isReplaced)
+        {
+            left = [a, b, await StartAtAsync("c2", "c:1")];
+        }
+        else
+        {
+            a.RemovePeer($"{c.Did}");
+        }
+
+        await MembersAsync(left.Length, left);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(left.All(node => node.Status().Partitions.IsEmpty
+                && node.Peers().Length == left.Length - 1
+                && node.Peers().All(peer => peer is { Name: not "c", Member.GoneSince: null }))),
+            () => string.Join("; ", left.SelectMany(node => node.Peers())));
+    }
+
     [Fact]
     public async Task A_side_that_restarted_during_a_partition_leaves_its_second_cluster()
     {

@@ -181,7 +181,7 @@ public sealed class MessageCodecTests
                 "PolicyOffer", "ErasureResponse",
             ],
             classes[SendPriority.Relayed]);
-        Assert.Equal(15, classes[SendPriority.Control].Count());
+        Assert.Equal(16, classes[SendPriority.Control].Count());
     }
 
     private static DecodeResult.Read Read(byte[] frame) => Assert.IsType<DecodeResult.Read>(

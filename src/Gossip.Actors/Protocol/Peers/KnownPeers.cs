@@ -29,7 +29,8 @@ internal sealed class KnownPeers(
     public long Version { get; private set; }
 
     /// <summary>What is kept: who is unreachable now may be back after a restart.</summary>
-    public IEnumerable<PeerRecord> All => _all.Values.Select(known => known.Record);
+    public IEnumerable<PeerRecord> All =>
+        _all.Values.Where(known => !known.IsRemoved).Select(known => known.Record);
 
     /// <summary>What others are told: not who was unreachable last.</summary>
     public IEnumerable<PeerRecord> Reachable => Shared.Select(known => known.Record);
@@ -42,7 +43,7 @@ internal sealed class KnownPeers(
     public ImmutableArray<PeerRecord> Dialable(ClockReading now) =>
     [
         .. _all.Values
-            .Where(known => known.SetAsideUntil <= now.Elapsed)
+            .Where(known => !known.IsRemoved && known.SetAsideUntil <= now.Elapsed)
             .Select(known => known.Record)
             .Where(record => !record.Did.Equals(self.Did)),
     ];
@@ -106,6 +107,20 @@ internal sealed class KnownPeers(
         {
             var time = options.Interval * Math.Pow(2, Math.Min(known.Failures++, 16));
             known.SetAsideUntil = now.Elapsed + (time < SetAsideMax ? time : SetAsideMax);
+            Version++;
+        }
+    }
+
+    /// <summary>
+    /// Stops dialling, sharing and saving a node's address, until it connects or signs a new one.
+    /// The record stays in memory, so that it is not learned from peers again.
+    /// </summary>
+    public void Remove(Did did)
+    {
+        if (_all.TryGetValue(did, out var known) && !did.Equals(self.Did))
+        {
+            known.IsRemoved = true;
+            known.Failures++;
             Version++;
         }
     }
@@ -204,5 +219,7 @@ internal sealed class KnownPeers(
         public int Failures { get; set; }
 
         public TimeSpan SetAsideUntil { get; set; }
+
+        public bool IsRemoved { get; set; }
     }
 }

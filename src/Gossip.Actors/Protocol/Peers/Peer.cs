@@ -14,4 +14,13 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
 
     /// <inheritdoc cref="PeerClock.Offset"/>
     internal long? ClockOffset { get; init; }
+
+    /// <inheritdoc cref="GossipMessage.Hello.Name"/>
+    internal string? Name { get; init; }
+
+    /// <summary>Whether its connection proved that it is a cluster member.</summary>
+    internal bool IsMember { get; init; }
+
+    /// <summary>Whether it is a cluster member that reads removals of peers.</summary>
+    internal bool RemovesPeers { get; init; }
 }

@@ -29,6 +29,7 @@ public sealed class PeerBook(
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
     private readonly DuplicateIdentities _duplicates = new(self);
     private readonly DialCandidates _candidates = new(self, options, random);
+    private readonly PeerDepartures _departures = new(self, options.Times);
 
     private Peer[] Connected => [.. _links.Values.Select(l => l.Peer)];
 
@@ -61,13 +62,14 @@ public sealed class PeerBook(
                 DialDiscovered(address, holder, outbox);
                 break;
             case Signal.AddressExpired(var address):
-                if (_targets.TryGetValue(address, out var target) && IsDiscovered(target))
-                {
-                    // An open link stays, but the address is not dialled again.
-                    _targets.Remove(address);
-                }
-
-                _candidates.Known = _candidates.Known.RemoveAll(k => k.Address == address);
+                Expire(address);
+                break;
+            case Signal.RemovalAsked(var peer):
+                Remove([new((ulong)random.NextInt64(), peer, TimeSpan.Zero)], null, now, outbox);
+                break;
+            case Signal.Received(var link, _, GossipMessage.PeerRemovals(var all), var bytes):
+                Remove(all, link, now, outbox);
+                outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.PeersKnown(var peers):
                 _candidates.Known = peers;
@@ -82,8 +84,71 @@ public sealed class PeerBook(
         }
 
         DialKnown(outbox);
-        outbox.Add(new Effect.Show(new StatusView.Peers(Look())));
+        outbox.Add(new Effect.Show(new StatusView.Peers(Look()) { Absent = _departures.Absent }));
     }
+
+    /// <summary>Stops dialling a discovered address. An open link stays.</summary>
+    private void Expire(string address)
+    {
+        if (_targets.TryGetValue(address, out var target) && IsDiscovered(target))
+        {
+            _targets.Remove(address);
+        }
+
+        _candidates.Known = _candidates.Known.RemoveAll(k => k.Address == address);
+    }
+
+    /// <summary>Applies the removals that are new here, and passes them on to members.</summary>
+    private void Remove(
+        ImmutableArray<PeerRemoval> removals, Link? source, ClockReading now, Outbox outbox)
+    {
+        var news = new List<PeerRemoval>();
+        foreach (var removal in removals)
+        {
+            if (_departures.Add(removal, now) is not { } gone)
+            {
+                continue;
+            }
+
+            // This node may know the peer only from its list of addresses.
+            news.Add(removal);
+            var unmet = _candidates.Known.Where(k => k.Address == removal.Peer).Select(k => k.Did)
+                .Concat(Did.TryParse(removal.Peer, out var did, out _) ? [did] : [])
+                .Where(peer => !_departures.Expects(peer));
+            gone.Union(unmet).ToList().ForEach(peer => Forget(peer, outbox));
+            if (!IsInUse(removal.Peer))
+            {
+                Expire(removal.Peer);
+            }
+        }
+
+        foreach (var (link, (peer, _)) in _links)
+        {
+            if (news.Count > 0 && peer.RemovesPeers && link != source)
+            {
+                outbox.Send(link, new GossipMessage.PeerRemovals([.. news]));
+            }
+        }
+    }
+
+    /// <summary>Forgets a peer. Its address is dialled on only if the settings name it.</summary>
+    private void Forget(Did peer, Outbox outbox)
+    {
+        foreach (var target in _targets.Values.Where(t => peer.Equals(t.Peer?.Did)).ToArray())
+        {
+            target.Peer = null;
+            if (!IsInUse(target.Address))
+            {
+                Expire(target.Address);
+            }
+        }
+
+        _candidates.Known = _candidates.Known.RemoveAll(k => k.Did.Equals(peer));
+        outbox.Tell(new Signal.PeerForgotten(peer));
+    }
+
+    private bool IsInUse(string address) => _links.Values.Any(
+        l => l.Peer.ListenAddress == address || l.Peer.DialedAddress == address);
 
     private void DialBootstrap(Outbox outbox)
     {
@@ -227,6 +292,12 @@ public sealed class PeerBook(
 
         var others = _links.Where(l => DuplicateLinks.IsSamePlace(l.Value.Peer, peer)).ToArray();
         _links.Add(link, (peer, now.UnixMilliseconds));
+        Array.ForEach(_departures.Meet(peer, now), replaced => Forget(replaced, outbox));
+        if (peer.RemovesPeers && _departures.Recent(now) is { IsEmpty: false } removals)
+        {
+            outbox.Send(link, new GossipMessage.PeerRemovals(removals));
+        }
+
         if (peer is { ExchangesPeers: true, DialedAddress: null } && IsCrowded)
         {
             outbox.After(VisitTime, new Signal.VisitOver(link));
@@ -279,7 +350,8 @@ public sealed class PeerBook(
         }
 
         _duplicates.Part(link, now, outbox);
-        if (!_links.Values.Any(l => l.Peer.Did.Equals(gone.Peer.Did)))
+        var wasLast = !_links.Values.Any(l => l.Peer.Did.Equals(gone.Peer.Did));
+        if (wasLast)
         {
             outbox.Add(new Effect.RaiseEvent(
                 new NodeEvent.PeerRemoved(gone.Peer.Did, AddressOf(gone.Peer), reason)));
@@ -290,6 +362,11 @@ public sealed class PeerBook(
         {
             target.LastSeen = now.UnixMilliseconds;
             Wait(target, reason, outbox);
+        }
+
+        if (wasLast && _departures.Part(gone.Peer.Did, now))
+        {
+            Forget(gone.Peer.Did, outbox);
         }
     }
 
@@ -392,6 +469,7 @@ public sealed class PeerBook(
             t.Peer?.Did.ToString(), t.Address, t.State.ToString().ToLowerInvariant(),
             t.LastSeen, t.Attempts, t.Successes, t.LastError)
         {
+            Name = (_links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer ?? t.Peer)?.Name,
             Region = t.Peer?.Region ?? "",
             HasFinalRevocations = t.Peer?.HasFinalRevocations == true,
             ClockOffset = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer?.ClockOffset,
@@ -401,6 +479,7 @@ public sealed class PeerBook(
             .Select(l => new PeerView(
                 l.Peer.Did.ToString(), l.Peer.ListenAddress, "connected", l.Since, 0, 1, null)
             {
+                Name = l.Peer.Name,
                 Region = l.Peer.Region,
                 HasFinalRevocations = l.Peer.HasFinalRevocations,
                 ClockOffset = l.Peer.ClockOffset,

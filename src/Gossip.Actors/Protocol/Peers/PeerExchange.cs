@@ -62,13 +62,16 @@ public sealed class PeerExchange(
             case Signal.PeerUnreachable(var record):
                 _known.SetAside(record, now);
                 break;
+            case Signal.PeerForgotten(var did) when !_links.ContainsValue(did):
+                _known.Remove(did);
+                break;
             case Signal.PeerExchangeDue:
                 Refresh(now, outbox);
                 break;
             case Signal.ResendState:
                 _toldVersion = 0;
                 break;
-            case Signal.Stopping:
+            case Signal.PeerForgotten or Signal.Stopping:
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);

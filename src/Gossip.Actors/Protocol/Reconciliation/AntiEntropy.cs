@@ -59,6 +59,9 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             case Signal.PartitionTimeout(var did, var number):
                 _partitions.Judge(did, number, now, outbox);
                 break;
+            case Signal.PeerForgotten(var did):
+                _partitions.Forget(did, _peers.Values.Any(p => p.Did.Equals(did)), outbox);
+                break;
             case Signal.SnapshotTaken(var link, var id, var topics):
                 Start(link, id, topics, now, outbox);
                 break;

@@ -13,11 +13,19 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     private const int SilentMax = 1024;
 
     private readonly SortedDictionary<Did, Silence> _silent = [];
+
+    /// <summary>Removed peers whose lost link has not been reported here yet.</summary>
+    private readonly HashSet<Did> _forgotten = [];
     private long _losses;
 
     /// <summary>Called when the last link with a peer has ended without a goodbye.</summary>
     public void Lose(Did peer, ClockReading now, Outbox outbox)
     {
+        if (_forgotten.Remove(peer))
+        {
+            return;
+        }
+
         if (_silent.TryGetValue(peer, out var silence))
         {
             silence.IsBack = false;
@@ -25,7 +33,7 @@ internal sealed class PartitionDetector(TimeSpan threshold)
         }
         else
         {
-            Forget();
+            MakeRoom();
             _silent.Add(peer, silence = new(now));
         }
 
@@ -36,15 +44,29 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     /// <summary>Called when a peer said goodbye: that is no partition.</summary>
     public void Leave(Did peer, Outbox outbox)
     {
+        _forgotten.Remove(peer);
         if (_silent.Remove(peer))
         {
             Show(outbox);
         }
     }
 
+    /// <summary>
+    /// Called when a peer was removed or replaced. That can overtake the end of its last link.
+    /// </summary>
+    public void Forget(Did peer, bool hasLink, Outbox outbox)
+    {
+        Leave(peer, outbox);
+        if (hasLink)
+        {
+            _forgotten.Add(peer);
+        }
+    }
+
     /// <summary>Called when a peer is connected again; only a round heals a partition.</summary>
     public void Return(Did peer, Outbox outbox)
     {
+        _forgotten.Remove(peer);
         if (!_silent.TryGetValue(peer, out var silence))
         {
             return;
@@ -107,7 +129,7 @@ internal sealed class PartitionDetector(TimeSpan threshold)
             select new PartitionView(
                 s.Key.ToString(), s.Value.Since.UnixMilliseconds, s.Value.IsBack)])));
 
-    private void Forget()
+    private void MakeRoom()
     {
         if (_silent.Count >= SilentMax)
         {

@@ -21,6 +21,8 @@ internal static class Handshake
             Region = self.Region,
             TracesEntries = true,
             HasGroups = true,
+            Name = options.NodeName,
+            RemovesPeers = true,
         };
 
     public static (RefusalCode Refusal, GoodbyeCode Code, string Reason)? ObjectionTo(

@@ -18,6 +18,10 @@ public sealed class PeerSession(
     IPeerRateLimiter? peerRateLimiter = null,
     bool isMember = false) : IStateMachine
 {
+    /// <summary>A session that lasted this many idle timeouts has worked, and not stalled.
+    /// </summary>
+    private const int StallTimeoutsMax = 4;
+
     private readonly SharedTopics _topics = new(
         link, dialedAddress is not null, options.Sizes.TopicsPerPeerMax);
 
@@ -164,11 +168,21 @@ public sealed class PeerSession(
                     $"{proven.Tail}: a consumer group's status from a peer that is neither a "
                     + "cluster member nor a writer of the topic");
                 break;
+            case (State.Established, GossipMessage.PeerRemovals) when isMember:
+                outbox.Tell(new Signal.Received(link, proven, message, bytes));
+                return;
+            case (State.Established, GossipMessage.PeerRemovals):
+                outbox.Refuse(
+                    RefusalCode.AccessRefused,
+                    $"{proven.Tail}: only a cluster member can remove peers");
+                break;
             case (State.Greeting, GossipMessage.Hello hello):
                 _clock.Receive(hello.Time, now);
                 Meet(hello, outbox);
                 break;
             case (_, GossipMessage.Goodbye(var code, var reason)):
+                ShowGoodbye(code, reason, now, outbox);
+
                 // Only Leaving is believed: by other codes a peer could steer our dialling, or have
                 // us forget its address.
                 var believed = code == GoodbyeCode.Leaving ? code : GoodbyeCode.None;
@@ -225,6 +239,11 @@ public sealed class PeerSession(
         if (Handshake.ObjectionTo(hello, proven, self) is var (refusal, code, reason))
         {
             outbox.Refuse(refusal, $"{proven.Tail}: {reason}");
+            if (code == GoodbyeCode.WrongNetwork)
+            {
+                Show(PeerProblemKind.WrongNetwork, hello.ListenAddress, reason, outbox);
+            }
+
             Expel(code, reason, outbox);
             return;
         }
@@ -235,6 +254,9 @@ public sealed class PeerSession(
             HasFinalRevocations = hello.HasFinalRevocations,
             Region = hello.Region,
             ClockOffset = _clock.Offset,
+            Name = hello.Name,
+            IsMember = isMember,
+            RemovesPeers = isMember && hello.RemovesPeers,
         };
         var established = new State.Established(peer, new(nonce, hello.Nonce));
         _state = established;
@@ -248,6 +270,25 @@ public sealed class PeerSession(
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
     }
+
+    /// <summary>Reports the ends of a session that an operator has to look into.</summary>
+    private void ShowGoodbye(GoodbyeCode code, string reason, ClockReading now, Outbox outbox)
+    {
+        var address = (_state as State.Established)?.Peer.ListenAddress ?? "";
+        if (code == GoodbyeCode.Banned)
+        {
+            Show(PeerProblemKind.BarredByPeer, address, reason, outbox);
+        }
+        else if (code == GoodbyeCode.TooSlow && _state is State.Established
+            && _liveness.SinceOpened(now.Elapsed) < options.Times.IdleTimeout * StallTimeoutsMax)
+        {
+            Show(PeerProblemKind.Stalled, address, "", outbox);
+        }
+    }
+
+    private void Show(PeerProblemKind kind, string address, string detail, Outbox outbox) =>
+        outbox.Add(new Effect.Show(
+            new StatusView.Problem(new(proven, dialedAddress ?? address, kind, detail))));
 
     private void Carry(Signal.TopicCarried carried, Outbox outbox)
     {
@@ -314,6 +355,7 @@ public sealed class PeerSession(
         switch (_liveness.Judge(now.Elapsed, _state is State.Greeting))
         {
             case Liveness.Verdict.Dead(var reason) when _state is not State.Closed:
+                ShowGoodbye(GoodbyeCode.TooSlow, reason, now, outbox);
                 Part(GoodbyeCode.TooSlow, reason, outbox, isSilent: true);
                 return;
             case Liveness.Verdict.Silent:

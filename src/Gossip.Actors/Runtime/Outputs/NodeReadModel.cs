@@ -31,6 +31,22 @@ internal sealed class NodeReadModel
 
     public int PeersConnected => Peers.Count(p => p.State == "connected");
 
+    /// <summary>The peers that are suspected of a partition, with their names and addresses.
+    /// </summary>
+    public ImmutableArray<PartitionView> Unreachable =>
+    [
+        .. from lost in Latest<StatusView.Partitions>()?.All ?? []
+           let absent = Latest<StatusView.Peers>()?.Absent
+               .FirstOrDefault(peer => $"{peer.Did}" == lost.Did)
+           let listed = Peers.FirstOrDefault(peer => peer.Did == lost.Did)
+           let address = absent?.ListenAddress ?? listed?.Address
+           select lost with
+           {
+               Name = absent?.Name ?? listed?.Name,
+               Address = string.IsNullOrEmpty(address) ? null : address,
+           },
+    ];
+
     public ImmutableDictionary<Did, PeerReputation> Reputations { get; private set; } =
         ImmutableDictionary<Did, PeerReputation>.Empty;
 

@@ -35,8 +35,7 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
     private static readonly TimeSpan ChoiceTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private readonly SortedDictionary<string, ClusterMemberView> _members =
-        new(StringComparer.Ordinal);
+    private readonly SortedDictionary<AkkaAddress, ClusterMemberView> _members = [];
 
     /// <summary>The last process that was removed at each address.</summary>
     private readonly Dictionary<AkkaAddress, int> _removed = [];
@@ -60,10 +59,14 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
         _awaitsChosen = _chosen is not null;
         Receive<JoinDue>(_ => Join());
         Receive<ChoiceOver>(_ => { _awaitsChosen = false; });
-        Receive<NoticeDue>(_ => NotifyOutsiders());
+        Receive<NoticeDue>(_ =>
+        {
+            NotifyOutsiders();
+            DownReplaced();
+        });
         Receive<string>(roster => Compare(ClusterRoster.Parse(roster)));
         Receive<int>(_ => Withdraw(), uid => uid == _cluster.SelfUniqueAddress.Uid);
-        Receive<Remove>(remove => Down(remove.Address));
+        Receive<Remove>(remove => Down(remove.Peer));
         Receive<ClusterEvent.IMemberEvent>(changed => Follow(changed.Member));
         Receive<ClusterEvent.UnreachableMember>(gone => Show(gone.Member, isGone: true));
         Receive<ClusterEvent.ReachableMember>(back => Show(back.Member, isGone: false));
@@ -147,7 +150,8 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
         {
             // Forget members that left while this node was away; a node that begins a cluster
             // cannot know.
-            _known.Addresses.Where(a => !_members.ContainsKey(a)).ToList().ForEach(Forget);
+            _known.Addresses.Except(_members.Values.Select(m => m.Address)).ToList()
+                .ForEach(Forget);
         }
     }
 
@@ -258,27 +262,45 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
         _cluster.Down(_cluster.SelfAddress);
     }
 
-    private void Down(string address)
+    private void Down(string peer)
     {
-        _known.Remove(address);
-        var member = _cluster.State.Members.FirstOrDefault(m => AddressOf(m.Address) == address);
-        if (member is not null)
+        _known.Remove(peer);
+        var hasKey = Did.TryParse(peer, out var did, out _);
+        _cluster.State.Members.Select(member => member.Address)
+            .Where(member => hasKey ? RemoteAddress.IsOf(member, did!) : AddressOf(member) == peer)
+            .ToList().ForEach(_cluster.Down);
+    }
+
+    /// <summary>
+    /// Removes unreachable members whose address a member with another key has taken over. Akka
+    /// does that itself only for a new process with the same key.
+    /// </summary>
+    private void DownReplaced()
+    {
+        var live = Connected().Append(_cluster.SelfAddress).ToHashSet();
+        var taken = live.Select(RemoteAddress.ListenAddressOf).OfType<string>()
+            .Where(address => PeerRecord.IsReachable(address, _node.Self.ListenAddress))
+            .ToHashSet(StringComparer.Ordinal);
+        foreach (var member in _cluster.IsTerminated ? [] : _cluster.State.Unreachable)
         {
-            _cluster.Down(member.Address);
+            if (member.Status != MemberStatus.Down && !live.Contains(member.Address)
+                && taken.Contains(AddressOf(member.Address)))
+            {
+                _cluster.Down(member.Address);
+            }
         }
     }
 
-    private long? GoneSince(Member member) =>
-        _members.GetValueOrDefault(AddressOf(member.Address))?.GoneSince;
+    private long? GoneSince(Member member) => _members.GetValueOrDefault(member.Address)?.GoneSince;
 
     private void Show(Member member, bool isGone)
     {
         var address = AddressOf(member.Address);
         var goneSince = isGone ? GoneSince(member) ?? _node.Now.UnixMilliseconds : (long?)null;
-        _members[address] = new(address, NodeReadModel.Kebab(member.Status), goneSince);
+        _members[member.Address] = new(address, NodeReadModel.Kebab(member.Status), goneSince);
         if (member.Status == MemberStatus.Removed)
         {
-            _members.Remove(address);
+            _members.Remove(member.Address);
         }
 
         Show();
@@ -286,17 +308,22 @@ internal sealed class ClusterMembership : ReceiveActor, IWithTimers
 
     private void Show()
     {
-        var own = _members.GetValueOrDefault(AddressOf(_cluster.SelfAddress));
+        // Of a member and its replacement at the same address, the reachable one is shown.
+        var others = _members.Values
+            .Where(member => member.Address != AddressOf(_cluster.SelfAddress))
+            .OrderBy(member => member.Address, StringComparer.Ordinal)
+            .ThenBy(member => member.GoneSince is not null)
+            .DistinctBy(member => member.Address);
         _outputs.Show(new StatusView.Cluster(
-            [.. _members.Values.Where(member => member != own)], own?.Status));
+            [.. others], _members.GetValueOrDefault(_cluster.SelfAddress)?.Status));
     }
 
     /// <summary>Address of a member; made from its key if the member does not listen.</summary>
     private static string AddressOf(AkkaAddress member) =>
         RemoteAddress.ListenAddressOf(member) ?? $"{member.Host}:{member.Port}";
 
-    /// <summary>Removes a member that is gone for good from the list.</summary>
-    public sealed record Remove(string Address);
+    /// <summary>Removes the member with this DID or address from the list.</summary>
+    public sealed record Remove(string Peer);
 
     private sealed record JoinDue;
 

@@ -33,6 +33,7 @@ internal sealed class PeerAdministration(
             return PeerList.Of(
                 status.Peers,
                 Known,
+                status.Unreachable,
                 node.Self.Did,
                 status.Latest<StatusView.Cluster>()?.Others ?? [],
                 status.Reputations.ToDictionary(p => p.Key.ToString(), p => Now(p.Value)));
@@ -75,37 +76,37 @@ internal sealed class PeerAdministration(
     public bool IsConnected(string address) =>
         outputs.Facts.ConnectedAddresses.Contains(address);
 
-    /// <summary>Removes a dead member from the cluster's list and the peer book.</summary>
+    /// <summary>Removes a dead node, named by its DID or address, on all cluster members.</summary>
     /// <exception cref="GossipException">peer-self, peer-unknown, peer-alive.</exception>
-    public void Remove(string address)
+    public void Remove(string peer)
     {
-        if (address == node.Self.ListenAddress)
+        if (peer == node.Self.ListenAddress || peer == $"{node.Self.Did}")
         {
             throw new GossipException(
-                "peer-self",
-                $"{address} is this node itself. To leave the cluster, stop the node.");
+                "peer-self", $"{peer} is this node itself. To leave the cluster, stop the node.");
         }
 
-        if (!Peers.Any(p => p.Address == address))
+        var named = Peers.Where(p => p.Address == peer || p.Did == peer).ToArray();
+        if (named.Length == 0 || peer.Length == 0)
         {
             throw new GossipException(
                 "peer-unknown",
-                $"No peer is known at {address}. Run gossip peers to list all addresses.");
+                $"This node knows no peer with the DID or address '{peer}'. Run gossip peers to "
+                + "list them.");
         }
 
-        if (IsConnected(address))
+        if (named.Any(p => p.State == "connected"))
         {
             throw new GossipException(
                 "peer-alive",
-                $"{address} is still connected. Stop that node, and it leaves automatically.");
+                $"{peer} is still connected. Stop that node, and it leaves automatically.");
         }
 
-        _discovered.Keys.Where(found => found.Address == address).ToList()
-            .ForEach(found => _discovered.TryRemove(found, out _));
-        router.Tell(new Signal.AddressExpired(address));
-        Known.Where(known => known.Address == address).ToList()
-            .ForEach(known => router.Tell(new Signal.PeerUnreachable(known)));
-        removeMember(address);
+        _discovered.Keys
+            .Where(key => named.Any(p => p.Address == key.Address) && !IsConnected(key.Address))
+            .ToList().ForEach(key => _discovered.TryRemove(key, out _));
+        router.Tell(new Signal.RemovalAsked(peer));
+        removeMember(peer);
     }
 
     public Task<PeerReputation> PardonAsync(Did did, CancellationToken stop) => DoAsync(

@@ -7,21 +7,27 @@ namespace Gossip.Actors.Runtime;
 internal static class PeerList
 {
     /// <summary>
-    /// Adds cluster status and reputation to the peer book's peers. Others follow: members that are
-    /// gone, because they only dialled, so that they can be removed, then known identities.
+    /// Adds cluster status and reputation to the peer book's peers. Others follow: peers and
+    /// members that are gone and only dialled, so that they can be removed, then known identities.
     /// </summary>
     public static ImmutableArray<PeerView> Of(
-        ImmutableArray<PeerView> dialled, ImmutableArray<PeerRecord> known, Did self,
+        ImmutableArray<PeerView> dialled, ImmutableArray<PeerRecord> known,
+        ImmutableArray<PartitionView> unreachable, Did self,
         ImmutableArray<ClusterMemberView> members,
         IReadOnlyDictionary<string, PeerReputation> reputations)
     {
         var book = dialled.AddRange(Spare(dialled, known, self));
+        book = book.AddRange(unreachable
+            .Where(lost => !book.Any(p => p.Did == lost.Did))
+            .Select(lost => Away(lost.Did, lost.Address ?? "") with { LastSeen = lost.SilentSince })
+            .ToArray());
         var addresses = book.Select(p => p.Address).ToHashSet(StringComparer.Ordinal);
         var met = book.Select(p => p.Did).OfType<string>().ToHashSet(StringComparer.Ordinal);
         return
         [
             .. book.Select(p => p with
             {
+                Name = p.Name ?? unreachable.FirstOrDefault(lost => lost.Did == p.Did)?.Name,
                 Member = members.FirstOrDefault(m => m.Address == p.Address),
                 Reputation = reputations.GetValueOrDefault(p.Did ?? "", PeerReputation.Unknown),
             }),

@@ -21,13 +21,14 @@ internal sealed class NodeStatusReader(
             (long)node.Now.Elapsed.TotalMilliseconds,
             shown.PeersConnected,
             readiness.Known,
-            shown.Latest<StatusView.Partitions>()?.All ?? [],
+            shown.Unreachable,
             [.. shown.Latest<StatusView.Twins>()?.All ?? [], .. outputs.Foreign.Seen],
             shown.Counters.AddRange(otherCounters()),
             shown.Refusals)
         {
             ForgettingSuspended = shown.Latest<StatusView.Stored>()?.Suspended,
             Cluster = isClusterMember() ? shown.Latest<StatusView.Cluster>()?.Own ?? "none" : "off",
+            Name = node.Options.NodeName,
             Region = node.Options.Region,
             AccessWarnings =
                 [.. AccessWarnings.Of(topics, shown).Distinct().Order(StringComparer.Ordinal)],

@@ -77,6 +77,7 @@ internal static class BugReportCommand
     [
         .. topics.Select(topic => ("topic", $"{topic!["name"]}")),
         ("network", $"{status["network"]}"),
+        .. peers.Append(status).Select(node => ("name", $"{node!["name"]}")),
         .. peers.Append(status).Select(node => ("region", $"{node!["region"]}")),
         .. peers.Append(status).Select(node => $"{node!["address"]}")
             .Select(address => ("host", address[..Math.Max(address.LastIndexOf(':'), 0)]))

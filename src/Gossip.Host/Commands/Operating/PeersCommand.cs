@@ -45,7 +45,8 @@ internal static class PeersCommand
             ("REGION", p => p.Region ?? "-"), ("ADDRESS", p => p.Address),
             ("TRIES", p => p.Attempts), ("OK", p => p.Successes), ("CLOCK", ClockText.OffsetOf),
             ("STANDING", p => p.Reputation.Standing), ("SCORE", p => $"{p.Reputation.Score:0.#}"),
-            ("DID", p => p.Did ?? "not known yet"), ("LAST ERROR", p => p.LastError));
+            ("NAME", p => p.Name ?? "-"), ("DID", p => p.Did ?? "not known yet"),
+            ("LAST ERROR", p => p.LastError));
         foreach (var peer in answer.Peers.Where(p => p.Reputation.Standing != "good"))
         {
             Explain(peer, call);
@@ -54,8 +55,8 @@ internal static class PeersCommand
         if (answer.Cluster == "none")
         {
             call.Terminal.Print(
-                "\nThis node has not joined the Akka cluster yet. It still replicates with all "
-                + "connected peers.");
+                "\nThis node has not joined the Akka cluster yet. Replication does not depend on "
+                + "that. If it stays so, run gossip doctor to check the member secret.");
         }
 
         foreach (var peer in answer.Peers.Where(
@@ -80,13 +81,16 @@ internal static class PeersCommand
 
     private static Command Remove()
     {
-        var address = Argument("ADDRESS", "The peer's HOST:PORT, as gossip peers shows it.");
+        var address = Argument(
+            "ADDRESS", "The peer's DID or HOST:PORT, as gossip peers shows it.");
+        address.HelpName = "DID|ADDRESS";
         return new Command("remove",
             CommandHelp.Of(
-                "Removes a dead node from the Akka cluster.",
-                "Only nodes that list it in bootstrap keep connecting to it. If it returns, it "
-                + "joins as a new cluster member. It is shown as down while other cluster members "
-                + "are unreachable too.",
+                "Removes a dead node, on all cluster members.",
+                "Clears the peer, its partition warning and its entry in the Akka cluster. Only "
+                + "nodes that list it in bootstrap keep connecting to it. If it returns, it joins "
+                + "as a new cluster member. A new node at the same address replaces the old one "
+                + "without this command.",
                 "gossip peers remove 10.0.0.3:7700"))
         {
             address,

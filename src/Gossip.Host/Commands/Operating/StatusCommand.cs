@@ -77,6 +77,7 @@ internal static class StatusCommand
         string[] lines =
         [
             $"did      {status.Did}",
+            .. status.Name is { } name ? [$"name     {name}"] : Array.Empty<string>(),
             $"version  {version.Version}",
             $"network  {status.Network}",
             $"region   {status.Region ?? "none"}",
@@ -86,7 +87,8 @@ internal static class StatusCommand
             $"peers    {status.PeersConnected} connected",
             $"cluster  {status.Cluster}",
             .. status.Partitions.Select(apart =>
-                $"peer     {apart.Did} unreachable since {Terminal.Time(apart.SilentSince)}"
+                $"peer     {apart.Did}{(apart.Name is null ? "" : $" ({apart.Name})")} "
+                + $"unreachable since {Terminal.Time(apart.SilentSince)}"
                 + (apart.IsBack
                     ? ", now reconnected but not in sync yet; to sync now, run: gossip sync"
                     : "; the peer or the network is down; for details, run: gossip peers")),
@@ -94,6 +96,7 @@ internal static class StatusCommand
             .. status.ForgettingSuspended is { } reason
                 ? [$"warning  retention by age is suspended: {reason}"]
                 : Array.Empty<string>(),
+            .. (status.PeerWarnings ?? []).Select(warning => $"warning  {warning}"),
             .. (status.AccessWarnings ?? []).Select(warning => $"access   {warning}"),
             .. (status.Actors ?? []).Select(actor =>
                 $"actor    {actor.Topic}/{actor.Name} {actor.State}, lag {actor.Lag}"),

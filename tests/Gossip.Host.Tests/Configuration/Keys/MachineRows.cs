@@ -53,6 +53,9 @@ internal static class MachineRows
         new("topic-scopes", "[\"news=cluster\"]", "Cluster", s => $"{Replica(s)
             .Ask(Now, new Signal.Started()).OfType<Effect.Tell>().Select(tell => tell.Signal)
             .OfType<Signal.TopicCarried>().Last().Scope}"),
+        new("default-topic-scope", "cluster", "Cluster", s => $"{Replica(s)
+            .Ask(Now, new Signal.Started()).OfType<Effect.Tell>().Select(tell => tell.Signal)
+            .OfType<Signal.TopicCarried>().Last().Scope}"),
         new("anti-entropy.partners", "least-recent", "1 order", s =>
             $"{OrdersOfPartners(s)} order"),
         new("anti-entropy.fanout", "adaptive", "3 of 7", s =>

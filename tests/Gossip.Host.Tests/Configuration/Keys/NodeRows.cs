@@ -28,6 +28,8 @@ internal static class NodeRows
     [
         new("network", "other", "other", s => NodeAsync(s, async node =>
             (await HelloAsync(node)).Network)),
+        new("node-name", "blue", "blue", s => NodeAsync(s, async node =>
+            (await HelloAsync(node)).Name ?? "none")),
         new("region", "eu", "eu", s => NodeAsync(s, async node =>
             (await HelloAsync(node)).Region)),
         new("advertise", "\"localhost:9\"", "localhost:9", s => NodeAsync(s, node =>

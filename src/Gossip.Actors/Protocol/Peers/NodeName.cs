@@ -1,0 +1,29 @@
+using System.Globalization;
+using System.Text;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// The rule for names of nodes. A name is only shown to people: it proves nothing, and need not be
+/// unique.
+/// </summary>
+internal static class NodeName
+{
+    /// <summary>Room for one label of a host name, such as the name of a pod.</summary>
+    public const int BytesMax = 64;
+
+    /// <summary>Whether a text fits, and cannot break or reverse the line that shows it.</summary>
+    public static bool IsValid(string text) =>
+        !string.IsNullOrWhiteSpace(text)
+        && Encoding.UTF8.GetByteCount(text) <= BytesMax
+        && text.EnumerateRunes().All(rune => rune != Rune.ReplacementChar
+            && Rune.GetUnicodeCategory(rune) is not (UnicodeCategory.Control
+                or UnicodeCategory.Format or UnicodeCategory.LineSeparator
+                or UnicodeCategory.ParagraphSeparator));
+
+    /// <summary>Reads a peer's name; null if it has none, or an invalid one.</summary>
+    public static string? Read(ReadOnlySpan<byte> bytes) =>
+        bytes.Length <= BytesMax && Encoding.UTF8.GetString(bytes) is var text && IsValid(text)
+            ? text
+            : null;
+}

@@ -1,0 +1,74 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>Why a node that answers does not replicate everything with this one.</summary>
+internal enum PeerProblemKind
+{
+    WrongNetwork,
+
+    /// <summary>The peer has blocked or banned this node.</summary>
+    BarredByPeer,
+
+    /// <summary>A new connection worked at first, and then nothing arrived any more.</summary>
+    Stalled,
+
+    DifferentSecret,
+
+    PeerHasNoSecret,
+
+    NoOwnSecret,
+
+    /// <summary>The peer accepts only cluster members, and not this node's secret.</summary>
+    NotAccepted,
+}
+
+/// <summary>A problem that was seen on a connection with a peer.</summary>
+/// <param name="Peer">The key that the connection proved.</param>
+/// <param name="Address">Where the peer is; empty if that is unknown.</param>
+/// <param name="Kind">What is wrong.</param>
+/// <param name="Detail">Text that the peer may have chosen.</param>
+internal sealed record PeerProblem(
+    Did Peer, string Address, PeerProblemKind Kind, string Detail = "")
+{
+    /// <summary>Whether one side closed the connection because of it.</summary>
+    public bool IsRefusal { get; init; } = true;
+
+    public bool IsAboutSecret => Kind is PeerProblemKind.DifferentSecret
+        or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
+        or PeerProblemKind.NotAccepted;
+
+    /// <summary>Whether it cannot be intended. An open network has nodes without a secret.
+    /// </summary>
+    public bool IsFault => IsRefusal || Kind == PeerProblemKind.DifferentSecret;
+
+    /// <summary>What is wrong and what to do, to follow the peer's name.</summary>
+    public string Advice => Kind switch
+    {
+        PeerProblemKind.WrongNetwork =>
+            $"uses another network name ({Shown}). Set the same gossip.network on both nodes.",
+        PeerProblemKind.BarredByPeer =>
+            $"has blocked or banned this node ({Shown}). Run gossip peers there to see how to lift "
+            + "that.",
+        PeerProblemKind.Stalled =>
+            "connects again and again, but each connection stops transferring data. This happens "
+            + "when the network drops large packets. Check the MTU of the path, and let ICMP "
+            + "\"packet too big\" messages through.",
+        PeerProblemKind.DifferentSecret => $"has a different member secret. {CopyIt}",
+        PeerProblemKind.PeerHasNoSecret =>
+            "has no member secret. If it should be a cluster member, give it this node's "
+            + "member-secret-file.",
+        PeerProblemKind.NoOwnSecret =>
+            "belongs to a cluster, but this node has no member secret. To join it, copy the secret "
+            + "from a cluster member and set member-secret-file, or add this node's key to members "
+            + "there.",
+        _ => $"accepts only cluster members, and refused this node's member secret. {CopyIt}",
+    };
+
+    private static string CopyIt =>
+        "Copy the member-secret-file of a working cluster member to the node that differs, and "
+        + "restart that node.";
+
+    private string Shown => new([.. Detail.Where(c => !char.IsControl(c))]);
+
+    public override string ToString() =>
+        Address.Length > 0 ? $"{Peer} at {Address} {Advice}" : $"{Peer} {Advice}";
+}
