@@ -17,15 +17,18 @@ public static class GossipStoreFile
 
     /// <summary>Tables whose rows peers bring back, or that are counted anew.</summary>
     private static readonly string[] Replaceable =
-        ["entries", "extents", "segments", "late", "meta"];
+        ["entries", "extents", "segments", "late", "meta", "tail"];
 
     /// <summary>What each topic holds; the node may run meanwhile.</summary>
     public static ImmutableArray<(TopicName Topic, StoreStatistics Statistics)> Count(
         string dataDirectory) => With(dataDirectory, file =>
         {
             using var session = SqliteSession.OpenReadOnly(file);
+            session.Begin(writes: false);
+            var tail = EntriesIn(TailTable.Read(session)).ToLookup(e => e.SignedHeader.Topic);
             return SqlQueries.Topics(session)
-                .Select(topic => (topic.Name, SqlQueries.Statistics(session, topic.Id)))
+                .Select(topic => (topic.Name, SqlQueries.Statistics(
+                    session, topic.Id, tail[topic.Id].ToLookup(entry => entry.Header.Log))))
                 .ToImmutableArray();
         });
 
@@ -44,6 +47,9 @@ public static class GossipStoreFile
                 session.Begin(writes: false);
                 SqliteSchema.RequireCurrent(session, file);
                 claimed = (long)session.Scalar("SELECT coalesce(sum(entries), 0) FROM segments")!;
+                var tail = TailTable.Read(session);
+                intact = EntriesIn(tail).Count();
+                claimed += intact;
                 foreach (var _ in SqliteRecount.Scan(session).Where(row => row.Entry is not null))
                 {
                     stop.ThrowIfCancellationRequested();
@@ -53,7 +59,7 @@ public static class GossipStoreFile
                     }
                 }
 
-                return new StoreCheck(intact, claimed - intact, ProblemOf(session, file));
+                return new StoreCheck(intact, claimed - intact, ProblemOf(session, file, tail));
             }
             catch (SqliteException e) when (e.SqliteErrorCode is raw.SQLITE_CORRUPT)
             {
@@ -161,8 +167,12 @@ public static class GossipStoreFile
         return ((long)to.Scalar("SELECT count(*) FROM entries")!, missing);
     }
 
-    private static string? ProblemOf(SqliteSession session, string file) =>
+    private static IEnumerable<Entry> EntriesIn(List<TailCommit?> tail) =>
+        tail.SelectMany(commit => commit?.Entries ?? []);
+
+    private static string? ProblemOf(SqliteSession session, string file, List<TailCommit?> tail) =>
         WriteAheadLog.HasLostCommits(file) ? "its write-ahead log has lost commits"
+        : !TailReplay.IsIntact(session, tail) ? "one of the newest commits is damaged"
         : SqliteRecount.DamagedPolicies(session).Count > 0 ? "a stored policy is damaged"
         : SqliteRecount.DamagedTopics(session).Count > 0 ? "the stored name of a topic is damaged"
         : session.Scalar("PRAGMA integrity_check(1)") is string defect and not "ok" ? defect

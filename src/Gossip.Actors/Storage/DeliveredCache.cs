@@ -161,7 +161,7 @@ internal sealed class DeliveredCache
     }
 
     /// <summary>Copies an entry out of its frame, so that the frame can be freed.</summary>
-    private static Entry Detached(Entry entry) =>
+    public static Entry Detached(Entry entry) =>
         IsAtHome(entry.SignedHeader.HeaderBytes, entry) && IsAtHome(entry.PayloadList, entry)
             ? entry
             : new(entry.SignedHeader.Detached(), entry.PayloadList.ToArray());

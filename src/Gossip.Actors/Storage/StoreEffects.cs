@@ -6,6 +6,15 @@ namespace Gossip.Actors.Storage;
 /// <summary>Performs the effects that read from the store, or write beside the commits.</summary>
 internal static class StoreEffects
 {
+    /// <summary>
+    /// Commits for a caller that only sends a message afterwards. Its code may continue on the
+    /// store's own thread, which saves waking another one, and so it must not block.
+    /// </summary>
+    public static Task CommitInlineAsync(IEntryStore store, TopicCommit commit, long generation) =>
+        store is SqlStore sql
+            ? sql.CommitAsync(commit, generation, continuesInline: true, CancellationToken.None)
+            : store.CommitAsync(commit, generation, CancellationToken.None);
+
     /// <returns>The answer to the state machine that asked; null: it expects none.</returns>
     public static async Task<Signal?> PerformAsync(
         IEntryStore store, Effect effect, CancellationToken stop)

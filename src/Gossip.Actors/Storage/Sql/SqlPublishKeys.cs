@@ -29,6 +29,10 @@ internal static class SqlPublishKeys
         SqlSession session, TopicId topic, PublishKey key, UInt128 hash) =>
         Find(session, topic, key) ?? Find(session, Recovered, topic, TextOf(hash));
 
+    /// <summary>Whether this store committed the key, even in an entry that is disputed.</summary>
+    public static bool Exists(SqlSession session, long topic, PublishKey key) => session.Scalar(
+        $"SELECT 1 FROM {Own} WHERE topic = ?1 AND key = ?2", topic, key.Value) is not null;
+
     /// <summary>Writes the keys of a commit.</summary>
     public static void Write(
         SqlSession session, long topic, TopicCommit commit, Func<LogId, long> numberOf)

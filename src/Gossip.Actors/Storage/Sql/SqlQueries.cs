@@ -70,8 +70,8 @@ internal static class SqlQueries
 
     public static Entry? Find(SqlSession session, EntryId id) => session
         .Rows(
-            $"SELECT {SqlRowMapper.EntryColumns} FROM entries WHERE id = ?1 LIMIT 1",
-            id.Hash.ToArray())
+            $"SELECT {SqlRowMapper.EntryColumns} FROM {session.EntriesById} LIMIT 1",
+            id.Hash.ToArray(), id.Hash.ToArray())
         .Select(row => SqlRowMapper.Entry(row, 0, session.Files))
         .FirstOrDefault();
 
@@ -80,9 +80,10 @@ internal static class SqlQueries
     [
         .. session
             .Rows(
-                // A closure turns the position of what it takes back into a negative one.
-                $"SELECT {SqlRowMapper.HeaderColumns}, greatest(position, 0), arrival FROM entries "
-                + "WHERE id BETWEEN ?1 AND ?2 ORDER BY id LIMIT ?3",
+                // A closure turns the position of what it takes back into a negative one. Without
+                // an order, the search for one id ends as soon as it has found enough.
+                $"SELECT {SqlRowMapper.HeaderColumns}, greatest(position, 0), arrival "
+                + $"FROM {session.EntriesById} {(first == last ? "" : "ORDER BY id")} LIMIT ?3",
                 first.Hash.ToArray(), last.Hash.ToArray(), (long)max)
             .Select(row => (Header: SqlRowMapper.HeldHeader(row, 0), Row: row))
             .Select(found => new StoredEntry(
@@ -100,6 +101,16 @@ internal static class SqlQueries
                 + $"WHERE topic = {TopicNumber}",
                 topic.Hash.ToArray())
             .Select(row => SqlRowMapper.Tally(row, 0)));
+
+    /// <summary>As above, including entries that are still in the tail.</summary>
+    public static StoreStatistics Statistics(
+        SqlSession session, TopicId topic, ILookup<LogId, Entry> tail) => LogStatistics.Sum(session
+        .Rows(
+            $"SELECT {SqlRowMapper.LogColumns}, entries, payloads, bytes, oldest, newest FROM logs "
+            + $"WHERE topic = {TopicNumber}",
+            topic.Hash.ToArray())
+        .Select(row => tail[SqlRowMapper.Log(row, 0)]
+            .Aggregate(SqlRowMapper.Tally(row, 4), (sum, entry) => sum.Add(entry))));
 
     public static object?[] Key(TopicId topic, LogId log, SeqRange slots) =>
         [topic.Hash.ToArray(), .. SqlRowMapper.Key(log), slots.First, slots.Last];

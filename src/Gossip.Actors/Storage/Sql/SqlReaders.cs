@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
 
@@ -7,8 +8,8 @@ namespace Gossip.Actors.Storage;
 /// A few read-only connections beside the writer, which see committed data. Each read is one
 /// statement or transaction, so it sees one state.
 /// </summary>
-internal sealed class SqlReaders(ISqlDatabase database, Action<StoreException> onDamaged)
-    : IAsyncDisposable
+internal sealed class SqlReaders(
+    ISqlDatabase database, SqlWriter writer, Action<StoreException> onDamaged) : IAsyncDisposable
 {
     /// <summary>Most connections: more would only compete for the same disk and cores.</summary>
     private const int ConnectionsMax = 4;
@@ -35,9 +36,30 @@ internal sealed class SqlReaders(ISqlDatabase database, Action<StoreException> o
         _room.Release(ConnectionsMax);
     }
 
+    /// <summary>Reads tables that contain every commit, so the tail is flushed first.</summary>
+    public Task<T> ReadAsync<T>(Func<SqlSession, T> read, CancellationToken stop) =>
+        ReadAsync(read, needsFlush: writer.Tail.MayHold(topic: null), stop);
+
+    /// <summary>As above, for a read that concerns one topic only.</summary>
+    public Task<T> ReadAsync<T>(TopicId topic, Func<SqlSession, T> read, CancellationToken stop) =>
+        ReadAsync(read, needsFlush: writer.Tail.MayHold(topic), stop);
+
+    /// <summary>Reads something that no commit in the tail changes.</summary>
+    public Task<T> ReadBesideTailAsync<T>(Func<SqlSession, T> read, CancellationToken stop) =>
+        ReadAsync(read, needsFlush: false, stop);
+
     /// <summary>Reads on another thread than the caller's, since the disk may block it.</summary>
-    public async Task<T> ReadAsync<T>(Func<SqlSession, T> read, CancellationToken stop)
+    public async Task<T> ReadAsync<T>(
+        Func<SqlSession, T> read, bool needsFlush, CancellationToken stop)
     {
+        T result = default!;
+        if (needsFlush && await writer
+            .FlushOrPreviewAsync(session => result = Read(read, session), stop)
+            .ConfigureAwait(false))
+        {
+            return result;
+        }
+
         await _room.WaitAsync(stop).ConfigureAwait(false);
         try
         {
@@ -69,11 +91,6 @@ internal sealed class SqlReaders(ISqlDatabase database, Action<StoreException> o
         {
             // A connection that failed may be in any state; the next read opens a fresh one.
             session?.Dispose();
-            if (e is StoreException { Entry: not null } damage)
-            {
-                onDamaged(damage);
-            }
-
             if (database.Map(e) is var mapped && mapped != e)
             {
                 throw mapped;
@@ -83,7 +100,7 @@ internal sealed class SqlReaders(ISqlDatabase database, Action<StoreException> o
         }
     }
 
-    private static T Read<T>(Func<SqlSession, T> read, SqlSession session)
+    private T Read<T>(Func<SqlSession, T> read, SqlSession session)
     {
         try
         {
@@ -91,7 +108,13 @@ internal sealed class SqlReaders(ISqlDatabase database, Action<StoreException> o
         }
         catch (DamagedRowException damage)
         {
-            throw SqlDamage.Explain(session, damage);
+            var explained = SqlDamage.Explain(session, damage);
+            if (explained is StoreException { Entry: not null } found)
+            {
+                onDamaged(found);
+            }
+
+            throw explained;
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Data.Common;
 using System.Globalization;
 using System.Numerics;
@@ -116,6 +117,11 @@ internal static class SqlRowMapper
     public static long Crc(ReadOnlySpan<byte> bytes)
     {
         var sum = uint.MaxValue;
+        for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
+        {
+            sum = BitOperations.Crc32C(sum, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
+        }
+
         foreach (var part in bytes)
         {
             sum = BitOperations.Crc32C(sum, part);
@@ -152,11 +158,11 @@ internal static class SqlRowMapper
             : null;
     }
 
-    private static SignedHeader Header(DbDataReader row, int column)
-    {
-        var bytes = Bytes(row, column);
-        return EntryFormat.TryDecodeHeader(bytes, out var header)
-            ? new(header, EntryId.Of(bytes), bytes, Bytes(row, column + 1))
+    public static SignedHeader Header(byte[] bytes, byte[] signature) =>
+        EntryFormat.TryDecodeHeader(bytes, out var header)
+            ? new(header, EntryId.Of(bytes), bytes, signature)
             : throw new FormatException("a stored header cannot be read");
-    }
+
+    private static SignedHeader Header(DbDataReader row, int column) =>
+        Header(Bytes(row, column), Bytes(row, column + 1));
 }

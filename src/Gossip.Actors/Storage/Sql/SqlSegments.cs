@@ -68,12 +68,17 @@ internal static class SqlSegments
         log.FloorMax = floor;
     }
 
-    public static TimeSpan FollowClock(SqlSession session, long now, TimeSpan passedMax)
+    public static ClockLeap FindLeap(SqlSession session, long now, TimeSpan passedMax)
     {
         var kept = session.Scalar(
             "SELECT greatest(CAST(value AS BIGINT), "
             + "(SELECT coalesce(max(newest), 0) FROM segments)) FROM meta WHERE key = 'clock'");
-        var leap = ClockLeap.Between(kept as long? ?? now, now, (long)passedMax.TotalMilliseconds);
+        return ClockLeap.Between(kept as long? ?? now, now, (long)passedMax.TotalMilliseconds);
+    }
+
+    public static TimeSpan FollowClock(SqlSession session, long now, TimeSpan passedMax)
+    {
+        var leap = FindLeap(session, now, passedMax);
         session.Transact(() =>
         {
             if (leap.By != 0)

@@ -11,6 +11,9 @@ internal abstract class SqlSession : IDisposable
     /// <summary>Null where all payloads are in their rows.</summary>
     public virtual IPayloadFiles? Files => null;
 
+    /// <summary>What follows FROM to find the entries whose ids are from ?1 to ?2.</summary>
+    public virtual string EntriesById => "entries WHERE id BETWEEN ?1 AND ?2";
+
     /// <summary>Runs statements once, without preparing them.</summary>
     public abstract void Execute(string sql);
 

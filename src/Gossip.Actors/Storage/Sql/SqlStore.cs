@@ -10,14 +10,14 @@ namespace Gossip.Actors.Storage;
 public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
 {
     private readonly SqlReaders _reads;
-    private readonly DeliveredCache _tail = new();
+    private readonly DeliveredCache _cache = new();
     private int _isClosed;
 
     private protected SqlStore(
         ISqlDatabase database, SqlSession writing, FileWatch watch, string? movedReason)
     {
         (Writer, Watch, MovedReason) = (new(database, writing, watch), watch, movedReason);
-        _reads = new(database, damage => Damaged?.Invoke(damage));
+        _reads = new(database, Writer, damage => Damaged?.Invoke(damage));
     }
 
     public abstract string Description { get; }
@@ -47,60 +47,75 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
     public Task TryWriteAsync(CancellationToken stop) => Writer.TryWriteAsync(stop);
 
     public Task<ImmutableArray<TopicRef>> TopicsAsync(CancellationToken stop) =>
-        _reads.ReadAsync(SqlQueries.Topics, stop);
+        _reads.ReadBesideTailAsync(SqlQueries.Topics, stop);
 
     public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) =>
         Writer.JoinAsync(topic, first, stop);
 
     public Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop) =>
-        Writer.WithAsync((_, topics) => topics.Load(topic, generation), stop);
+        Writer.LoadAsync(topic, generation, stop);
 
-    public async Task CommitAsync(TopicCommit commit, long generation, CancellationToken stop)
+    public Task CommitAsync(TopicCommit commit, long generation, CancellationToken stop) =>
+        CommitAsync(commit, generation, continuesInline: false, stop);
+
+    /// <inheritdoc cref="SqlWriter.CommitAsync"/>
+    internal async Task CommitAsync(
+        TopicCommit commit, long generation, bool continuesInline, CancellationToken stop)
     {
-        _tail.Invalidate(commit);
-        await Writer.CommitAsync(commit, generation, stop).ConfigureAwait(false);
-        _tail.Add(commit);
+        _cache.Invalidate(commit);
+        await Writer.CommitAsync(commit, generation, continuesInline, stop).ConfigureAwait(false);
+        _cache.Add(commit);
     }
 
     public Task<ImmutableArray<Entry>> ReadAsync(
         TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
-        CancellationToken stop) => _reads.ReadAsync(
-        session => SqlQueries.Read(session, topic, log, slots, entriesMax, bytesMax), stop);
+        CancellationToken stop) =>
+        Writer.Tail.Read(topic, log, slots, entriesMax, bytesMax) is { } page
+            ? Task.FromResult(page)
+            : _reads.ReadAsync(
+                session => SqlQueries.Read(session, topic, log, slots, entriesMax, bytesMax),
+                Writer.Tail.MayHold(topic, log, slots), stop);
 
     public Task<ImmutableArray<SignedHeader>> ReadHeadersAsync(
         TopicId topic, LogId log, SeqRange slots, int max, CancellationToken stop) =>
-        _reads.ReadAsync(
-            session => SqlQueries.ReadHeaders(session, topic, log, slots, max), stop);
+        Writer.Tail.Read(topic, log, slots, max, int.MaxValue) is { } page
+            ? Task.FromResult(ImmutableArray.CreateRange(page, entry => entry.SignedHeader))
+            : _reads.ReadAsync(
+                session => SqlQueries.ReadHeaders(session, topic, log, slots, max),
+                Writer.Tail.MayHold(topic, log, slots), stop);
 
     public Task<ImmutableArray<DeliveredEntry>> ReadDeliveredAsync(
         TopicId topic, long after, int entriesMax, int bytesMax, CancellationToken stop) =>
-        _tail.Read(topic, after, entriesMax, bytesMax) is { } page
+        (_cache.Read(topic, after, entriesMax, bytesMax)
+            ?? Writer.Tail.ReadDelivered(topic, after, entriesMax, bytesMax)) is { } page
             ? Task.FromResult(page)
             : _reads.ReadAsync(
+                topic,
                 session => SqlQueries.ReadDelivered(session, topic, after, entriesMax, bytesMax),
                 stop);
 
     public Task<ImmutableArray<ErasureSlot>> LookUpErasuresAsync(
         TopicId topic, ImmutableArray<Dot> slots, CancellationToken stop) => _reads.ReadAsync(
+        topic,
         session => slots.Select(d => SqlTombstones.LookUp(session, topic, d)).ToImmutableArray(),
         stop);
 
     public Task<ImmutableArray<LogId>> ErasedLogsAsync(TopicId topic, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlTombstones.ReadLogs(session, topic), stop);
+        _reads.ReadBesideTailAsync(session => SqlTombstones.ReadLogs(session, topic), stop);
 
     public Task<ImmutableArray<Erasure>> ReadErasuresAsync(
         TopicId topic, LogId log, SeqRange slots, int max, CancellationToken stop) =>
-        _reads.ReadAsync(
+        _reads.ReadBesideTailAsync(
             session => SqlTombstones.ReadErasures(session, topic, log, slots, max), stop);
 
     public Task<ImmutableArray<Entry>> ReadTombstonesAsync(
         TopicId topic, LogId log, SeqRange slots, int entriesMax, int bytesMax,
-        CancellationToken stop) => _reads.ReadAsync(
+        CancellationToken stop) => _reads.ReadBesideTailAsync(
         session => SqlTombstones.Read(session, topic, log, slots, entriesMax, bytesMax), stop);
 
     public Task<SignedHeader?> FindDeletedHeadAsync(
         TopicId topic, Dot dot, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlDeletedHeads.Find(session, topic, dot), stop);
+        _reads.ReadBesideTailAsync(session => SqlDeletedHeads.Find(session, topic, dot), stop);
 
     public Task<Entry?> FindAsync(EntryId id, CancellationToken stop) =>
         _reads.ReadAsync(session => SqlQueries.Find(session, id), stop);
@@ -111,11 +126,19 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
 
     public Task<StoredPublish?> FindKeyAsync(
         TopicId topic, PublishKey key, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlPublishKeys.Find(session, topic, key), stop);
+        FindKeyAsync(topic, key, session => SqlPublishKeys.Find(session, topic, key), stop);
 
     Task<StoredPublish?> IRecoveredKeyStore.FindKeyAsync(
         TopicId topic, PublishKey key, UInt128 hash, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlPublishKeys.Find(session, topic, key, hash), stop);
+        FindKeyAsync(topic, key, session => SqlPublishKeys.Find(session, topic, key, hash), stop);
+
+    /// <summary>Asks the tail first: a flush in between moves the key to the tables.</summary>
+    private Task<StoredPublish?> FindKeyAsync(
+        TopicId topic, PublishKey key, Func<SqlSession, StoredPublish?> find,
+        CancellationToken stop) =>
+        Writer.Tail.Find(topic, key) is { } publish
+            ? Task.FromResult<StoredPublish?>(publish)
+            : _reads.ReadAsync(find, Writer.Tail.MayHold(topic, key), stop);
 
     public async Task ExpireKeysAsync(long before, CancellationToken stop)
     {
@@ -123,7 +146,10 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
         while (hasMore)
         {
             hasMore = await Writer
-                .WithAsync((session, _) => SqlPublishKeys.Expire(session, before), stop)
+                .WithAsync(
+                    (session, _) => SqlPublishKeys.Expire(session, before),
+                    _ => Writer.Tail.MayHold(c => !c.Keys.IsEmpty && c.Arrived < before),
+                    stop)
                 .ConfigureAwait(false);
         }
     }
@@ -143,20 +169,20 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
 
     public Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlConsumers.Read(session, topic), stop);
+        _reads.ReadBesideTailAsync(session => SqlConsumers.Read(session, topic), stop);
 
     public Task<ConsumerOffset?> FindReaderAsync(
         TopicId topic, string name, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlConsumers.Find(session, topic, name), stop);
+        _reads.ReadBesideTailAsync(session => SqlConsumers.Find(session, topic, name), stop);
 
     public Task<long> CountAfterAsync(TopicId topic, long position, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlConsumers.CountAfter(session, topic, position), stop);
+        _reads.ReadAsync(topic, session => SqlConsumers.CountAfter(session, topic, position), stop);
 
     public Task<DeliveryHistory> HistoryAsync(TopicId topic, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlConsumers.History(session, topic), stop);
+        _reads.ReadBesideTailAsync(session => SqlConsumers.History(session, topic), stop);
 
     public Task WriteReaderAsync(TopicId topic, ConsumerOffset reader, CancellationToken stop) =>
-        Writer.WriteAsync(
+        Writer.WriteBesideTailAsync(
             (session, topics) => SqlConsumers.Write(session, topics.Get(topic, topic), reader),
             stop);
 
@@ -164,10 +190,10 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
         Writer.WriteAsync((session, _) => SqlConsumers.Remove(session, topic, name), stop);
 
     Task<ImmutableArray<(GroupId Group, byte[] State)>> IGroupStore.ReadGroupsAsync(
-        CancellationToken stop) => _reads.ReadAsync(SqlGroups.Read, stop);
+        CancellationToken stop) => _reads.ReadBesideTailAsync(SqlGroups.Read, stop);
 
     Task IGroupStore.WriteGroupAsync(GroupId group, byte[] state, CancellationToken stop) =>
-        Writer.WriteAsync(
+        Writer.WriteBesideTailAsync(
             (session, topics) =>
                 SqlGroups.Write(session, topics.Get(group.Topic, group.Topic), group.Name, state),
             stop);
@@ -176,7 +202,7 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
         _reads.ReadAsync(query, CancellationToken.None);
 
     public Task<ImmutableArray<DenylistEntry>> ExclusionsAsync(CancellationToken stop) =>
-        _reads.ReadAsync(SqlDenylist.Read, stop);
+        _reads.ReadBesideTailAsync(SqlDenylist.Read, stop);
 
     public Task WriteExclusionAsync(DenylistEntry entry, CancellationToken stop) =>
         Writer.WriteAsync((session, _) => SqlDenylist.Write(session, entry), stop);
@@ -186,17 +212,20 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
 
     public Task<long> CountAsync(
         TopicId topic, LogId log, SeqRange slots, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlQueries.Count(session, topic, log, slots), stop);
+        _reads.ReadAsync(topic, session => SqlQueries.Count(session, topic, log, slots), stop);
 
     public Task<ImmutableArray<Segment>> SurveyAsync(TopicId topic, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlSegments.Read(session, topic), stop);
+        _reads.ReadAsync(topic, session => SqlSegments.Read(session, topic), stop);
 
     public Task<TimeSpan> FollowClockAsync(long now, TimeSpan passedMax, CancellationToken stop) =>
         Writer.WithAsync(
-            (session, _) => SqlSegments.FollowClock(session, now, passedMax), stop);
+            (session, _) => SqlSegments.FollowClock(session, now, passedMax),
+            session => Writer.Tail.MayHold(commit => commit.Arrived > now)
+                || SqlSegments.FindLeap(session, now, passedMax).By != 0,
+            stop);
 
     public Task<StoreStatistics> StatisticsAsync(TopicId topic, CancellationToken stop) =>
-        _reads.ReadAsync(session => SqlQueries.Statistics(session, topic), stop);
+        _reads.ReadAsync(topic, session => SqlQueries.Statistics(session, topic), stop);
 
     public Task RestoreAsync(Entry entry, CancellationToken stop) =>
         Writer.DoAsync((session, topics) => SqlDamage.Restore(session, topics, entry), stop);

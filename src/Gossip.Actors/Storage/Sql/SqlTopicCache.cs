@@ -26,12 +26,10 @@ internal sealed class SqlTopicCache(SqlSession session)
 
     public void Advance(TopicId topic, object name, long generation)
     {
-        if (_generations.TryGetValue(topic, out var newest) && generation < newest)
+        if (!TryAdvance(topic, generation))
         {
-            throw CommitValidator.Superseded(name, generation, newest);
+            throw CommitValidator.Superseded(name, generation, _generations[topic]);
         }
-
-        _generations[topic] = generation;
     }
 
     public void Join(TopicRef topic)
@@ -51,7 +49,22 @@ internal sealed class SqlTopicCache(SqlSession session)
         }
     }
 
-    public SqlTopic Get(TopicId topic, object name)
+    /// <summary>As <see cref="Advance"/>, but returns false for a replaced generation.</summary>
+    public bool TryAdvance(TopicId topic, long generation)
+    {
+        if (generation < _generations.GetValueOrDefault(topic, long.MinValue))
+        {
+            return false;
+        }
+
+        _generations[topic] = generation;
+        return true;
+    }
+
+    public SqlTopic Get(TopicId topic, object name) =>
+        Find(topic) ?? throw CommitValidator.TopicUnknown(name);
+
+    public SqlTopic? Find(TopicId topic)
     {
         if (_known.TryGetValue(topic, out var known))
         {
@@ -61,7 +74,12 @@ internal sealed class SqlTopicCache(SqlSession session)
         known = session
             .Rows("SELECT number, position FROM topics WHERE id = ?1", topic.Hash.ToArray())
             .Select(row => new SqlTopic(row.GetInt64(0)) { Position = row.GetInt64(1) })
-            .SingleOrDefault() ?? throw CommitValidator.TopicUnknown(name);
+            .SingleOrDefault();
+        if (known is null)
+        {
+            return null;
+        }
+
         var logs = session.Rows(
             $"SELECT {SqlRowMapper.LogColumns}, number, closed_at, entries, payloads, bytes, "
             + "oldest, newest, floor_max, policy_end FROM logs WHERE topic = ?1",

@@ -35,6 +35,10 @@ internal sealed class SqlWriter
     private readonly FileWatch _watch;
     private readonly SqlTopicCache _topics;
     private readonly SqlCommit _commit;
+
+    /// <summary>Null for PostgreSQL, whose log records changes and not whole pages.</summary>
+    private readonly SqliteTail? _tail;
+
     private readonly Task _loop;
     private StoreException? _lost;
     private volatile string? _fault;
@@ -44,6 +48,7 @@ internal sealed class SqlWriter
         (_database, _session, _watch) = (database, session, watch);
         _topics = new(session);
         _commit = new(session, _topics);
+        _tail = session is SqliteSession sqlite ? new(sqlite, _topics, Tail) : null;
         _loop = Task.Factory.StartNew(
             Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
@@ -51,73 +56,97 @@ internal sealed class SqlWriter
     /// <summary>The problem; null while writes can succeed.</summary>
     public string? Fault => _watch.Fault ?? _fault ?? _session.Files?.Fault;
 
+    /// <summary>The commits that are durable, but not in the tables yet.</summary>
+    public TailView Tail { get; } = new();
+
     /// <summary>
     /// Runs each COMMIT of entries, which waits for the disk: to measure it, and for tests of
     /// failures that a sound disk cannot show.
     /// </summary>
     public Action<Action> Committing { get; set; } = commit => commit();
 
-    public Task CommitAsync(TopicCommit commit, long generation, CancellationToken stop) =>
-        DoAsync(new Job { Commit = commit, Generation = generation }, stop);
+    /// <summary>
+    /// Commits a batch. If it continues inline, the caller's code runs on the writer's thread
+    /// afterwards, and must not block.
+    /// </summary>
+    public Task CommitAsync(
+        TopicCommit commit, long generation, bool continuesInline, CancellationToken stop) =>
+        DoAsync(new Job(continuesInline) { Commit = commit, Generation = generation }, stop);
 
-    /// <summary>Does work after all waiting jobs, on the writer's thread and connection.</summary>
+    /// <summary>
+    /// Does work after all waiting jobs, on the writer's thread and connection. The tail is flushed
+    /// first, so the tables contain every commit.
+    /// </summary>
     public Task DoAsync(Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
         DoAsync(new Job { Work = work }, stop);
 
     /// <summary>As above, for a write that a caller relies on: it needs all files.</summary>
     public Task WriteAsync(Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
-        DoAsync(
-            (session, topics) =>
-            {
-                if (CheckFilesBefore() is { } refusal)
-                {
-                    throw refusal;
-                }
+        DoAsync(new Job { Work = WithFileChecks(work) }, stop);
 
-                work(session, topics);
-                if (CheckFilesAfter() is { } failure)
-                {
-                    throw failure;
-                }
-            },
-            stop);
+    /// <summary>As above, for a write that is independent of the commits in the tail.</summary>
+    public Task WriteBesideTailAsync(
+        Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
+        DoAsync(new Job { Work = WithFileChecks(work), NeedsFlush = _ => false }, stop);
 
     /// <summary>Does work like <c>DoAsync</c>, and returns its result.</summary>
+    public Task<T> WithAsync<T>(Func<SqlSession, SqlTopicCache, T> work, CancellationToken stop) =>
+        WithAsync(work, needsFlush: _ => true, stop);
+
+    /// <summary>As above, for work that depends on the tail only under a condition.</summary>
     public async Task<T> WithAsync<T>(
-        Func<SqlSession, SqlTopicCache, T> work, CancellationToken stop)
+        Func<SqlSession, SqlTopicCache, T> work, Predicate<SqlSession> needsFlush,
+        CancellationToken stop)
     {
         T result = default!;
-        await DoAsync((session, topics) => result = work(session, topics), stop)
-            .ConfigureAwait(false);
+        var job = new Job
+        {
+            Work = (session, topics) => result = work(session, topics),
+            NeedsFlush = needsFlush,
+        };
+        await DoAsync(job, stop).ConfigureAwait(false);
         return result;
     }
 
-    /// <summary>Writes a random value, since SQLite writes only what changes.</summary>
-    public Task TryWriteAsync(CancellationToken stop) => DoAsync(
-        (session, _) =>
+    /// <summary>Loads a topic after all waiting commits, also if writes fail.</summary>
+    public async Task<TopicRecord> LoadAsync(
+        TopicRef topic, long generation, CancellationToken stop)
+    {
+        TopicRecord record = null!;
+        var job = new Job
         {
-            if (_watch.CheckAll() is { } fault)
-            {
-                throw new StoreException(StoreFault.Io, fault);
-            }
+            Work = (_, _) => Load(),
+            Preview = Load,
+            NeedsFlush = _ => Tail.MayHold(topic.Id),
+        };
+        await DoAsync(job, stop).ConfigureAwait(false);
+        return record;
 
-            if (Recover() is { } refusal)
-            {
-                throw refusal;
-            }
+        void Load() => record = _topics.Load(topic, generation);
+    }
 
-            try
+    /// <summary>
+    /// Flushes the tail for a read. If that fails, runs the read in a
+    /// <see cref="SqliteTail.Preview"/> and returns true.
+    /// </summary>
+    public async Task<bool> FlushOrPreviewAsync(Action<SqlSession> read, CancellationToken stop)
+    {
+        var hasRead = false;
+        var job = new Job
+        {
+            Preview = () =>
             {
-                session.Transact(() => session.SetMeta("tried", EpochFile.Draw()));
-                _fault = null;
-            }
-            catch (Exception e)
-            {
-                _fault = _database.Map(e).Message;
-                throw;
-            }
-        },
-        stop);
+                read(_session);
+                hasRead = true;
+            },
+        };
+        await DoAsync(job, stop).ConfigureAwait(false);
+        return hasRead;
+    }
+
+    /// <summary>Writes a random value, since SQLite writes only what changes.</summary>
+    public Task TryWriteAsync(CancellationToken stop) =>
+        DoAsync(new Job { Work = (_, _) => TryWrite(), NeedsFlush = _ => false }, stop);
 
     /// <summary>Writes a topic and its first batch together, or neither.</summary>
     public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) => WriteAsync(
@@ -154,6 +183,12 @@ internal sealed class SqlWriter
         await _loop.ConfigureAwait(false);
         try
         {
+            if (_lost is null)
+            {
+                // If it fails, the next opening repeats it.
+                Flush();
+            }
+
             if (_watch.Close() is null && _lost is null)
             {
                 _session.Files?.Reclaim();
@@ -191,6 +226,45 @@ internal sealed class SqlWriter
         await job.Done.ConfigureAwait(false);
     }
 
+    private Action<SqlSession, SqlTopicCache> WithFileChecks(
+        Action<SqlSession, SqlTopicCache> work) => (session, topics) =>
+        {
+            if (CheckFilesBefore() is { } refusal)
+            {
+                throw refusal;
+            }
+
+            work(session, topics);
+            if (CheckFilesAfter() is { } failure)
+            {
+                throw failure;
+            }
+        };
+
+    private void TryWrite()
+    {
+        if (_watch.CheckAll() is { } fault)
+        {
+            throw new StoreException(StoreFault.Io, fault);
+        }
+
+        if (Recover() is { } refusal)
+        {
+            throw refusal;
+        }
+
+        try
+        {
+            _session.Transact(() => _session.SetMeta("tried", EpochFile.Draw()));
+            _fault = null;
+        }
+        catch (Exception e)
+        {
+            _fault = _database.Map(e).Message;
+            throw;
+        }
+    }
+
     private void Run()
     {
         var group = new List<Job>();
@@ -205,7 +279,7 @@ internal sealed class SqlWriter
                 && _jobs.Reader.TryPeek(out var next) && next.Commit is { } commit)
             {
                 _jobs.Reader.TryRead(out _);
-                bytes += commit.Entries.Sum(e => (long)e.Size);
+                bytes += TailAdmission.SizeOf(commit);
                 group.Add(next);
             }
 
@@ -230,7 +304,19 @@ internal sealed class SqlWriter
     {
         try
         {
-            job.Work!(_session, _topics);
+            if (!Tail.MayHold(topic: null) || job.NeedsFlush?.Invoke(_session) == false
+                || Flush() is not { } failure)
+            {
+                job.Work?.Invoke(_session, _topics);
+            }
+            else if (job.Preview is { } read)
+            {
+                _tail!.Preview(read);
+            }
+            else
+            {
+                job.Failure = failure;
+            }
         }
         catch (Exception e)
         {
@@ -242,49 +328,94 @@ internal sealed class SqlWriter
 
     private void Commit(List<Job> group)
     {
+        var failure = Write(() => Apply(group), Committing);
+        foreach (var job in group)
+        {
+            job.Failure = failure ?? job.Failure;
+            job.End();
+        }
+    }
+
+    /// <summary>Moves the tail to the tables. Returns why that failed; null if it did not.
+    /// </summary>
+    private Exception? Flush() =>
+        Tail.MayHold(topic: null) ? Write(() => _tail!.Flush(), commit => commit()) : null;
+
+    /// <summary>
+    /// Writes in one transaction. Returns why none of it is durable; null when all is, except for
+    /// batches that failed alone.
+    /// </summary>
+    private Exception? Write(Action work, Action<Action> committing)
+    {
         using var _ = CpuProfile.Measure(Stage.Store);
-        var failure = CheckFilesBefore() ?? Recover() ?? Transact(group) ?? CheckFilesAfter();
+        var failure =
+            CheckFilesBefore() ?? Recover() ?? Transact(work, committing) ?? CheckFilesAfter();
         _fault = failure?.Message;
         if (failure is not null)
         {
             _topics.ForgetAll();
-            group.ForEach(job => job.Failure = failure);
         }
 
-        group.ForEach(job => job.End());
+        return failure;
     }
 
-    /// <summary>
-    /// Commits a group. Returns why none of it is durable; null when all is, except for batches
-    /// that failed alone.
-    /// </summary>
-    private Exception? Transact(List<Job> group)
+    private Exception? Transact(Action work, Action<Action> committing)
     {
         var isEnding = false;
         try
         {
             _session.Begin(writes: true);
-            group.ForEach(Apply);
+            work();
             isEnding = true;
-            Committing(_session.Commit);
-            return null;
+            committing(_session.Commit);
         }
         catch (Exception e)
         {
             var isRolledBack = TryRollback();
-            return isEnding && !(isRolledBack && _database.IsKnownRollback(e))
-                ? OutcomeUnknown(e)
-                : _database.Map(e);
+            var isUnknown = isEnding && !(isRolledBack && _database.IsKnownRollback(e));
+            _tail?.OnFailed(isUnknown);
+            return isUnknown ? OutcomeUnknown(e) : _database.Map(e);
+        }
+
+        _tail?.OnCommitted();
+        return null;
+    }
+
+    /// <summary>Adds batches to the tail while it takes them, and the rest to the tables.</summary>
+    private void Apply(List<Job> group)
+    {
+        var taken = 0;
+        while (_tail is not null && taken < group.Count && group[taken] is { Commit: { } commit }
+            && _topics.TryAdvance(commit.Topic, group[taken].Generation) && _tail.TryAdd(commit))
+        {
+            taken++;
+        }
+
+        if (taken == group.Count)
+        {
+            _tail!.Write();
+            return;
+        }
+
+        var isAlone = _tail?.Flush() != true && group.Count == 1;
+        foreach (var job in group.Skip(taken))
+        {
+            Apply(job, isAlone);
         }
     }
 
     /// <summary>
     /// Applies one batch. If it breaks a rule it alone is undone, not the rest of the transaction.
+    /// A batch that is alone needs no savepoint, for which SQLite would copy each changed page.
     /// </summary>
-    private void Apply(Job job)
+    private void Apply(Job job, bool isAlone)
     {
         var topic = job.Commit!.Topic;
-        _session.Run("SAVEPOINT batch");
+        if (!isAlone)
+        {
+            _session.Run("SAVEPOINT batch");
+        }
+
         try
         {
             _topics.Advance(topic, topic, job.Generation);
@@ -293,13 +424,25 @@ internal sealed class SqlWriter
         }
         catch (Exception e) when (_database.IsOfOneBatch(e))
         {
-            _session.Run("ROLLBACK TO batch");
-            _session.Files?.Abandon();
+            if (isAlone)
+            {
+                _session.Rollback();
+                _session.Begin(writes: true);
+            }
+            else
+            {
+                _session.Run("ROLLBACK TO batch");
+                _session.Files?.Abandon();
+            }
+
             _topics.Forget(topic);
             job.Failure = _database.Map(e);
         }
 
-        _session.Run("RELEASE batch");
+        if (!isAlone)
+        {
+            _session.Run("RELEASE batch");
+        }
     }
 
     private StoreException? CheckFilesBefore() =>
@@ -338,16 +481,24 @@ internal sealed class SqlWriter
     }
 
     /// <summary>A commit, which shares its transaction with others, or other work.</summary>
-    private sealed class Job
+    private sealed class Job(bool continuesInline = false)
     {
-        private readonly TaskCompletionSource _done =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _done = new(
+            continuesInline
+                ? TaskCreationOptions.None
+                : TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TopicCommit? Commit { get; init; }
 
         public long Generation { get; init; }
 
         public Action<SqlSession, SqlTopicCache>? Work { get; init; }
+
+        /// <summary>Whether the tail is flushed before the work; null means always.</summary>
+        public Predicate<SqlSession>? NeedsFlush { get; init; }
+
+        /// <summary>A read that takes the place of the work if the flush fails.</summary>
+        public Action? Preview { get; init; }
 
         public Exception? Failure { get; set; }
 

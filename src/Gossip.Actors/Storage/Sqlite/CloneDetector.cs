@@ -40,7 +40,10 @@ internal sealed class CloneDetector(SqlSession session, string file)
         WriteAheadLog.HasLostCommits(file),
         FileIdentity.ChangeOf(file));
 
-    /// <summary>Records this opening. Returns why the store moved; null when it did not.</summary>
+    /// <summary>
+    /// Records this opening, and flushes the tail in the same transaction. Returns why the store
+    /// moved; null when it did not.
+    /// </summary>
     public string? Enter(Traces found)
     {
         var identity = FileIdentity.Of(file);
@@ -50,6 +53,8 @@ internal sealed class CloneDetector(SqlSession session, string file)
         var epoch = EpochFile.Draw();
         session.Transact(() =>
         {
+            // The positions to skip begin after those in the tail.
+            TailReplay.Recover(session);
             if (reason is not null)
             {
                 StoreLoss.Assume(session);

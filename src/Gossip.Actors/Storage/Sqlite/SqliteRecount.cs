@@ -85,6 +85,7 @@ internal sealed class SqliteRecount(SqliteSession session)
         dropped.ForEach(number => session.Run("DELETE FROM entries WHERE number = ?1", number));
         Scan(session, Policies).Select(row => row.Entry!).Where(entry => entry.Header.IsPolicy)
             .ToList().ForEach(Restore);
+        TailReplay.Salvage(session);
         var missing = session.Rows($"SELECT number, {SqlRowMapper.RecordColumns} FROM logs")
             .Select(row => (Number: row.GetInt64(0), Record: SqlRowMapper.Record(row, 1)))
             .ToList().Sum(log => Lower(log.Number, log.Record));

@@ -200,11 +200,22 @@ internal static class SqliteSchema
             PRIMARY KEY(topic, name));
         """;
 
+    /// <summary>
+    /// See <see cref="TailTable"/>. Ids are random, so in one sorted index each entry would change
+    /// another page. Sorted within runs of rows, new entries share a few pages.
+    /// </summary>
+    private const string Tail = """
+        CREATE TABLE tail(
+            number INTEGER PRIMARY KEY, continues INTEGER NOT NULL, records BLOB NOT NULL);
+        DROP INDEX entries_by_id;
+        CREATE INDEX entries_by_id ON entries(number >> 13, substr(id, 1, 4));
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys, ConsumerGroups,
+        UnconfirmedKeys, ConsumerGroups, Tail,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

@@ -15,11 +15,22 @@ internal sealed class SqliteSession : SqlSession
     private readonly SqliteConnection _connection;
     private readonly Dictionary<string, SqliteCommand> _queries = [];
     private readonly Dictionary<string, sqlite3_stmt> _changes = [];
+    private bool _isPreviewing;
 
     private SqliteSession(SqliteConnection connection) =>
         (_connection, Files) = (connection, new(this, connection.DataSource));
 
     public override PayloadFiles Files { get; }
+
+    /// <summary>Searches the index of each run of 8,192 rows, starting with the newest.</summary>
+    public override string EntriesById =>
+        "(WITH RECURSIVE runs(run) AS (SELECT max(number) >> 13 FROM entries UNION ALL "
+        + "SELECT (SELECT number >> 13 FROM entries INDEXED BY entries_by_id "
+        + "WHERE number >> 13 < run ORDER BY number >> 13 DESC LIMIT 1) "
+        + "FROM runs WHERE run IS NOT NULL) SELECT run FROM runs) "
+        + "CROSS JOIN entries INDEXED BY entries_by_id WHERE number >> 13 = run "
+        + "AND substr(id, 1, 4) BETWEEN substr(?1, 1, 4) AND substr(?2, 1, 4) "
+        + "AND id BETWEEN ?1 AND ?2";
 
     /// <summary>Name and version of the library, which came with this package.</summary>
     public static string Library
@@ -33,8 +44,8 @@ internal sealed class SqliteSession : SqlSession
 
     /// <summary>
     /// Opens a connection whose commits are durable: WAL with synchronous=FULL survives loss of
-    /// power. Ids are random, so each batch touches many pages of their index: a checkpoint at 16
-    /// MiB writes most of them once instead of four times. What is erased is overwritten with
+    /// power. Commits change the same pages again and again, and a checkpoint at 16 MiB writes
+    /// most of them once instead of four times. What is erased is overwritten with
     /// zeros. That works only if secure_delete is also on during inserts: see
     /// tests/upstream/sqlite-secure-delete-too-late.sh. Larger pages would speed up large batches,
     /// but every small commit would write more. Small caches save about 50 MB for each node.
@@ -100,13 +111,38 @@ internal sealed class SqliteSession : SqlSession
         }
     }
 
-    public override void Begin(bool writes) => Run(writes ? "BEGIN IMMEDIATE" : "BEGIN");
+    public override void Begin(bool writes)
+    {
+        if (!_isPreviewing)
+        {
+            Run(writes ? "BEGIN IMMEDIATE" : "BEGIN");
+        }
+    }
 
     public override void Commit()
     {
-        Files.Flush();
-        Run("COMMIT");
-        Files.Close();
+        if (!_isPreviewing)
+        {
+            Files.Flush();
+            Run("COMMIT");
+            Files.Close();
+        }
+    }
+
+    /// <summary>Does work, including its own transactions, and then rolls all of it back.</summary>
+    public void Preview(Action work)
+    {
+        Begin(writes: true);
+        _isPreviewing = true;
+        try
+        {
+            work();
+        }
+        finally
+        {
+            _isPreviewing = false;
+            Rollback();
+        }
     }
 
     public override void Rollback()

@@ -1,0 +1,162 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>
+/// Keeps the newest small commits in one table, and later moves them to the other tables together,
+/// which is called a flush. A commit to the tables changes at least seven pages; one to the tail
+/// changes one. Both are ordinary SQLite transactions, so both are equally durable. Only the
+/// writer's thread uses this class, inside its transactions.
+/// </summary>
+internal sealed class SqliteTail
+{
+    /// <summary>
+    /// Commits that bypass the tail after a flush of a single commit. Where reads or other commits
+    /// force a flush after every commit, the tail would only add to the writes.
+    /// </summary>
+    private const int PauseCommits = 8;
+
+    private readonly SqliteSession _session;
+    private readonly SqlTopicCache _topics;
+    private readonly TailTable _table;
+    private readonly TailAdmission _admission;
+
+    /// <summary>The commits that the open transaction adds, and the records of their logs.
+    /// </summary>
+    private readonly List<TailCommit> _added = [];
+    private readonly List<ImmutableArray<LogRecord>> _addedLogs = [];
+
+    private long _addedBytes;
+    private bool _isFlushing;
+    private int _pause;
+
+    public SqliteTail(SqliteSession session, SqlTopicCache topics, TailView view)
+    {
+        (_session, _topics, View) = (session, topics, view);
+        (_table, _admission) = (new(session), new(session, topics, view));
+    }
+
+    public TailView View { get; }
+
+    /// <summary>Takes a commit if it can. Otherwise, flush and write it to the tables.</summary>
+    public bool TryAdd(TopicCommit commit)
+    {
+        if (_pause > 0)
+        {
+            _pause--;
+            return false;
+        }
+
+        // A second commit of a topic would have to be checked against the first.
+        var bytes = _addedBytes + TailAdmission.SizeOf(commit);
+        if (View.Commits is null || _table.IsFull || bytes > TailAdmission.BytesMax
+            || _added.Exists(added => added.Topic == commit.Topic)
+            || _admission.Admit(commit) is not { } entries)
+        {
+            return false;
+        }
+
+        if (!entries.IsEmpty)
+        {
+            _added.Add(new(commit.Placements[0].Position, commit.Arrived, entries, commit.Keys));
+            _addedLogs.Add(commit.Logs);
+            _addedBytes = bytes;
+        }
+
+        return true;
+    }
+
+    /// <summary>Writes the commits that were taken, unless they were flushed.</summary>
+    public void Write()
+    {
+        if (!_isFlushing && _added.Count > 0)
+        {
+            _table.Append(_added);
+        }
+    }
+
+    /// <summary>Moves all commits to the tables. Returns false if there was nothing to do.
+    /// </summary>
+    public bool Flush()
+    {
+        if (_added.Count == 0 && !View.MayHold(topic: null))
+        {
+            return false;
+        }
+
+        _isFlushing = true;
+        TailReplay.Apply(
+            _session, _topics, [.. View.Commits ?? TailReplay.ReadIntact(_session), .. _added]);
+        _table.Clear();
+        return true;
+    }
+
+    /// <summary>Shows readers what the transaction has made durable.</summary>
+    public void OnCommitted()
+    {
+        if (_isFlushing)
+        {
+            _pause = View.Commits?.Count == 1 ? PauseCommits : 0;
+            View.Reset(isUnknown: false);
+            _table.Rewind();
+        }
+        else
+        {
+            for (var i = 0; i < _added.Count; i++)
+            {
+                View.Add(_added[i], _addedLogs[i]);
+            }
+        }
+
+        EndTransaction();
+    }
+
+    /// <summary>Forgets a transaction that failed. The next commit flushes the tail.</summary>
+    public void OnFailed(bool isOutcomeUnknown)
+    {
+        if (isOutcomeUnknown)
+        {
+            View.Reset(isUnknown: true);
+        }
+
+        if (View.MayHold(topic: null))
+        {
+            _table.Abandon();
+        }
+        else
+        {
+            _table.Rewind();
+        }
+
+        EndTransaction();
+    }
+
+    /// <summary>
+    /// Lets a read see the tables as they will be after a flush, without writing to the disk. This
+    /// keeps the store readable while its disk is full or fails.
+    /// </summary>
+    public void Preview(Action read)
+    {
+        try
+        {
+            _session.Preview(() =>
+            {
+                TailReplay.Apply(
+                    _session, _topics, View.Commits ?? TailReplay.ReadIntact(_session));
+                read();
+            });
+        }
+        finally
+        {
+            _topics.ForgetAll();
+        }
+    }
+
+    private void EndTransaction()
+    {
+        _added.Clear();
+        _addedLogs.Clear();
+        (_addedBytes, _isFlushing) = (0, false);
+    }
+}
