@@ -92,7 +92,7 @@ internal sealed class OptionsBinder
             }
             else
             {
-                _errors.Add($"Unknown key '{child.Path}'.{Suggest(name)}");
+                _errors.Add(SpellingSuggestions.UnknownSetting(child.Path) + Suggest(name));
             }
         }
     }
@@ -118,10 +118,10 @@ internal sealed class OptionsBinder
         {
             var type = key.Type;
             var value = type.ToList is { } toList
-                ? toList(ElementsOf(node).Select(text => Parse(type, text)))
+                ? toList(ElementsOf(node).Select(text => Parse(type, text, node.Path)))
                 : node.Children.Count > 0 ? throw new FormatException("found a list or a section")
                 : type.IsNullable && IsNull(node.Value) ? null
-                : Parse(type, node.Value);
+                : Parse(type, node.Value, node.Path);
 
             // The sources of a .NET configuration override each other only under one spelling.
             var shown = type.Show(value);
@@ -143,9 +143,27 @@ internal sealed class OptionsBinder
     private bool IsNull(string? text) =>
         text is null || (!_isHocon && text.ToLowerInvariant() is "none" or "null");
 
-    private object Parse(SettingType type, string? text) => text is null
-        ? throw new FormatException("found no value")
-        : type.Parse(_isHocon ? text : type.FromDotNet(text));
+    private object Parse(SettingType type, string? text, string path)
+    {
+        if (text is null)
+        {
+            throw new FormatException("found no value");
+        }
+
+        // .NET reads a bare number as days and HOCON as milliseconds: a guess could delete entries.
+        if (!_isHocon && type.IsDuration && Units.LacksUnit(text))
+        {
+            throw new FormatException($"'{text}' needs a unit: ms, s, m, h or d");
+        }
+
+        var value = type.Parse(text);
+        if (type.Warning(text) is { } warning)
+        {
+            _warnings.Add($"{path}: {warning}");
+        }
+
+        return value;
+    }
 
     private IEnumerable<string?> ElementsOf(SettingNode list)
     {

@@ -13,11 +13,13 @@ internal sealed record SettingType(
     /// <summary>Creates the list from its parsed elements; null for a single value.</summary>
     public Func<IEnumerable<object>, object>? ToList { get; init; }
 
-    /// <summary>
-    /// Rewrites a text from a .NET configuration, such as <c>True</c> or <c>00:00:05</c>, into the
-    /// form that <see cref="Parse"/> reads. It may throw like <see cref="Parse"/>.
+    /// <summary>Explains why a valid text is probably a mistake; returns null if it is not.
     /// </summary>
-    public Func<string, string> FromDotNet { get; init; } = text => text;
+    public Func<string, string?> Warning { get; init; } = _ => null;
+
+    /// <summary>Whether the value is a duration, for which sources differ in the default unit.
+    /// </summary>
+    public bool IsDuration { get; init; }
 
     /// <summary>Whether a variable's commas separate elements.</summary>
     public bool IsList => ToList is not null;
@@ -35,5 +37,6 @@ internal sealed record SettingType(
         Expected = $"{Expected}, or null: {meaning}",
         Show = value => value is null ? "null" : Show(value),
         IsNullable = true,
+        Warning = text => LikelyMistakes.InPlaceOfNull(text) ?? Warning(text),
     };
 }

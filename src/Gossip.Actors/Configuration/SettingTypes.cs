@@ -31,7 +31,7 @@ internal static class SettingTypes
     public static readonly SettingType Fraction = Of<double>(
         "a score, 0 to 1",
         text => double.TryParse(
-            text, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var score)
+            text, NumberStyles.Float, CultureInfo.InvariantCulture, out var score)
             && score is >= 0 and <= 1 ? score : null,
         value => $"{value}");
 
@@ -42,9 +42,9 @@ internal static class SettingTypes
             && ushort.TryParse(text.AsSpan(colon + 1), out _) ? text : null,
         Quote);
 
-    public static readonly SettingType Folder = NotEmpty("a directory");
+    public static readonly SettingType Folder = PathOf("a directory");
 
-    public static readonly SettingType FileName = NotEmpty("a file");
+    public static readonly SettingType FileName = PathOf("a file");
 
     public static readonly SettingType Database = NotEmpty("a PostgreSQL connection string");
 
@@ -98,7 +98,10 @@ internal static class SettingTypes
         text => Encoding.UTF8.GetByteCount(text) is var bytes && bytes >= 1 && bytes <= bytesMax
             ? text
             : throw new FormatException($"found {bytes} bytes"),
-        Quote);
+        Quote) with
+    {
+        Warning = LikelyMistakes.InName,
+    };
 
     public static SettingType Duration(string min, string max) => Of<TimeSpan>(
         $"a duration from {min} to {max}",
@@ -106,8 +109,11 @@ internal static class SettingTypes
             && time >= Units.Duration(min) && time <= Units.Duration(max)
             ? time
             : throw new FormatException($"found {text}"),
-        Units.Show,
-        Units.DurationFromDotNet);
+        Units.Show) with
+    {
+        IsDuration = true,
+        Warning = LikelyMistakes.InDuration,
+    };
 
     /// <summary>A size, of an option that is an int or a long.</summary>
     public static SettingType Bytes(long min, long max) => Of<object>(
@@ -115,13 +121,12 @@ internal static class SettingTypes
         text => Units.Bytes(text) is var bytes && bytes >= min && bytes <= max
             ? bytes
             : throw new FormatException($"found {text}"),
-        value => Units.Show(Convert.ToInt64(value, CultureInfo.InvariantCulture)),
-        Units.SizeFromDotNet);
+        value => Units.Show(Convert.ToInt64(value, CultureInfo.InvariantCulture)));
 
     public static SettingType Count(int min, int max) => Of<int>(
         $"a whole number from {min} to {max}",
         text => int.TryParse(
-            text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+            text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             && count >= min && count <= max ? count : null,
         value => $"{value}");
 
@@ -149,6 +154,9 @@ internal static class SettingTypes
         name => name,
         LowerCase);
 
+    private static SettingType PathOf(string expected) =>
+        NotEmpty(expected) with { Warning = LikelyMistakes.InPath };
+
     private static SettingType NotEmpty(string expected) => Of<string>(
         expected,
         text => text.Length > 0 ? text : throw new FormatException("found nothing"),
@@ -157,16 +165,14 @@ internal static class SettingTypes
     /// <param name="expected">Allowed values.</param>
     /// <param name="parse">Returns null, or throws with a better reason, for all others.</param>
     /// <param name="show">Formats a value as in a file.</param>
-    /// <param name="fromDotNet">See <see cref="SettingType.FromDotNet"/>.</param>
+    /// <param name="normalize">Rewrites what people type, such as <c>True</c>, for parsing.</param>
     public static SettingType Of<T>(
         string expected, Func<string, object?> parse, Func<T, string> show,
-        Func<string, string>? fromDotNet = null) => new(
+        Func<string, string>? normalize = null) => new(
         expected,
-        text => parse(text) ?? throw new FormatException($"found '{text}'"),
-        value => show((T)value!))
-        {
-            FromDotNet = fromDotNet ?? (text => text),
-        };
+        text => parse(normalize?.Invoke(text) ?? text)
+            ?? throw new FormatException($"found '{text}'"),
+        value => show((T)value!));
 
     public static FormatException Refused(string reason) => new(reason.TrimEnd('.'));
 

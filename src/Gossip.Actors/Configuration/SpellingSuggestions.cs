@@ -9,6 +9,9 @@ internal static class SpellingSuggestions
     // Longer names are not compared: one of a megabyte would take an hour.
     private const int LengthMax = 200;
 
+    /// <summary>The start of the message about a setting that does not exist.</summary>
+    public static string UnknownSetting(string path) => $"Unknown setting '{path}'.";
+
     /// <summary>A question with the nearest name, after a space; empty without one.</summary>
     public static string DidYouMean(string name, IEnumerable<string> names) =>
         Nearest(name, names) is { } nearest ? $" Did you mean '{nearest}'?" : "";

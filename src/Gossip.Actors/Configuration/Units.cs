@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Gossip.Actors.Configuration;
 
-/// <summary>Parses and formats durations and sizes, in the units of HOCON.</summary>
+/// <summary>Parses and formats durations and sizes, in the units of HOCON and common others.</summary>
 internal static class Units
 {
     private const decimal TicksPerMillisecond = TimeSpan.TicksPerMillisecond;
@@ -10,10 +10,10 @@ internal static class Units
     private static readonly (string Names, decimal Ticks)[] Durations =
     [
         ("d day days", 86_400_000 * TicksPerMillisecond),
-        ("h hour hours", 3_600_000 * TicksPerMillisecond),
-        ("m minute minutes", 60_000 * TicksPerMillisecond),
-        ("s second seconds", 1_000 * TicksPerMillisecond),
-        ("ms milli millis millisecond milliseconds", TicksPerMillisecond),
+        ("h hour hours hr hrs", 3_600_000 * TicksPerMillisecond),
+        ("m minute minutes min mins", 60_000 * TicksPerMillisecond),
+        ("s second seconds sec secs", 1_000 * TicksPerMillisecond),
+        ("ms milli millis millisecond milliseconds msec", TicksPerMillisecond),
         ("us micro micros microsecond microseconds", TicksPerMillisecond / 1_000),
         ("ns nano nanos nanosecond nanoseconds", TicksPerMillisecond / 1_000_000),
     ];
@@ -33,10 +33,28 @@ internal static class Units
         ("PB petabyte petabytes", 1_000_000_000_000_000),
     ];
 
-    /// <summary>Parses a duration. A number without a unit is milliseconds.</summary>
+    /// <summary>
+    /// Parses a duration with a unit, or in the .NET form <c>[d.]hh:mm:ss</c>. A number without a
+    /// unit is milliseconds.
+    /// </summary>
     /// <exception cref="FormatException">Says what was found.</exception>
     public static TimeSpan Duration(string text)
     {
+        if (text.Contains(':', StringComparison.Ordinal))
+        {
+            return text.Count(c => c == ':') == 2
+                && TimeSpan.TryParseExact(text.Trim(), "c", CultureInfo.InvariantCulture, out var t)
+                && t >= TimeSpan.Zero
+                ? t
+                : throw new FormatException($"'{text}' is not in the form [d.]hh:mm:ss");
+        }
+
+        // A month that was read as a minute would delete entries.
+        if (text.TrimEnd() is [.., (>= '0' and <= '9') or ' ', 'M'])
+        {
+            throw new FormatException($"'{text}' could mean minutes or months; use m or d");
+        }
+
         var ticks = Amount(text, "ms", Durations, "time: ns, us, ms, s, m, h or d");
         return ticks <= TimeSpan.MaxValue.Ticks
             ? TimeSpan.FromTicks((long)ticks)
@@ -53,35 +71,10 @@ internal static class Units
             : throw new FormatException($"'{text}' is not a whole number of bytes");
     }
 
-    /// <summary>
-    /// Also accepts the .NET form <c>[d.]hh:mm:ss</c>. A number without a unit is refused, because
-    /// .NET reads it as days and HOCON as milliseconds: a wrong guess could delete entries.
-    /// </summary>
-    /// <exception cref="FormatException">Says what was found.</exception>
-    public static string DurationFromDotNet(string text)
-    {
-        var culture = CultureInfo.InvariantCulture;
-        if (text.Contains(':', StringComparison.Ordinal))
-        {
-            return text.Count(c => c == ':') == 2
-                && TimeSpan.TryParseExact(text.Trim(), "c", culture, out var time)
-                ? (time.Ticks / TicksPerMillisecond).ToString(culture) + " ms"
-                : throw new FormatException($"'{text}' is not in the form [d.]hh:mm:ss");
-        }
-
-        return decimal.TryParse(text, NumberStyles.Float, culture, out var number) && number != 0
-            ? throw new FormatException($"'{text}' needs a unit: ms, s, m, h or d")
-            : text;
-    }
-
-    /// <summary>Corrects the letter case of a unit, as in <c>64KB</c> or <c>1gib</c>.</summary>
-    public static string SizeFromDotNet(string text)
-    {
-        var number = string.Concat(text.TakeWhile(c => !char.IsAsciiLetter(c)));
-        var unit = text[number.Length..].Trim();
-        return number + (Sizes.SelectMany(size => size.Names.Split(' '))
-            .FirstOrDefault(name => name.Equals(unit, StringComparison.OrdinalIgnoreCase)) ?? unit);
-    }
+    /// <summary>Whether a duration is only a number. Zero is the same in every unit.</summary>
+    public static bool LacksUnit(string text) =>
+        decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+        && number != 0;
 
     public static string Show(TimeSpan time) => Show(time.Ticks, Durations[1..]);
 
@@ -110,7 +103,8 @@ internal static class Units
 
         var name = trimmed[digits..].Trim();
         var (names, factor) = Array.Find(units, unit =>
-            unit.Names.Split(' ').Contains(name.Length > 0 ? name : unitIfNone));
+            unit.Names.Split(' ').Contains(
+                name.Length > 0 ? name : unitIfNone, StringComparer.OrdinalIgnoreCase));
         if (names is null)
         {
             throw new FormatException($"'{name}' is not a unit of {known}");

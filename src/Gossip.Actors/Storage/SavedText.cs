@@ -21,8 +21,6 @@ internal static class SavedText
         new UnicodeEncoding(true, true, throwOnInvalidBytes: true),
     ];
 
-    public static Encoding Utf8 => Marked[0];
-
     /// <summary>
     /// Returns the encoding of a text, which throws for invalid bytes, and the length of its byte
     /// order mark. A text that reveals no other encoding counts as UTF-8.
@@ -40,7 +38,7 @@ internal static class SavedText
         var sample = start[..Math.Min(start.Length, SampleBytes)];
         return (IsUtf16(sample, high: 1) ? Marked[^2]
             : IsUtf16(sample, high: 0) ? Marked[^1]
-            : Utf8, 0);
+            : Marked[0], 0);
     }
 
     /// <summary>Whether more bytes could make these the beginning of a longer mark.</summary>

@@ -34,7 +34,9 @@ internal static class ConfigurationLayers
         var root = reader.ReadText(ReferenceSource, Reference);
         root.AssignAll(reader.ReadText(new($"gossip {role.Name}", false), role.Layer));
         var own = file is null ? null : ReadFile(reader, file);
-        var notes = own is null ? [] : Notes(own, file!).ToArray();
+
+        // What a file with syntax errors seems to set, or to lack, would mislead.
+        var notes = own is null || reader.Errors.Count > 0 ? [] : Notes(own, file!).ToArray();
         root.AssignAll(own ?? new(new(ReferenceSource, 1, 1)));
         root.AssignAll(EnvironmentAndFlags.OfEnvironment(environment, reader.Add));
         root.AssignAll(EnvironmentAndFlags.OfFlags(flags));

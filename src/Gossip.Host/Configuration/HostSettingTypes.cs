@@ -9,8 +9,9 @@ internal static class HostSettingTypes
 {
     public static readonly SettingType Level = OneOf(
         "trace, debug, info, warn or error",
-        ("trace", LogLevel.Trace), ("debug", LogLevel.Debug), ("info", LogLevel.Information),
-        ("warn", LogLevel.Warning), ("error", LogLevel.Error));
+        ("trace", LogLevel.Trace), ("debug", LogLevel.Debug),
+        ("info information", LogLevel.Information), ("warn warning", LogLevel.Warning),
+        ("error", LogLevel.Error));
 
     public static readonly SettingType OwnAddress = Of<string>(
         "an address of this machine \"127.0.0.1:PORT\", port 0 to 65535",

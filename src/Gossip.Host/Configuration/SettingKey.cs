@@ -49,6 +49,12 @@ internal sealed class SettingKey(string name, SettingType type, string owner = "
         }
     }
 
+    /// <summary>Explains why a valid value is probably a mistake; null if it is not.</summary>
+    public string? WarningFor(HoconValue value) =>
+        value is HoconValue.Scalar { IsNull: false } scalar && type.Warning(scalar.Text) is { } text
+            ? $"{value.Location}: {Path}: {text}"
+            : null;
+
     /// <summary>Formats the current value as in a file.</summary>
     public string Show(Settings settings) => type.Show(_property.Get(settings));
 

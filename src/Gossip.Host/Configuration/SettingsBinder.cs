@@ -17,7 +17,7 @@ internal sealed class SettingsBinder(Action<HoconException> report)
 
     public IReadOnlyDictionary<string, SourceLocation> Origins => _set;
 
-    /// <summary>Warnings about obsolete settings.</summary>
+    /// <summary>Warnings about obsolete settings and likely mistakes.</summary>
     public IReadOnlyList<string> Notes => _notes;
 
     public void Apply(HoconValue.Field? gossip)
@@ -47,7 +47,7 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         {
             // Suggestions take time to compute: only the first errors get one.
             var isTold = ++_unknown <= HoconLimits.ErrorsMax;
-            report(new(field.Location, $"Unknown setting '{path}'."
+            report(new(field.Location, SpellingSuggestions.UnknownSetting(path)
                 + (isTold ? SpellingSuggestions.DidYouMean(path, Schema.ByPath.Keys) : "")
                 + " To list all settings, run gossip config reference."));
         }
@@ -72,6 +72,10 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         {
             Settings = key.Set(Settings, field.Value);
             _set[key.Path] = field.Value.Location;
+            if (key.WarningFor(field.Value) is { } warning)
+            {
+                _notes.Add(warning);
+            }
         }
         catch (HoconException e)
         {

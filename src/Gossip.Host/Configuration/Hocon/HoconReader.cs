@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using Gossip.Actors.Storage;
 
 namespace Gossip.Host.Configuration.Hocon;
 
@@ -10,8 +11,6 @@ namespace Gossip.Host.Configuration.Hocon;
 internal sealed class HoconReader(Func<string, Stream?> resources)
 {
     private const string JavaProperties = ".properties";
-
-    private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
 
     // .properties files are looked for only to refuse them: ignoring one would go unnoticed.
     private static readonly string[] Extensions = [".json", ".conf", JavaProperties];
@@ -76,15 +75,35 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
         {
             var count = stream.ReadAtLeast(
                 bytes, HoconLimits.FileBytesMax + 1, throwOnEndOfStream: false);
-            return Text(source, bytes.AsSpan(0, count)) is { } text
-                ? Parse(source, text, includedAt, Path.GetDirectoryName(path) ?? "")
-                : null;
+            if (Text(source, bytes.AsSpan(0, count)) is not { } text)
+            {
+                return null;
+            }
+
+            var root = Parse(source, text, includedAt, Path.GetDirectoryName(path) ?? "");
+            return ReportIfYaml(source, text) ? null : root;
         }
         finally
         {
             _open.Pop();
             ArrayPool<byte>.Shared.Return(bytes);
         }
+    }
+
+    /// <summary>Replaces a file's syntax errors with their common cause, if that is YAML.</summary>
+    private bool ReportIfYaml(HoconSource source, string text)
+    {
+        if (!_errors.Exists(error => error.Location.Source == source) || !Yaml.Resembles(text))
+        {
+            return false;
+        }
+
+        _errors.RemoveAll(error => error.Location.Source == source);
+        Add(new(new(source, 1, 1),
+            "This file looks like YAML, but the format must be HOCON or JSON. Put sections in "
+            + "braces and lists in brackets: gossip { network = test, topics = [news] }. To list "
+            + "all settings, run gossip config reference."));
+        return true;
     }
 
     private string? Text(HoconSource source, ReadOnlySpan<byte> bytes)
@@ -106,13 +125,16 @@ internal sealed class HoconReader(Func<string, Stream?> resources)
 
         try
         {
-            return Strict.GetString(bytes);
+            return SavedText.Decode(bytes, isStrict: true);
         }
         catch (DecoderFallbackException e)
         {
-            var line = 1 + bytes[..e.Index].Count((byte)'\n');
+            var (encoding, markBytes) = SavedText.Detect(bytes);
+            var before = bytes[..Math.Clamp(markBytes + e.Index, 0, bytes.Length)];
+            var line = 1 + SavedText.Decode(before, isStrict: false).Count('\n');
             Report(new(new(source, line, 1),
-                "This line is not valid UTF-8. Save the file as UTF-8."));
+                $"This line is not valid {encoding.WebName.ToUpperInvariant()}. Save the file as "
+                + "UTF-8."));
             return null;
         }
     }

@@ -1,0 +1,144 @@
+using System.Text;
+using Akka.Configuration;
+using Gossip.Actors.Configuration;
+using Gossip.Host.Configuration;
+using Microsoft.Extensions.Configuration;
+
+namespace Gossip.Host.Tests.Configuration;
+
+/// <summary>Settings as people type them, in files as people save them.</summary>
+public sealed class TypedSettingsTests : IDisposable
+{
+    private readonly string _file = Path.GetTempFileName();
+
+    public void Dispose() => File.Delete(_file);
+
+    [Theory]
+    [InlineData("push", "False", "false")]
+    [InlineData("push", "OFF", "false")]
+    [InlineData("transport", "WebSocket", "websocket")]
+    [InlineData("sizes.payload-bytes-max", "512KB", "500 KiB")]
+    [InlineData("sizes.payload-bytes-max", "512 kib", "512 KiB")]
+    [InlineData("retention.bytes-max", "1gb", "1000000000")]
+    [InlineData("retention.keep", "1 min", "1 m")]
+    [InlineData("retention.keep", "10 Sec", "10 s")]
+    [InlineData("retention.keep", "2 Days", "48 h")]
+    [InlineData("retention.keep", "00:00:10", "10 s")]
+    [InlineData("retention.keep", "1.02:00:00", "26 h")]
+    [InlineData("retention.keep", "0", "0")]
+    [InlineData("trust.known-min", "2E-01", "0.2")]
+    public void A_value_means_the_same_in_every_source(string name, string typed, string meant)
+    {
+        var key = Schema.ByPath[$"gossip.{name}"];
+        var hocon = $"{key.Path} = \"{typed}\"";
+        ConfigurationResult[] commands = [Read(hocon), Read("gossip {}", key.Variable, typed)];
+        BoundOptions[] applications = [BindHocon(hocon), BindSection(name, typed)];
+
+        Assert.All(commands, result => Assert.Equal(
+            (meant, 0, 0), (key.Show(result.Settings), result.Errors.Count, result.Notes.Count)));
+        Assert.All(applications, bound => Assert.Equal(
+            (meant, 0), (key.Show(new(bound.Options, "")), bound.Warnings.Count)));
+    }
+
+    [Theory]
+    [InlineData("INFO", "info")]
+    [InlineData("Information", "info")]
+    [InlineData("warning", "warn")]
+    public void Log_levels_may_have_the_names_of_dotnet(string typed, string meant) => Assert.Equal(
+        meant,
+        Schema.ByPath["gossip.log-level"].Show(Read($"gossip.log-level = {typed}").Settings));
+
+    [Theory]
+    [InlineData("1M", "could mean minutes or months")]
+    [InlineData("1 month", "'month' is not a unit of time")]
+    [InlineData("\"10:30\"", "is not in the form [d.]hh:mm:ss")]
+    [InlineData("\"48:00:00\"", "is not in the form [d.]hh:mm:ss")]
+    public void An_ambiguous_duration_is_refused(string typed, string message) => Assert.Contains(
+        message, Assert.Single(Read($"gossip.retention.keep = {typed}").Errors).Message,
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("retention.keep = 30", "30 ms", "30 has no unit, so it means 30 milliseconds")]
+    [InlineData("network = 'prod'", "\"'prod'\"", "The quotation marks are part of the value")]
+    [InlineData("network = “prod”", "\"“prod”\"", "The quotation marks are part of the value")]
+    [InlineData("network = prod;", "\"prod;\"", "The semicolon is part of the value")]
+    [InlineData("network = \"prod \"", "\"prod \"", "The spaces at the ends")]
+    [InlineData("data-directory = '/var/g'", "\"'/var/g'\"", "The quotation marks")]
+    [InlineData("data-directory = ~/g", "\"~/g\"", "not your home directory")]
+    [InlineData("data-directory = \"C:\\temp\"", "\"C:\\u0009emp\"", "a control character")]
+    [InlineData("data-directory = none", "\"none\"", "\"none\" is used as a name")]
+    public void A_likely_mistake_keeps_its_meaning_and_gets_a_warning(
+        string line, string shown, string warning)
+    {
+        var key = Schema.ByPath[$"gossip.{line.Split(' ')[0]}"];
+        var result = Read($"\ngossip.{line}");
+
+        Assert.Empty(result.Errors);
+        Assert.Equal(shown, key.Show(result.Settings));
+        var note = Assert.Single(result.Notes);
+        Assert.StartsWith($"{_file}:2:", note, StringComparison.Ordinal);
+        Assert.Contains(warning, note, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Applications_and_variables_get_the_same_warnings()
+    {
+        string[] warnings =
+        [
+            Assert.Single(BindSection("network", "\"prod\"").Warnings),
+            Assert.Single(BindHocon("gossip.network = \"'prod'\"").Warnings),
+            Assert.Single(Read("gossip {}", "GOSSIP_NETWORK", "\"prod\"").Notes),
+        ];
+
+        Assert.All(warnings, warning => Assert.Contains(
+            "network: The quotation marks", warning, StringComparison.Ordinal));
+        Assert.Empty(BindSection("database", "Host=db;Database=gossip;").Warnings);
+    }
+
+    [Fact]
+    public void A_file_means_the_same_in_every_Unicode_encoding_and_with_every_line_ending() =>
+        Assert.All(
+            SavedForms.Of("# The Köln site\ngossip.network = köln\ngossip.topics = [a\nb]\n"),
+            bytes =>
+            {
+                var result = Read(bytes);
+                Assert.Empty(result.Errors);
+                Assert.Equal("köln", result.Settings.Options.Network);
+                Assert.Equal(2, result.Settings.Options.Topics.Count);
+            });
+
+    [Theory]
+    [InlineData("gossip:\n  network: test\n  topics:\n    - news\n",
+        "1:1: This file looks like YAML")]
+    [InlineData("---\r\nnetwork: test\r\n", "1:1: This file looks like YAML")]
+    [InlineData("gossip {\n  network:\n    test\n  push = @\n}", "4:10: '@' is not allowed")]
+    [InlineData("gossip {}\n\ngossip.network = köln", "3:1: This line is not valid UTF-8.")]
+    public void A_file_that_cannot_be_read_gets_one_error_with_the_cause_and_no_warning(
+        string text, string message)
+    {
+        var result = Read(Encoding.Latin1.GetBytes(text));
+
+        var error = Assert.Single(result.Errors);
+        Assert.StartsWith(
+            $"{_file}:{message}", $"{error.Location}: {error.Message}", StringComparison.Ordinal);
+        Assert.Empty(result.Notes);
+    }
+
+    private static BoundOptions BindHocon(string text) => OptionsBinder.Bind(
+        SettingNode.Of(ConfigurationFactory.ParseString(text)), isHocon: true, null);
+
+    private static BoundOptions BindSection(string name, string value) => OptionsBinder.Bind(
+        SettingNode.Of(new ConfigurationBuilder()
+            .AddInMemoryCollection([new($"Gossip:{name.Replace('.', ':')}", value)]).Build()),
+        isHocon: false, null);
+
+    private ConfigurationResult Read(string text, string variable = "OTHER", string value = "") =>
+        Read(Encoding.UTF8.GetBytes(text), variable, value);
+
+    private ConfigurationResult Read(byte[] bytes, string variable = "OTHER", string value = "")
+    {
+        File.WriteAllBytes(_file, bytes);
+        return ConfigurationLayers.Read(
+            NodeRole.Seed, _file, new Dictionary<string, string> { [variable] = value }, []);
+    }
+}
