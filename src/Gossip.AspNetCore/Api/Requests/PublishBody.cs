@@ -26,7 +26,7 @@ internal static class PublishBody
         var bytes = await RequestBody.ReadAsync(request, bytesMax, stop)
             ?? throw TooLarge(isBatch, bytesMax);
         return isBatch
-            ? ParseLines(bytes)
+            ? ParseLines(RequestBody.AsUtf8(bytes))
             : [new(bytes, type is null ? [] : [KeyValuePair.Create("content-type", type)])];
     }
 
@@ -37,12 +37,13 @@ internal static class PublishBody
     /// <summary>Parses a batch in place: the payloads keep and overwrite these bytes.</summary>
     internal static ImmutableArray<Payload> ParseLines(Memory<byte> bytes)
     {
+        var ending = (byte)(bytes.Span.Contains((byte)'\n') ? '\n' : '\r');
         var payloads = ImmutableArray.CreateBuilder<Payload>(Math.Min(
-            1 + bytes.Span.Count((byte)'\n'), ProtocolLimits.PayloadsPerEntryMax + 1));
+            1 + bytes.Span.Count(ending), ProtocolLimits.PayloadsPerEntryMax + 1));
         var number = 0;
         for (var rest = bytes; !rest.IsEmpty;)
         {
-            var end = rest.Span.IndexOf((byte)'\n');
+            var end = rest.Span.IndexOf(ending);
             var line = end < 0 ? rest : rest[..end];
             rest = end < 0 ? default : rest[(end + 1)..];
             number++;

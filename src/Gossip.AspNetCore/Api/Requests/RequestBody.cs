@@ -1,6 +1,9 @@
 using System.Buffers;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
+using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -54,6 +57,26 @@ internal static class RequestBody
         }
     }
 
+    /// <summary>
+    /// Converts JSON to UTF-8 without a byte order mark: it often comes from a file. Never use this
+    /// for the data of a message, which stays byte for byte.
+    /// </summary>
+    public static Memory<byte> AsUtf8(byte[] json)
+    {
+        var (encoding, markBytes) = SavedText.Detect(json);
+        try
+        {
+            return encoding is UTF8Encoding
+                ? json.AsMemory(markBytes)
+                : Encoding.Convert(
+                    encoding, Encoding.UTF8, json, markBytes, json.Length - markBytes);
+        }
+        catch (DecoderFallbackException)
+        {
+            throw NotUtf8();
+        }
+    }
+
     /// <summary>Reads one JSON object; null when the body is blank or null.</summary>
     /// <param name="context">The request.</param>
     /// <param name="type">Type of the object.</param>
@@ -62,13 +85,19 @@ internal static class RequestBody
         HttpContext context, JsonTypeInfo<T> type, string expected)
         where T : class
     {
-        var bytes = await ReadAsync(context.Request, JsonBytesMax, context.RequestAborted)
+        var body = await ReadAsync(context.Request, JsonBytesMax, context.RequestAborted)
             ?? throw ApiException.TooLarge("body-too-large",
                 $"The request body is larger than the limit of {JsonBytesMax} bytes. Expected "
                 + $"{expected}.");
-        if (bytes.AsSpan().Trim(" \r\n\t"u8).IsEmpty)
+        var bytes = AsUtf8(body).Span;
+        if (bytes.Trim(" \r\n\t"u8).IsEmpty)
         {
             return null;
+        }
+
+        if (!Utf8.IsValid(bytes))
+        {
+            throw NotUtf8();
         }
 
         if (JsonTokenGuard.Odd(bytes) is { } reason)
@@ -85,4 +114,7 @@ internal static class RequestBody
             throw ApiException.Invalid("body-invalid", $"Expected {expected}: {e.Message}");
         }
     }
+
+    private static ApiException NotUtf8() => ApiException.Invalid(
+        "body-invalid", "The request body is not valid UTF-8. Send JSON in UTF-8.");
 }

@@ -71,7 +71,7 @@ internal static class RequestParameters
     public static bool Flag(HttpContext context, string name)
     {
         string? text = context.Request.Query[name];
-        return text switch
+        return text?.ToLowerInvariant() switch
         {
             null or "false" => false,
             "" or "true" => true,

@@ -14,6 +14,9 @@ internal sealed class NodeRoutes(
     /// <summary>Status and metrics are needed most when the store does not answer.</summary>
     private static readonly TimeSpan StoreWaitMax = TimeSpan.FromSeconds(2);
 
+    public static VersionShape Version => new(
+        ApiNames.Version, ProtocolLimits.ProtocolVersion, RuntimeInformation.FrameworkDescription);
+
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/status", Json(StatusAsync)).Needs(Scope.Read);
@@ -27,12 +30,12 @@ internal sealed class NodeRoutes(
         // Not cancelled with the request: a disconnect must not leave the rotation undecided.
         routes.MapPost("/key/rotate", Json(async _ => ResponseMapper.Shape(
             await node.RotateKeyAsync(CancellationToken.None)))).Needs(Scope.Admin);
-        routes.MapGet("/healthz", AnswerLive).Needs(Scope.Open);
-        routes.MapGet("/readyz", ReadyAsync).Needs(Scope.Open);
-        routes.MapGet("/version", Json(_ => Task.FromResult(new VersionShape(
-            ApiNames.Version, ProtocolLimits.ProtocolVersion,
-            RuntimeInformation.FrameworkDescription))))
-            .Needs(Scope.Read);
+
+        // Load balancers and wget --spider probe with HEAD.
+        string[] probing = [HttpMethods.Get, HttpMethods.Head];
+        routes.MapMethods("/healthz", probing, AnswerLive).Needs(Scope.Open);
+        routes.MapMethods("/readyz", probing, ReadyAsync).Needs(Scope.Open);
+        routes.MapGet("/version", Json(_ => Task.FromResult(Version))).Needs(Scope.Read);
     }
 
     /// <summary>Answers requests while the node starts: a large one takes its time.</summary>
