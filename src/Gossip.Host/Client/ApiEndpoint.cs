@@ -32,7 +32,7 @@ internal sealed record ApiEndpoint(
     public static string? TokenOfEnvironment() =>
         EnvironmentNames.Read(EnvironmentNames.TokenFile) is { } file
             ? ReadToken(file)
-            : EnvironmentNames.Read(EnvironmentNames.Token);
+            : EnvironmentNames.Read(EnvironmentNames.Token)?.Trim();
 
     /// <summary>Reads a token from a file that only its owner may access.</summary>
     public static string ReadToken(string path)

@@ -55,11 +55,9 @@ internal static class GossipCommand
 
             CommandHelp.Prepare(layout, parsed.CommandResult.Command);
         }
-        else if (parsed.Errors.Count > 0)
+        else if (parsed.Errors.Count > 0 || UsageError.HasOptionAsFile(parsed))
         {
-            throw CommandException.Usage(
-                $"{string.Join(" ", parsed.Errors.Select(error => error.Message))} "
-                + $"See: gossip {Path(parsed.CommandResult.Command)}--help");
+            throw UsageError.Of(parsed);
         }
 
         // Interrupt handles signals: the library would cut a stop off after two seconds.
@@ -138,12 +136,11 @@ internal static class GossipCommand
                 TokenCommand.Create(),
                 TrustCommand.Create(),
                 CompletionsCommand.Create(),
+                VersionCommand.Create(),
+                HelpCommand.Create(),
             ]),
         ];
     }
-
-    private static string Path(Command command) =>
-        command is RootCommand ? "" : $"{Path((Command)command.Parents.First())}{command.Name} ";
 
     /// <summary>The help of <c>gossip</c> itself, which fits on one screen.</summary>
     private static string Overview()

@@ -18,7 +18,6 @@ internal sealed class CountedPipe
     private const int BrokenPipe = 32;
 
     private readonly int _file;
-    private readonly Encoding _encoding = Console.OutputEncoding;
     private long _accepted;
 
     private CountedPipe(int file) => _file = file;
@@ -38,7 +37,7 @@ internal sealed class CountedPipe
     /// <exception cref="CommandException">The pipe cannot be written.</exception>
     public void WriteLine(string line)
     {
-        ReadOnlySpan<byte> rest = _encoding.GetBytes($"{line}\n");
+        ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes($"{line}\n");
         var isBroken = _accepted < Offered;
         Offered += rest.Length;
         while (!isBroken && !rest.IsEmpty)

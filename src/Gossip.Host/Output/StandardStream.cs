@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace Gossip.Host.Output;
 
@@ -19,6 +20,26 @@ internal static class StandardStream
     /// </summary>
     public static bool IsClosed(int stream) =>
         !OperatingSystem.IsWindows() && (Native.Fcntl(stream, GetFlags) & CloseOnExec) != 0;
+
+    /// <summary>
+    /// Makes standard output and error UTF-8. The encoding of the locale would replace characters
+    /// of messages. A Windows console keeps its code page, in which it displays all bytes.
+    /// </summary>
+    public static void WriteUtf8()
+    {
+        if (!IsClosed(Output) && (!OperatingSystem.IsWindows() || Console.IsOutputRedirected))
+        {
+            Console.SetOut(WriterOf(Console.OpenStandardOutput()));
+        }
+
+        if (!IsClosed(Error) && (!OperatingSystem.IsWindows() || Console.IsErrorRedirected))
+        {
+            Console.SetError(WriterOf(Console.OpenStandardError()));
+        }
+    }
+
+    private static StreamWriter WriterOf(Stream stream) =>
+        new(stream, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true };
 
     private static class Native
     {

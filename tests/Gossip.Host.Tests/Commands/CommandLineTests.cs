@@ -69,7 +69,7 @@ public sealed class CommandLineTests
     [InlineData("publish news --acks-timeout 5s", ExitCode.Usage)]
     [InlineData("publish news --key  ", ExitCode.Usage)]
     [InlineData("status --api ftp://127.0.0.1:1", ExitCode.Usage)]
-    [InlineData("tail news --from yesterday", ExitCode.Usage)]
+    [InlineData("tail news --from yesterday --api http://127.0.0.1:1", ExitCode.Usage)]
     [InlineData("demo --nodes 0", ExitCode.Usage)]
     [InlineData("demo --input /nowhere/at/all", ExitCode.Usage)]
     [InlineData("member --api 0.0.0.0:0", ExitCode.Usage)]
@@ -84,12 +84,12 @@ public sealed class CommandLineTests
     [InlineData("key encrypt --data /nowhere/at/all", ExitCode.Usage)]
     [InlineData("key --passphrase-file /nowhere/at/all", ExitCode.Failed)]
     [InlineData("status --token-file /nowhere/at/all", ExitCode.Failed)]
-    [InlineData("status --ca /nowhere/at/all", ExitCode.Usage)]
+    [InlineData("status --ca /nowhere/at/all --api http://127.0.0.1:1", ExitCode.Usage)]
     [InlineData("member --listen nonsense", ExitCode.Usage)]
     [InlineData("member --memory --actor news", ExitCode.Usage)]
     [InlineData("member --memory --actor a=b:C --actor a=b:D@C", ExitCode.Usage)]
     [InlineData("events --count 0", ExitCode.Usage)]
-    [InlineData("diagnose --to did:key:zX", ExitCode.Usage)]
+    [InlineData("diagnose --to did:key:zX --api http://127.0.0.1:1", ExitCode.Usage)]
     [InlineData("events --api http://127.0.0.1:1", ExitCode.Unreachable)]
     [InlineData("actor resume news", ExitCode.Usage)]
     [InlineData("actor list --api http://127.0.0.1:1", ExitCode.Unreachable)]
@@ -110,7 +110,7 @@ public sealed class CommandLineTests
     [InlineData("--help >/dev/full", ExitCode.Failed, "No space left on device.")]
     [InlineData("config show <&- >&-", ExitCode.Failed, "cannot be written: It is closed.")]
     [InlineData("config show 1</dev/null", ExitCode.Failed, "written: Bad file descriptor.")]
-    [InlineData("publish news <&-", ExitCode.Usage, "Standard input is closed.")]
+    [InlineData("publish news --api 127.0.0.1:1 <&-", ExitCode.Usage, "Standard input is closed.")]
     public async Task Streams_that_cannot_be_used_are_told_in_one_line(
         string line, int expected, string told)
     {

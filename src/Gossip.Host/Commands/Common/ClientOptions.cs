@@ -14,10 +14,9 @@ namespace Gossip.Host.Commands;
 /// </summary>
 internal sealed class ClientOptions
 {
-    private const string Default = "http://127.0.0.1:7780";
-
     private readonly Option<string?> _api = Option<string?>("--api", "URL",
-        $"The URL of the node's HTTP API. Default: {EnvironmentNames.Api}, or else {Default}.");
+        $"The URL of the node's HTTP API. Default: {EnvironmentNames.Api}, or else the seed "
+        + $"({NodeRole.Seed.Api}) or the member that runs on this machine.");
 
     private readonly Option<DirectoryInfo?> _data = Option<DirectoryInfo?>(
         "--data", "DIR", "Use the node that runs on this data directory.");
@@ -30,6 +29,9 @@ internal sealed class ClientOptions
     private readonly Option<string?> _authority = Option<string?>("--ca", "FILE",
         "A PEM file with the node's certificate or its issuer. Default: "
         + $"{EnvironmentNames.Authority}, or else the system's certificates.");
+
+    /// <summary>Found once, so that a command that reconnects stays with its node.</summary>
+    private string? _local;
 
     public void AddTo(Command command)
     {
@@ -50,16 +52,18 @@ internal sealed class ClientOptions
     public NodeClient Connect(ParseResult result, Terminal terminal, string? api = null)
     {
         var file = result.GetValue(_token);
+        var token = file is null ? ApiEndpoint.TokenOfEnvironment() : ApiEndpoint.ReadToken(file);
         return new(new ApiEndpoint(
-            Address(result, api ?? result.GetValue(_api)),
-            file is null ? ApiEndpoint.TokenOfEnvironment() : ApiEndpoint.ReadToken(file),
+            Address(result, api ?? result.GetValue(_api))
+                ?? (_local ??= LocalNode.OfThisMachine.Find(token is not null, terminal.Note)),
+            token,
             result.GetValue(_authority) ?? EnvironmentNames.Read(EnvironmentNames.Authority)))
         {
             Warn = terminal.Warn,
         };
     }
 
-    private string Address(ParseResult result, string? api)
+    private string? Address(ParseResult result, string? api)
     {
         if (api is not null)
         {
@@ -69,7 +73,7 @@ internal sealed class ClientOptions
 
         if (result.GetValue(_data) is not { } data)
         {
-            return EnvironmentNames.Read(EnvironmentNames.Api) ?? Default;
+            return EnvironmentNames.Read(EnvironmentNames.Api);
         }
 
         try

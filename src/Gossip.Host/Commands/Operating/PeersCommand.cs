@@ -21,6 +21,8 @@ internal static class PeersCommand
             + "or behind (-).",
             "gossip peers"))
     {
+        new Command("list", CommandHelp.Of("Lists peers, like gossip peers.", "gossip peers list"))
+            .Asks<PeersShape>(_ => new(HttpMethod.Get, "/peers"), Print),
         Remove(),
         Decide("pardon",
             CommandHelp.Of(
