@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Gossip.Actors.Configuration;
 
-/// <summary>Parses and formats durations and sizes, in the units of HOCON and common others.</summary>
+/// <summary>Parses and formats durations and sizes, in common units.</summary>
 internal static class Units
 {
     private const decimal TicksPerMillisecond = TimeSpan.TicksPerMillisecond;

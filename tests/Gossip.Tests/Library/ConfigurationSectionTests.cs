@@ -53,6 +53,7 @@ public sealed class ConfigurationSectionTests
 
     [Theory]
     [InlineData(""" "DataDirectroy": "d" """, "Did you mean 'Gossip:DataDirectory'?")]
+    [InlineData(""" "Nonsense": 1 """, "Unknown setting 'Gossip:Nonsense'.")]
     [InlineData(""" "AcksTimeout": "1s" """, "Did you mean 'Gossip:Times:AcksTimeout'?")]
     [InlineData(""" "Retension": { "Keep": "1d" }""", "Did you mean 'Gossip:Retention'?")]
     [InlineData(""" "Retention": { "Keep": 30 }""", "'30' needs a unit")]
