@@ -84,7 +84,7 @@ public sealed class ConsumerGroups
     /// </summary>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="group">The name of the group.</param>
-    /// <param name="start">The starting point, in this node's order of delivery.</param>
+    /// <param name="start">The starting point. A position is one of this node.</param>
     /// <param name="cancellationToken">Ends the wait. The reset may still take effect.</param>
     /// <exception cref="GossipException">
     /// position-ahead, groups-too-many, topic-unknown, store-…, stopped.
@@ -98,7 +98,7 @@ public sealed class ConsumerGroups
             ? _groups.Reader.Delivered(id.Topic)
             : await _groups.Reader.BeforeAsync(
                 id.Topic,
-                await _node.OffsetOfAsync(name, start, cancellationToken).ConfigureAwait(false),
+                await _node.FindStartAsync(name, start, cancellationToken).ConfigureAwait(false),
                 cancellationToken).ConfigureAwait(false);
         await ChangeAsync(call => new GroupCall.Reset(id, call, progress), cancellationToken)
             .ConfigureAwait(false);

@@ -69,42 +69,27 @@ public sealed partial class GossipNode : IGossipSubscriber
     /// <summary>The last position of a topic that can be read.</summary>
     internal long NewestOf(TopicName topic) => _node.Outputs.Watermarks.Of(IdOf(topic));
 
-    /// <exception cref="GossipException">position-ahead, store-…, stopped.</exception>
-    internal async Task<MessageOffset> OffsetOfAsync(
-        TopicName topic, StartAt start, CancellationToken stop)
-    {
-        switch (start)
-        {
-            case StartAt.Next:
-                return new(NewestOf(topic), 0);
-            case StartAt.AtOffset(var offset):
-                return offset;
-            case StartAt.AfterPosition({ Position: not 0 } last):
-                await CheckAsync(topic, last.Position, stop).ConfigureAwait(false);
-                return MessageOffset.After(
-                    last, await CountMessagesAsync(topic, last, stop).ConfigureAwait(false));
-            default:
-                return default;
-        }
-    }
+    /// <inheritdoc cref="StartFinder.FindAsync"/>
+    internal Task<ReadStart> FindStartAsync(
+        TopicName topic, StartAt start, CancellationToken stop) =>
+        new StartFinder(GetTopic(topic), ReaderOf(topic), FrontiersOf(topic))
+            .FindAsync(start, stop);
 
-    /// <summary>
-    /// Counts the messages in the entry of a message. One that was erased, withdrawn or deleted has
-    /// none left to deliver.
-    /// </summary>
-    /// <exception cref="GossipException">position-ahead, store-…, stopped.</exception>
-    internal async Task<int> CountMessagesAsync(
-        TopicName topic, MessagePosition message, CancellationToken stop)
-    {
-        var (position, index) = message;
-        ArgumentOutOfRangeException.ThrowIfNegative(index);
-        await CheckAsync(topic, position - 1, stop).ConfigureAwait(false);
-        var entry = await ReaderOf(topic).FindAsync(position, stop).ConfigureAwait(false);
-        var count = entry?.PayloadCount ?? 0;
-        return count == 0 || index < count ? count : throw new GossipException(
-            "position-ahead",
-            $"The entry at position {position} has the messages 0 to {count - 1}, not {index}.");
-    }
+    /// <inheritdoc cref="StartFinder.FindAsync"/>
+    internal async Task<MessageOffset> OffsetOfAsync(
+        TopicName topic, StartAt start, CancellationToken stop) =>
+        (await FindStartAsync(topic, start, stop).ConfigureAwait(false)).Offset;
+
+    /// <inheritdoc cref="StartFinder.FindAsync"/>
+    internal async Task<CursorReader> OpenReaderAsync(
+        TopicName topic, StartAt start, CancellationToken stop) => await CursorReader.OpenAsync(
+        GetTopic(topic), ReaderOf(topic), FrontiersOf(topic),
+        await FindStartAsync(topic, start, stop).ConfigureAwait(false), stop).ConfigureAwait(false);
+
+    /// <inheritdoc cref="TopicReader.CountMessagesAsync"/>
+    internal Task<int> CountMessagesAsync(
+        TopicName topic, MessagePosition message, CancellationToken stop) =>
+        ReaderOf(topic).CountMessagesAsync(topic, message, stop);
 
     /// <inheritdoc cref="TopicReader.CheckAsync"/>
     internal Task CheckAsync(TopicName topic, long position, CancellationToken stop) =>
@@ -113,4 +98,7 @@ public sealed partial class GossipNode : IGossipSubscriber
     /// <exception cref="GossipException">topic-unknown.</exception>
     internal TopicReader ReaderOf(TopicName topic) =>
         new(_node.Storage, _node.Outputs.Watermarks, IdOf(topic));
+
+    private TopicFrontiers FrontiersOf(TopicName topic) =>
+        new(_node.Storage, _node.Outputs.Watermarks, _node.Outputs.Facts, IdOf(topic));
 }

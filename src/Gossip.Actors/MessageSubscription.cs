@@ -18,7 +18,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
     private Subscription? _durable;
     private MessageAcknowledgements? _acknowledgements;
     private IAsyncEnumerator<DeliveredEntry>? _entries;
-    private MessageOffset _start;
+    private CursorReader? _cursor;
     private DeliveredEntry? _entry;
     private int _index;
     private int _count;
@@ -33,6 +33,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         _reader = new(node.Messages)
         {
             Acknowledger = options.Name is null ? null : entry => _acknowledgements!.For(entry),
+            Marker = entry => _cursor!.Begin(entry),
         };
     }
 
@@ -109,12 +110,14 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
 
         // The entries never end; they throw when the node shuts down.
         await _entries.MoveNextAsync().ConfigureAwait(false);
-        var start = _durable?.Start ?? _start;
+        _cursor ??= await _node.OpenReaderAsync(Topic, new StartAt.AtOffset(_durable!.Start), _stop)
+            .ConfigureAwait(false);
 
         // A reader without a name that starts at the beginning has asked for what is left.
-        var expectsAll = _durable is not null || _entry is not null || start != default;
+        var expectsAll = _durable is not null || _entry is not null || _cursor.Start != default
+            || _options.Start is StartAt.AfterCursor;
         _entry = _entries.Current;
-        _index = start.FirstIndexAt(_entry.Position);
+        _index = _cursor.FirstIndexOf(_entry);
         _count = _reader.PayloadsOf(Topic, _entry).Length;
         if (_entry.Missed is { } missed && expectsAll)
         {
@@ -129,10 +132,10 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         await _node.UseAsync(_topic, _stop).ConfigureAwait(false);
         if (_options.Name is not { } name)
         {
-            _start = await _node.OffsetOfAsync(Topic, _options.Start, _stop).ConfigureAwait(false);
-            _options.OnStarted?.Invoke(new StartAt.AtOffset(_start));
-            return _node.ReaderOf(Topic).FollowAsync(Topic, _start.Position, _stop)
-                .GetAsyncEnumerator(_stop);
+            _cursor = await _node.OpenReaderAsync(Topic, _options.Start, _stop)
+                .ConfigureAwait(false);
+            _options.OnStarted?.Invoke(new StartAt.AtOffset(_cursor.Start));
+            return _cursor.FollowAsync(_stop).GetAsyncEnumerator(_stop);
         }
 
         _durable ??= await _node.OpenSubscriptionAsync(Topic, name, _options.Start, _stop)
@@ -152,7 +155,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         else if (outcome == UnreadableMessages.Outcome.Moved)
         {
             await DisposeAsync().ConfigureAwait(false);
-            (_entries, _entry, _count, _lastDelivered) = (null, null, 0, default);
+            (_entries, _cursor, _entry, _count, _lastDelivered) = (null, null, null, 0, default);
         }
     }
 }

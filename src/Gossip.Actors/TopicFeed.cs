@@ -100,13 +100,14 @@ public sealed class TopicFeed : ReceiveActor
     {
         TopicText.Parse(topic);
         var next = options ?? new();
-        if (next.Start is StartAt.Next)
+        if (next.Start is StartAt.Next or StartAt.BeforeEnd)
         {
             // Otherwise a retry would start at a later "now", and skip the messages in between.
             next = next with { OnStarted = start => next = next with { Start = start } };
         }
 
         Message<T>? answered = null;
+        Message<T>? last = null;
         return actors.ActorOf(Props.CreateBy(
             new Producer(() => new(subscriber as GossipNode, reader, ReadAsync))));
 
@@ -114,12 +115,20 @@ public sealed class TopicFeed : ReceiveActor
         {
             // If the acknowledgement has failed, the subscription would repeat the message.
             await AcknowledgeAsync().ConfigureAwait(false);
+            if (last is not null)
+            {
+                // A cursor or a time may also cover messages after the last position.
+                var start = next.Start is StartAt.AfterCursor or StartAt.AtTime
+                    ? StartAt.After(last.Cursor)
+                    : StartAt.After(last.Position);
+                next = next with { Start = start };
+            }
+
             await foreach (var message in
                 subscriber.SubscribeAsync<T>(topic, next, stop).ConfigureAwait(false))
             {
                 await send(message).ConfigureAwait(false);
-                next = next with { Start = StartAt.After(message.Position) };
-                answered = message;
+                answered = last = message;
                 await AcknowledgeAsync().ConfigureAwait(false);
             }
         }

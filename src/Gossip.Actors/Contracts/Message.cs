@@ -61,6 +61,18 @@ public sealed class Message<T>
     }
 
     /// <summary>
+    /// Covers this message and all that the reader has passed before it. Give it to
+    /// <see cref="StartAt.After(string)"/> to continue on any node. It is URL-safe text of at most
+    /// 4,096 characters. It is empty in consumer groups and topic actors, which keep their own
+    /// progress.
+    /// </summary>
+    public string Cursor
+    {
+        get => field ??= _origin.Mark.CursorAfter(_index);
+        init;
+    }
+
+    /// <summary>
     /// The headers of the message. Names are case-sensitive. If a name occurs several times, this
     /// has its first value.
     /// </summary>

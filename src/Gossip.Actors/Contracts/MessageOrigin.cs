@@ -18,6 +18,8 @@ internal sealed record MessageOrigin
 
     public long Position { get; init; }
 
+    public ReadMark Mark { get; init; }
+
     public bool IsLate { get; init; }
 
     public long MissedEntries { get; init; }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Gossip.Actors;
 
 /// <summary>Where a reader starts in a topic.</summary>
@@ -14,13 +16,46 @@ public abstract record StartAt
     public static StartAt Now { get; } = new Next();
 
     /// <summary>Starts after a message. A position is valid on one node only.</summary>
+    [OverloadResolutionPriority(1)]
     public static StartAt After(MessagePosition position) => new AfterPosition(position);
+
+    /// <summary>
+    /// Reads exactly the messages that a cursor does not cover. A cursor is valid on every node.
+    /// </summary>
+    /// <param name="cursor">
+    /// A <see cref="Message{T}.Cursor"/> of the same topic. Null or empty starts at the beginning.
+    /// </param>
+    public static StartAt After(string? cursor) =>
+        string.IsNullOrEmpty(cursor) ? Beginning : new AfterCursor(cursor);
+
+    /// <summary>
+    /// Starts with each author's first message that has this <see cref="Message{T}.Time"/> or a
+    /// later one. Messages that reach the node after reading begins are read whatever their time.
+    /// </summary>
+    public static StartAt Time(DateTimeOffset time) => new AtTime(time);
+
+    /// <summary>
+    /// Starts so many messages before the end of the topic. All messages count, also those that the
+    /// reader does not select.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The count is negative.</exception>
+    public static StartAt Last(int count)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(count);
+        return new BeforeEnd(count);
+    }
 
     internal sealed record Oldest : StartAt;
 
     internal sealed record Next : StartAt;
 
     internal sealed record AfterPosition(MessagePosition Position) : StartAt;
+
+    internal sealed record AfterCursor(string Cursor) : StartAt;
+
+    internal sealed record AtTime(DateTimeOffset Since) : StartAt;
+
+    internal sealed record BeforeEnd(int Messages) : StartAt;
 
     internal sealed record AtOffset(MessageOffset Offset) : StartAt;
 }

@@ -10,7 +10,8 @@ public sealed record SubscribeOptions
     public string? Name { get; init; }
 
     /// <summary>
-    /// Where reading starts. A durable subscription uses it only when it is created.
+    /// Where reading starts. A durable subscription uses it only when it is created, and stores
+    /// a position: it reads everything from the first message that a cursor or a time selects.
     /// </summary>
     public StartAt Start { get; init; } = StartAt.Beginning;
 

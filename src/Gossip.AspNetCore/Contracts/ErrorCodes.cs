@@ -16,7 +16,7 @@ internal static class ErrorCodes
             (StatusCodes.Status400BadRequest,
                 "acks-timeout-invalid actor-name attestation-note attestation-of-self "
                 + "attestation-weight block-reason command-type entity-class entity-id "
-                + "entry-ambiguous entry-invalid "
+                + "cursor-invalid entry-ambiguous entry-invalid "
                 + "message-invalid message-type-unknown message-unreadable "
                 + "method-unknown options-invalid payload-header-invalid payloads-none "
                 + "subject-invalid "
@@ -28,7 +28,7 @@ internal static class ErrorCodes
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
-                + "command-conflict "
+                + "command-conflict cursor-other-node "
                 + "entity-newer entity-topic group-joined groups-too-many "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "
                 + "position-ahead skip-refused store-named subscription-taken topic-exists "

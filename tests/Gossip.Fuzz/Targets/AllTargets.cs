@@ -20,6 +20,7 @@ internal static class AllTargets
         new ErasureTarget(),
         new AttestationTarget(),
         new GroupStatusTarget(),
+        new CursorTarget(),
         new DidTarget(),
         new KeyTarget(),
         new Base58Target(),

@@ -173,8 +173,11 @@ public sealed class ConsumerGroupTests
         await _rig.FinishedAsync(3, node);
         await node.Groups.ResetAsync("news", "invoicing", StartAt.Beginning);
         await _rig.FinishedAsync(7, node);
+        var first = await node.SubscribeAsync<string>("news").FirstAsync();
+        await node.Groups.ResetAsync("news", "invoicing", StartAt.After(first.Cursor));
+        await _rig.FinishedAsync(10, node);
 
-        Assert.Equal("4341234", string.Concat(_rig.Messages));
+        Assert.Equal("4341234234", string.Concat(_rig.Messages));
     }
 
     [Fact]

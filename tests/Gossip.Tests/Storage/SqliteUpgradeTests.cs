@@ -39,6 +39,10 @@ public sealed class SqliteUpgradeTests : SqliteTestBase
         var reader = Assert.Single(await store.ReadersAsync(topic.Id, Go));
         Assert.Equal(("reader", 1L), (reader.Name, reader.Position));
         Assert.Equal("sum", (await store.HistoryAsync(topic.Id, Go)).FormerActors);
+        Assert.Equal(
+            entries[0].Entry.Dot,
+            Assert.Single(await store.Order.FirstSinceAsync(
+                topic.Id, entries[0].Entry.Header.Time, Go)));
         var storedPublish = await store.FindKeyAsync(topic.Id, new("k1"), Go);
         Assert.Equal((entries[0].Entry.Id, 3), (storedPublish?.Entry, storedPublish?.Count));
     }

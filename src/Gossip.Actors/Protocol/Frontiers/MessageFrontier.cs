@@ -76,6 +76,11 @@ internal sealed class MessageFrontier : IEquatable<MessageFrontier>
     public MessageFrontier Intersect(MessageFrontier other) =>
         IsEmpty || other.IsEmpty ? Empty : Combine(other, static (a, b) => a & b);
 
+    /// <summary>The places that come after all that the other set has of their log.</summary>
+    public MessageFrontier Beyond(MessageFrontier other) => IsEmpty
+        ? this
+        : Except(Of(other.Logs.Select(l => new MessageRange(l.Log, new(1, 0), l.Steps[^1].From))));
+
     /// <summary>Counts the entries of which the set has at least a part.</summary>
     public long CountEntries() => long.CreateSaturating(Logs.Aggregate(
         Int128.Zero, (sum, log) => sum + IntervalSet.Of(log.Ranges.Select(r => r.Entries)).Slots));

@@ -1,13 +1,9 @@
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Storage;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>
-/// Translates between frontiers, which are the same on every node, and this node's order of
-/// delivery.
-/// </summary>
+/// <summary>Reads topics for consumer groups.</summary>
 internal sealed class GroupTopicReader(
     StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts)
 {
@@ -63,91 +59,24 @@ internal sealed class GroupTopicReader(
         return watermarks.Of(topic);
     }
 
-    /// <summary>
-    /// Returns a position up to which the frontier covers every entry for the buckets. It takes a
-    /// few reads for each log, however long the logs are.
-    /// </summary>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
+    /// <inheritdoc cref="TopicFrontiers.LocateAsync(MessageFrontier, ulong, CancellationToken)"/>
     public Task<long> LocateAsync(
         TopicId topic, ulong buckets, MessageFrontier seen, CancellationToken stop) =>
-        storage.AskAsync(async store =>
-        {
-            // Taken first: whatever is delivered during the search lies after it.
-            var (after, clock) = (watermarks.Of(topic), ClockOf(topic));
-            var logs = clock.Components.Keys.ToDictionary(LogKey.Of);
-            var all = MessageFrontier.Of(
-                FrontierOf(clock).Ranges.Select(range => range with { Buckets = buckets }));
-            foreach (var unseen in all.Except(seen).Logs)
-            {
-                var log = logs[unseen.Log];
-                var slots = IntervalSet.Of(unseen.Ranges.Select(range => range.Entries));
-                after = Math.Min(
-                    after, await LocateAsync(store, topic, log, slots, stop).ConfigureAwait(false));
-            }
+        FrontiersOf(topic).LocateAsync(seen, buckets, stop);
 
-            return after;
-        });
-
-    /// <summary>Returns every slot that this node has delivered or passed over.</summary>
-    public MessageFrontier Delivered(TopicId topic) => FrontierOf(ClockOf(topic));
+    /// <inheritdoc cref="TopicFrontiers.Delivered"/>
+    public MessageFrontier Delivered(TopicId topic) => FrontiersOf(topic).Delivered;
 
     /// <summary>Returns the delivered entries that this node still holds.</summary>
-    public MessageFrontier Readable(TopicId topic) => Delivered(topic)
-        .Except(MissingMessages.FrontierOf(facts.DeliveryOf(topic)?.Missing ?? []));
+    public MessageFrontier Readable(TopicId topic) =>
+        Delivered(topic).Except(FrontiersOf(topic).Missing);
 
-    /// <summary>Reads the topic to find the messages before a place in its order.</summary>
+    /// <summary>Returns the messages that lie before a start.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<MessageFrontier> BeforeAsync(
-        TopicId topic, MessageOffset offset, CancellationToken stop)
-    {
-        var before = MessageFrontier.Empty;
-        for (var after = 0L; after <= offset.Position;)
-        {
-            var page = await ReadAsync(topic, after, stop).ConfigureAwait(false);
-            before = before.Union(MessageFrontier.Of(page.Entries.Select(entry => new MessageRange(
-                entry.Log,
-                entry.SlotOf(0),
-                entry.Position <= offset.Position
-                    ? entry.SlotOf(0).Next(1)
-                    : entry.SlotOf(offset.FirstIndexAt(entry.Position))))));
-            after = page.Entries.IsEmpty ? long.MaxValue : page.Through;
-        }
+        TopicId topic, ReadStart start, CancellationToken stop) => start.Cursor?.Seen
+        ?? (await FrontiersOf(topic).BeforeAsync(start.Offset, stop).ConfigureAwait(false))
+            .Intersect(Readable(topic));
 
-        return before;
-    }
-
-    /// <summary>
-    /// A log is delivered in the order of its slots, so its first unseen entry comes before all
-    /// others. Only a late entry does not, and then the topic is read from its beginning.
-    /// </summary>
-    private static async Task<long> LocateAsync(
-        IEntryStore store, TopicId topic, LogId log, IntervalSet unseen, CancellationToken stop)
-    {
-        foreach (var slots in unseen)
-        {
-            if (await store.ReadHeadersAsync(topic, log, slots, 1, stop).ConfigureAwait(false)
-                is not [{ Id: var id }])
-            {
-                continue;
-            }
-
-            return await store.LocateAsync(id, id, 1, stop).ConfigureAwait(false)
-                    is [{ Position: > 0 and var position }]
-                && await store.ReadDeliveredAsync(topic, position - 1, 1, 1, stop)
-                    .ConfigureAwait(false) is [{ IsLate: false } first]
-                && first.Position == position
-                ? position - 1
-                : 0;
-        }
-
-        return long.MaxValue;
-    }
-
-    private static MessageFrontier FrontierOf(VectorClock clock) => MessageFrontier.Of(
-        from log in clock.Components
-        where log.Value > 0
-        select MessageRange.Of(LogKey.Of(log.Key), new SeqRange(1, log.Value)));
-
-    private VectorClock ClockOf(TopicId topic) =>
-        facts.DeliveryOf(topic)?.Clock ?? VectorClock.Zero;
+    private TopicFrontiers FrontiersOf(TopicId topic) => new(storage, watermarks, facts, topic);
 }

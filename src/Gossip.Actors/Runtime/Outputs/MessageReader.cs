@@ -33,6 +33,9 @@ internal sealed class MessageReader<T>(MessageTypes types)
         init;
     }
 
+    /// <summary>Called once for each entry, for the cursors of its messages.</summary>
+    public Func<DeliveredEntry, ReadMark>? Marker { get; init; }
+
     /// <summary>
     /// Set for <c>TopicActor&lt;T&gt;</c>, which must still get the messages that release 50a6274
     /// gave it. JSON that lacks a required member is then read with default values, unless all
@@ -134,6 +137,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
             Author = entry.Entry.Header.Log.Author,
             Time = TimeOf(entry.Entry.Header.Time),
             Position = entry.Position,
+            Mark = Marker?.Invoke(entry) ?? default,
             IsLate = entry.IsLate,
             Acknowledge = Acknowledger?.Invoke(entry),
         };

@@ -18,11 +18,61 @@ internal sealed class TopicReader(
     /// <summary>The most bytes of a page; its first entry may be larger.</summary>
     public int PageBytes { get; init; } = 1024 * 1024;
 
+    /// <summary>The last position that can be read.</summary>
+    public long Newest => watermarks.Of(topic);
+
+    /// <inheritdoc cref="DeliveryWatermarks.WaitBeyondAsync"/>
+    public Task WaitBeyondAsync(long position, CancellationToken stop) =>
+        watermarks.WaitBeyondAsync(topic, position, stop);
+
     /// <summary>Reads up to so many entries after a position, without waiting for more.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public Task<ImmutableArray<DeliveredEntry>> ReadAsync(
         long after, int entriesMax, CancellationToken stop) => storage.AskAsync(
         store => store.ReadDeliveredAsync(topic, after, entriesMax, PageBytes, stop));
+
+    /// <summary>
+    /// Reads up to so many entries before a position, the oldest first. If they are too large for a
+    /// page, the oldest are left out, so that a reader who pages back skips none.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<ImmutableArray<DeliveredEntry>> ReadBeforeAsync(
+        long before, int entriesMax, CancellationToken stop)
+    {
+        before = Math.Min(before, Newest + 1);
+        var outlines = (await OutlineBeforeAsync(before, entriesMax, stop).ConfigureAwait(false))
+            .Page(entry => entry.Size, entriesMax, PageBytes).ToList();
+        if (outlines is not [.., var oldest])
+        {
+            return [];
+        }
+
+        var page = await storage.AskAsync(store => store.ReadDeliveredAsync(
+            topic, oldest.Position - 1, outlines.Count, int.MaxValue, stop)).ConfigureAwait(false);
+        return page.RemoveAll(entry => entry.Position >= before);
+    }
+
+    /// <inheritdoc cref="IOrderIndex.BeforeAsync"/>
+    public Task<ImmutableArray<EntryOutline>> OutlineBeforeAsync(
+        long position, int max, CancellationToken stop) =>
+        storage.AskAsync(store => IOrderIndex.Of(store).BeforeAsync(topic, position, max, stop));
+
+    /// <summary>
+    /// Counts the messages in the entry of a message. One that was erased, withdrawn or deleted has
+    /// none left to deliver.
+    /// </summary>
+    /// <exception cref="GossipException">position-ahead, store-…, stopped.</exception>
+    public async Task<int> CountMessagesAsync(
+        TopicName name, MessagePosition message, CancellationToken stop)
+    {
+        var (position, index) = message;
+        ArgumentOutOfRangeException.ThrowIfNegative(index);
+        await CheckAsync(name, position - 1, stop).ConfigureAwait(false);
+        var count = (await FindAsync(position, stop).ConfigureAwait(false))?.PayloadCount ?? 0;
+        return count == 0 || index < count ? count : throw new GossipException(
+            "position-ahead",
+            $"The entry at position {position} has the messages 0 to {count - 1}, not {index}.");
+    }
 
     /// <summary>Returns the entry at a position; null if it was withdrawn or deleted.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -98,8 +148,9 @@ internal sealed class TopicReader(
             throw new GossipException(
                 "position-ahead",
                 $"Position {position} in '{name}' is not valid: this node's store was restored or "
-                + $"lost recent writes. Resume after position {valid}, or after 0 if the store was "
-                + "restored more than once since you last read. Entries may be delivered again.");
+                + "lost recent writes, or the topic was left and joined again. Resume after "
+                + $"position {valid}, or after 0 if that happened more than once since you last "
+                + "read. Entries may be delivered again.");
         }
 
         var newest = watermarks.Of(topic);

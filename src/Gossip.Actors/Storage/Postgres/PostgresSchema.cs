@@ -127,10 +127,18 @@ internal static class PostgresSchema
             PRIMARY KEY(topic, name));
         """;
 
+    /// <summary>See <see cref="SqlOrderIndex"/>.</summary>
+    private const string SegmentTimes = """
+        ALTER TABLE segments ADD COLUMN latest bigint NOT NULL DEFAULT 0;
+        UPDATE segments SET latest = (
+            SELECT coalesce(max(e.time), 0) FROM entries e WHERE e.log = segments.log
+            AND e.seq >= segments.number * 1024 AND e.seq < (segments.number + 1) * 1024);
+        """;
+
     private static readonly string[] Migrations =
     [
         First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys, ConsumerGroups,
+        UnconfirmedKeys, ConsumerGroups, SegmentTimes,
     ];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>

@@ -17,14 +17,15 @@ internal static class SqlSegments
             .GroupBy(e => (e.Header.Log, Number: Segment.NumberOf(e.Header.Seq))))
         {
             session.Run(
-                "INSERT INTO segments(log, number, entries, bytes, newest) "
-                + "VALUES(?1, ?2, ?3, ?4, ?5) ON CONFLICT(log, number) DO UPDATE SET "
+                "INSERT INTO segments(log, number, entries, bytes, newest, latest) "
+                + "VALUES(?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT(log, number) DO UPDATE SET "
                 + "entries = segments.entries + excluded.entries, "
                 + "bytes = segments.bytes + excluded.bytes, "
-                + "newest = greatest(segments.newest, excluded.newest)",
+                + "newest = greatest(segments.newest, excluded.newest), "
+                + "latest = greatest(segments.latest, excluded.latest)",
                 numberOf(part.Key.Log), part.Key.Number, part.Count(),
                 part.Sum(e => (long)e.Size),
-                commit.Arrived);
+                commit.Arrived, part.Max(e => e.Header.Time));
         }
     }
 

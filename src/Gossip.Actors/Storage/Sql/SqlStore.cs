@@ -38,6 +38,8 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
 
     internal SqlWriter Writer { get; }
 
+    internal IOrderIndex Order => new SqlOrderIndex(_reads);
+
     /// <summary>The files without which the store refuses writes; a node adds its own.</summary>
     internal FileWatch Watch { get; }
 

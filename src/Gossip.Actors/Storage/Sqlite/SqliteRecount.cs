@@ -17,7 +17,7 @@ internal sealed class SqliteRecount(SqliteSession session)
                 coalesce(min(time), 0), coalesce(max(time), 0)
             FROM entries WHERE log = logs.number AND seq < coalesce(closed_at, 1 << 62));
         DELETE FROM segments;
-        INSERT INTO segments SELECT log, seq / 1024, count(*), sum(size), max(arrival)
+        INSERT INTO segments SELECT log, seq / 1024, count(*), sum(size), max(arrival), max(time)
             FROM entries GROUP BY log, seq / 1024;
         UPDATE topics SET own_incarnation = NULL, position = max(position, (
             SELECT coalesce(max(abs(position)), 0) FROM entries WHERE topic = topics.number));

@@ -211,11 +211,19 @@ internal static class SqliteSchema
         CREATE INDEX entries_by_id ON entries(number >> 13, substr(id, 1, 4));
         """;
 
+    /// <summary>See <see cref="SqlOrderIndex"/>.</summary>
+    private const string SegmentTimes = """
+        ALTER TABLE segments ADD COLUMN latest INTEGER NOT NULL DEFAULT 0;
+        UPDATE segments SET latest = (
+            SELECT coalesce(max(e.time), 0) FROM entries e WHERE e.log = segments.log
+            AND e.seq >= segments.number * 1024 AND e.seq < (segments.number + 1) * 1024);
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys, ConsumerGroups, Tail,
+        UnconfirmedKeys, ConsumerGroups, Tail, SegmentTimes,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

@@ -1,0 +1,156 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using System.Numerics;
+using System.Text;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>What a cursor says.</summary>
+internal abstract record CursorContent
+{
+    /// <summary>The usual form, which every node understands.</summary>
+    /// <param name="Seen">The messages that the reader has passed.</param>
+    /// <param name="Reported">Deleted entries that the reader has been told about.</param>
+    public sealed record Portable(MessageFrontier Seen, MessageFrontier Reported) : CursorContent;
+
+    /// <summary>A place in one store, for a reader that has seen too many logs.</summary>
+    public sealed record Local(string Store, MessageOffset Offset) : CursorContent;
+}
+
+/// <summary>Converts cursors to and from text.</summary>
+/// <remarks>
+/// The text is base64url of a kind (1 byte), the beginning of the topic's id (8), the content, and
+/// a CRC-32C (4), which detects a cursor that was cut or changed by accident. A portable cursor has
+/// the length of its first set (2) and both sets as in <see cref="FrontierFormat"/>. A local one
+/// has a position (8), a number of messages (2) and the store's id. Numbers are big-endian.
+/// Applications store cursors, so another layout needs another kind.
+/// </remarks>
+internal static class CursorFormat
+{
+    /// <summary>
+    /// The most characters. Proxies accept 8 kB for a request line and for a header by default.
+    /// </summary>
+    public const int LengthMax = 4096;
+
+    /// <summary>More logs never fit, because each takes at least 17 bytes.</summary>
+    public const int LogsMax = BytesMax / 17;
+
+    /// <summary>More steps never fit, because each takes at least 2 bytes.</summary>
+    public const int StepsMax = BytesMax / 2;
+
+    private const int BytesMax = LengthMax / 4 * 3;
+    private const byte PortableKind = 1;
+    private const byte LocalKind = 2;
+    private const int HeadBytes = 9;
+    private const int ChecksumBytes = 4;
+
+    /// <summary>Returns null if the cursor would be too long.</summary>
+    public static string? TryEncode(TopicId topic, CursorContent.Portable cursor)
+    {
+        var seen = FrontierFormat.Encode(cursor.Seen);
+        byte[] content =
+        [
+            (byte)(seen.Length >> 8), (byte)seen.Length, .. seen,
+            .. FrontierFormat.Encode(cursor.Reported),
+        ];
+        return HeadBytes + content.Length + ChecksumBytes <= BytesMax
+            ? Seal(PortableKind, topic, content)
+            : null;
+    }
+
+    public static string Encode(TopicId topic, CursorContent.Local cursor)
+    {
+        byte[] content = [.. new byte[10], .. Encoding.UTF8.GetBytes(cursor.Store)];
+        BinaryPrimitives.WriteInt64BigEndian(content, cursor.Offset.Position);
+        BinaryPrimitives.WriteUInt16BigEndian(content.AsSpan(8), (ushort)cursor.Offset.Messages);
+        return Seal(LocalKind, topic, content);
+    }
+
+    /// <exception cref="GossipException">cursor-invalid.</exception>
+    public static CursorContent Decode(TopicId topic, string text)
+    {
+        try
+        {
+            Require(text.Length <= LengthMax);
+            ReadOnlySpan<byte> bytes = Base64Url.DecodeFromChars(text);
+            Require(bytes.Length >= HeadBytes + 2 + ChecksumBytes
+                && BinaryPrimitives.ReadUInt32BigEndian(bytes[^ChecksumBytes..])
+                    == Checksum(bytes[..^ChecksumBytes]));
+            var content = bytes[HeadBytes..^ChecksumBytes];
+            return BinaryPrimitives.ReadUInt64BigEndian(bytes[1..]) != topic.Hash.A
+                ? throw new GossipException("cursor-invalid", "The cursor is of another topic.")
+                : bytes[0] switch
+                {
+                    PortableKind => DecodePortable(content),
+                    LocalKind => DecodeLocal(content),
+                    _ => throw new GossipException(
+                        "cursor-invalid", "The cursor comes from a newer version of Gossip."),
+                };
+        }
+        catch (FormatException)
+        {
+            throw new GossipException(
+                "cursor-invalid",
+                "The text is not a cursor, or it was cut or changed. Use the whole cursor of a "
+                + "message.");
+        }
+    }
+
+    /// <summary>Adds the head and the checksum to the content of a cursor.</summary>
+    internal static string Seal(byte kind, TopicId topic, ReadOnlySpan<byte> content)
+    {
+        var bytes = new byte[HeadBytes + content.Length + ChecksumBytes].AsSpan();
+        bytes[0] = kind;
+        BinaryPrimitives.WriteUInt64BigEndian(bytes[1..], topic.Hash.A);
+        content.CopyTo(bytes[HeadBytes..]);
+        BinaryPrimitives.WriteUInt32BigEndian(
+            bytes[^ChecksumBytes..], Checksum(bytes[..^ChecksumBytes]));
+        return Base64Url.EncodeToString(bytes);
+    }
+
+    private static CursorContent.Portable DecodePortable(ReadOnlySpan<byte> content)
+    {
+        var end = 2 + BinaryPrimitives.ReadUInt16BigEndian(content);
+        Require(end <= content.Length);
+        return new(DecodeSet(content[2..end]), DecodeSet(content[end..]));
+    }
+
+    private static MessageFrontier DecodeSet(ReadOnlySpan<byte> bytes)
+    {
+        var set = FrontierFormat.Decode(bytes);
+        Require(set.Ranges.All(range => range.Buckets == MessageRange.AllBuckets));
+        return set;
+    }
+
+    private static CursorContent.Local DecodeLocal(ReadOnlySpan<byte> content)
+    {
+        Require(content.Length >= 10);
+        var offset = new MessageOffset(
+            BinaryPrimitives.ReadInt64BigEndian(content),
+            BinaryPrimitives.ReadUInt16BigEndian(content[8..]));
+        Require(offset.Position is >= 0 and <= Dot.SeqMax
+            && offset.Messages < ProtocolLimits.PayloadsPerEntryMax);
+        return new(Encoding.UTF8.GetString(content[10..]), offset);
+    }
+
+    private static uint Checksum(ReadOnlySpan<byte> bytes)
+    {
+        var sum = uint.MaxValue;
+        foreach (var next in bytes)
+        {
+            sum = BitOperations.Crc32C(sum, next);
+        }
+
+        return ~sum;
+    }
+
+    private static void Require(bool condition)
+    {
+        if (!condition)
+        {
+            throw new FormatException("The cursor is malformed.");
+        }
+    }
+}

@@ -1,0 +1,192 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// One reader's way through a topic: it leaves out what the reader's start covers, and gives each
+/// message its cursor. The caller passes every entry that it gets to <see cref="Begin"/>, before it
+/// reads on. Not thread-safe.
+/// </summary>
+internal sealed class CursorReader
+{
+    private readonly TopicName _name;
+    private readonly TopicReader _reader;
+    private readonly TopicFrontiers _frontiers;
+    private readonly MessageFrontier? _covered;
+    private readonly Dictionary<LogId, LogKey> _keys = [];
+    private CursorTrail _trail;
+    private MessageFrontier _reported;
+    private long _after;
+    private long _missed;
+    private bool _isPassingOver;
+
+    private CursorReader(
+        TopicName name, TopicReader reader, TopicFrontiers frontiers, ReadStart start,
+        CursorTrail trail)
+    {
+        (_name, _reader, _frontiers, _trail) = (name, reader, frontiers, trail);
+        (Start, _after) = (start.Offset, start.Offset.Position);
+        (_covered, _reported) = (start.Cursor?.Seen, trail.Reported);
+    }
+
+    /// <summary>The place before the first message.</summary>
+    public MessageOffset Start { get; }
+
+    /// <summary>The last position that was read or passed over.</summary>
+    public long Position => _after;
+
+    /// <summary>The cursor of the start, and later that of all entries that were begun.</summary>
+    public string Cursor => _trail.CursorAt(_after == Start.Position ? Start : new(_after, 0));
+
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public static async Task<CursorReader> OpenAsync(
+        TopicRef topic, TopicReader reader, TopicFrontiers frontiers, ReadStart start,
+        CancellationToken stop)
+    {
+        var store = (await reader.HistoryAsync(stop).ConfigureAwait(false)).Id;
+        var before = start.Cursor?.Seen
+            ?? (start.Offset != default && frontiers.LogCount > CursorFormat.LogsMax
+                ? null
+                : await frontiers.BeforeAsync(start.Offset, stop).ConfigureAwait(false));
+        var opened = new CursorReader(
+            topic.Name, reader, frontiers, start,
+            new(topic.Id, store, before, start.Cursor?.Reported ?? MessageFrontier.Empty));
+        if (start.Cursor is { } cursor)
+        {
+            await opened.CountDeletedAsync(cursor.Seen, stop).ConfigureAwait(false);
+        }
+
+        return opened;
+    }
+
+    /// <summary>
+    /// Whether the start covers a message. The reader has also seen all messages before the current
+    /// one in this node's order.
+    /// </summary>
+    public bool HasSeen(LogKey log, MessageSlot slot) => _covered?.Contains(log, slot) == true;
+
+    /// <summary>The index of the first message to deliver of an entry.</summary>
+    public int FirstIndexOf(DeliveredEntry entry) => _covered is null
+        ? Start.FirstIndexAt(entry.Position)
+        : ReadStart.CountCovered(_covered, KeyOf(entry), entry.Entry);
+
+    /// <summary>Notes that the reader has reached an entry.</summary>
+    public ReadMark Begin(DeliveredEntry entry)
+    {
+        if (entry.Missed is not null && _covered is null)
+        {
+            _reported = _frontiers.Missing;
+        }
+
+        if (_trail.IsFull || entry.Missed is not null)
+        {
+            _trail = _trail.Continue(entry.Missed is null ? _trail.Reported : _reported);
+        }
+
+        return _trail.Add(KeyOf(entry), entry);
+    }
+
+    /// <summary>Returns the remaining entries, and then new ones as they arrive.</summary>
+    /// <exception cref="GossipException">position-ahead, store-…, stopped.</exception>
+    public IAsyncEnumerable<DeliveredEntry> FollowAsync(CancellationToken stop) =>
+        _covered is null ? _reader.FollowAsync(_name, _after, stop) : FollowUncoveredAsync(stop);
+
+    /// <summary>Reads the next entries without waiting; none at the end of the topic.</summary>
+    /// <exception cref="GossipException">position-ahead, store-…, stopped.</exception>
+    public async Task<ImmutableArray<DeliveredEntry>> ReadAsync(
+        int entriesMax, CancellationToken stop)
+    {
+        while (true)
+        {
+            await _reader.CheckAsync(_name, _after, stop).ConfigureAwait(false);
+
+            // One old entry that the reader lacks must not make it read all that follows.
+            if (_isPassingOver && _trail.Seen is { } seen)
+            {
+                _after = Math.Max(_after, await _frontiers
+                    .LocateAsync(seen, MessageRange.AllBuckets, stop).ConfigureAwait(false));
+                await CountDeletedAsync(seen, stop).ConfigureAwait(false);
+            }
+
+            var page = await _reader.ReadAsync(_after, entriesMax, stop).ConfigureAwait(false);
+            _after = page.IsEmpty ? _after : page[^1].Position;
+            var uncovered = _covered is null
+                ? page
+                : await UncoveredAsync(page, stop).ConfigureAwait(false);
+            _isPassingOver = uncovered.Length < page.Length / 2.0 && _after < _reader.Newest;
+            if (page.IsEmpty || !uncovered.IsEmpty)
+            {
+                return uncovered;
+            }
+        }
+    }
+
+    private async IAsyncEnumerable<DeliveredEntry> FollowUncoveredAsync(
+        [EnumeratorCancellation] CancellationToken stop)
+    {
+        for (var through = _after; ;)
+        {
+            await _reader.WaitBeyondAsync(through, stop).ConfigureAwait(false);
+            var newest = _reader.Newest;
+            var page = await ReadAsync(_reader.PageEntries, stop).ConfigureAwait(false);
+            foreach (var entry in page)
+            {
+                yield return entry;
+            }
+
+            through = page.IsEmpty ? Math.Max(_after, newest) : _after;
+        }
+    }
+
+    private async ValueTask<ImmutableArray<DeliveredEntry>> UncoveredAsync(
+        ImmutableArray<DeliveredEntry> page, CancellationToken stop)
+    {
+        // The store counts all deleted entries, also those that the reader has seen elsewhere.
+        if (page.FirstOrDefault(entry => entry.Missed is not null)?.Missed is { } missed)
+        {
+            if (_trail.Seen is { } seen)
+            {
+                await CountDeletedAsync(seen, stop).ConfigureAwait(false);
+            }
+            else
+            {
+                _missed += missed.Count;
+            }
+        }
+
+        var uncovered = ImmutableArray.CreateBuilder<DeliveredEntry>(page.Length);
+        foreach (var entry in page.Where(entry => !IsCovered(entry)))
+        {
+            uncovered.Add(_missed == 0 && entry.Missed is null
+                ? entry
+                : entry with { Missed = _missed == 0 ? null : new(_missed, entry.Position) });
+            _missed = 0;
+        }
+
+        return uncovered.DrainToImmutable();
+    }
+
+    private async Task CountDeletedAsync(MessageFrontier seen, CancellationToken stop)
+    {
+        var deleted = await _frontiers.DeletedBeyondAsync(seen, stop).ConfigureAwait(false);
+        _missed += deleted.Except(_reported).CountEntries();
+        _reported = _reported.Union(deleted);
+    }
+
+    /// <summary>The range of a whole entry also covers the places after its last message.</summary>
+    private bool IsCovered(DeliveredEntry entry)
+    {
+        var (log, seq) = (KeyOf(entry), entry.Entry.Header.Seq);
+        return HasSeen(log, new(seq, 0))
+            && HasSeen(log, new(seq, ProtocolLimits.PayloadsPerEntryMax - 1));
+    }
+
+    private LogKey KeyOf(DeliveredEntry entry)
+    {
+        var log = entry.Entry.Header.Log;
+        return _keys.TryGetValue(log, out var key) ? key : _keys[log] = LogKey.Of(log);
+    }
+}

@@ -1,0 +1,93 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// A short run of the entries that a reader has passed, and the frontier before them. The cursor of
+/// a message is computed from it on demand, at any later time and on any thread. The reader only
+/// appends, and begins another run when this one is full, so a message keeps little memory alive.
+/// </summary>
+/// <param name="topic">The topic that the cursors are bound to.</param>
+/// <param name="store">The id of this node's order of delivery.</param>
+/// <param name="before">Null if the frontier is too large for a cursor.</param>
+/// <param name="reported">Deleted entries that the reader has been told about.</param>
+internal sealed class CursorTrail(
+    TopicId topic, string store, MessageFrontier? before, MessageFrontier reported)
+    : ReadMark.ISource
+{
+    private const int Capacity = 128;
+
+    private readonly Passed[] _entries = new Passed[Capacity];
+
+    /// <summary>The last result, because most readers ask for each cursor in turn.</summary>
+    private volatile Folded _folded = new(0, before);
+
+    private int _count;
+
+    public bool IsFull => _count == Capacity;
+
+    public MessageFrontier Reported => reported;
+
+    /// <summary>All that the reader has passed; null if that is too much for a cursor.</summary>
+    public MessageFrontier? Seen => SeenBefore(_count);
+
+    public ReadMark Add(LogKey log, DeliveredEntry entry)
+    {
+        _entries[_count] =
+            new(log, entry.Entry.Header.Seq, entry.Position, entry.Entry.PayloadCount);
+        return new(this, _count++);
+    }
+
+    /// <summary>Begins the next run.</summary>
+    public CursorTrail Continue(MessageFrontier nowReported) => new(
+        topic,
+        store,
+        Seen is { Logs.Length: <= CursorFormat.LogsMax, StepCount: <= CursorFormat.StepsMax } seen
+            ? seen
+            : null,
+        nowReported);
+
+    /// <summary>The cursor after all entries so far, which end at this offset.</summary>
+    public string CursorAt(MessageOffset offset) => Encode(Seen, offset);
+
+    public string CursorAfter(int entry, int index)
+    {
+        var (log, seq, position, count) = _entries[entry];
+        return Encode(
+            SeenBefore(entry)?.Add(new(log, new(seq, 0), new MessageSlot(seq, index).Next(count))),
+            MessageOffset.After(new(position, index), count));
+    }
+
+    private string Encode(MessageFrontier? seen, MessageOffset offset) =>
+        (seen is null ? null : CursorFormat.TryEncode(topic, new(seen, reported.Beyond(seen))))
+        ?? CursorFormat.Encode(topic, new(store, offset));
+
+    private MessageFrontier? SeenBefore(int entry)
+    {
+        var (next, seen) = _folded is var last && last.Entries <= entry ? last : new(0, before);
+        if (seen is null || next == entry)
+        {
+            return seen;
+        }
+
+        var ranges = new List<MessageRange>();
+        while (next < entry)
+        {
+            var (log, first, _, _) = _entries[next++];
+            var end = first + 1;
+            while (next < entry && _entries[next].Seq == end && _entries[next].Log == log)
+            {
+                (next, end) = (next + 1, end + 1);
+            }
+
+            ranges.Add(new(log, new(first, 0), new(end, 0)));
+        }
+
+        return (_folded = new(entry, seen.Union(MessageFrontier.Of(ranges)))).Seen;
+    }
+
+    private readonly record struct Passed(LogKey Log, long Seq, long Position, int Messages);
+
+    private sealed record Folded(int Entries, MessageFrontier? Seen);
+}

@@ -1,0 +1,24 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>What a <see cref="StartAt"/> means on this node.</summary>
+/// <param name="Offset">The place before the first message to deliver.</param>
+/// <param name="Cursor">
+/// For a start at a cursor or a time: it may also cover messages after the offset, and messages
+/// that the node does not have yet.
+/// </param>
+internal sealed record ReadStart(MessageOffset Offset, CursorContent.Portable? Cursor = null)
+{
+    /// <summary>Counts the first messages of an entry that a frontier covers.</summary>
+    public static int CountCovered(MessageFrontier seen, LogKey log, Entry entry)
+    {
+        var index = 0;
+        while (index < entry.PayloadCount && seen.Contains(log, new(entry.Header.Seq, index)))
+        {
+            index++;
+        }
+
+        return index;
+    }
+}

@@ -1,0 +1,90 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Finds out what a <see cref="StartAt"/> means in this node's copy of a topic.</summary>
+internal sealed class StartFinder(TopicRef topic, TopicReader reader, TopicFrontiers frontiers)
+{
+    /// <exception cref="GossipException">
+    /// cursor-invalid, cursor-other-node, position-ahead, store-…, stopped.
+    /// </exception>
+    public async Task<ReadStart> FindAsync(StartAt start, CancellationToken stop)
+    {
+        switch (start)
+        {
+            case StartAt.Next:
+                return new(new(reader.Newest, 0));
+            case StartAt.AtOffset(var offset):
+                return new(offset);
+            case StartAt.AfterPosition({ Position: not 0 } last):
+                await reader.CheckAsync(topic.Name, last.Position, stop).ConfigureAwait(false);
+                return new(MessageOffset.After(
+                    last,
+                    await reader.CountMessagesAsync(topic.Name, last, stop).ConfigureAwait(false)));
+            case StartAt.BeforeEnd(var messages):
+                return new(await BeforeEndAsync(messages, stop).ConfigureAwait(false));
+            case StartAt.AtTime(var time):
+                var earlier = await frontiers.BeforeAsync(time, stop).ConfigureAwait(false);
+                return await AfterAsync(new(earlier, MessageFrontier.Empty), stop)
+                    .ConfigureAwait(false);
+            case StartAt.AfterCursor(var text):
+                var cursor = CursorFormat.Decode(topic.Id, text);
+                return await (cursor is CursorContent.Local local
+                    ? AtAsync(local, stop)
+                    : AfterAsync((CursorContent.Portable)cursor, stop)).ConfigureAwait(false);
+            default:
+                return new(default(MessageOffset));
+        }
+    }
+
+    private async Task<ReadStart> AfterAsync(CursorContent.Portable cursor, CancellationToken stop)
+    {
+        var after = await frontiers.LocateAsync(cursor.Seen, MessageRange.AllBuckets, stop)
+            .ConfigureAwait(false);
+        var covered = await reader.FindAsync(after + 1, stop).ConfigureAwait(false) is { } next
+            ? ReadStart.CountCovered(cursor.Seen, LogKey.Of(next.Header.Log), next)
+            : 0;
+        return new(new(after, covered), cursor);
+    }
+
+    private async Task<ReadStart> AtAsync(CursorContent.Local cursor, CancellationToken stop)
+    {
+        if ((await reader.HistoryAsync(stop).ConfigureAwait(false)).Id != cursor.Store)
+        {
+            throw new GossipException(
+                "cursor-other-node",
+                $"The cursor is valid only on the node that issued it, because '{topic.Name}' has "
+                + $"too many logs for a cursor of {CursorFormat.LengthMax} characters. Continue "
+                + "on that node, or start here at a time.");
+        }
+
+        await reader.CheckAsync(topic.Name, cursor.Offset.Position, stop).ConfigureAwait(false);
+        return new(cursor.Offset);
+    }
+
+    private async Task<MessageOffset> BeforeEndAsync(int messages, CancellationToken stop)
+    {
+        var before = reader.Newest + 1;
+        while (messages > 0)
+        {
+            var entries = await reader
+                .OutlineBeforeAsync(before, Math.Min(messages, reader.PageEntries), stop)
+                .ConfigureAwait(false);
+            if (entries.IsEmpty)
+            {
+                break;
+            }
+
+            foreach (var entry in entries)
+            {
+                (before, messages) = (entry.Position, messages - entry.Messages);
+                if (messages <= 0)
+                {
+                    return new(before - 1, -messages);
+                }
+            }
+        }
+
+        return new(before - 1, 0);
+    }
+}

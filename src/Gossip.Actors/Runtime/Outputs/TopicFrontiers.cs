@@ -1,0 +1,158 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Translates between frontiers, which are the same on every node, and this node's order of
+/// delivery. Each translation takes a few reads for each log, however long the logs are.
+/// </summary>
+internal sealed class TopicFrontiers(
+    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, TopicId topic)
+{
+    /// <summary>With more late entries in a log, a scan of the topic is cheaper.</summary>
+    private const int LateEntriesMax = 1024;
+
+    public int LogCount => ClockOf(Delivery).Components.Count;
+
+    /// <summary>Every slot that this node has delivered or passed over.</summary>
+    public MessageFrontier Delivered => FrontierOf(ClockOf(Delivery));
+
+    /// <summary>The slots that this node has deleted, or could not get from any peer.</summary>
+    public MessageFrontier Missing => MissingMessages.FrontierOf(Delivery?.Missing ?? []);
+
+    private StatusView.Delivery? Delivery => facts.DeliveryOf(topic);
+
+    /// <summary>Returns a position up to which the frontier covers every entry.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task<long> LocateAsync(MessageFrontier seen, ulong buckets, CancellationToken stop) =>
+        storage.AskAsync(async store =>
+        {
+            // Taken first: whatever is delivered during the search lies after it.
+            var (after, clock) = (watermarks.Of(topic), ClockOf(Delivery));
+            var logs = clock.Components.Keys.ToDictionary(LogKey.Of);
+            var all = MessageFrontier.Of(
+                FrontierOf(clock).Ranges.Select(range => range with { Buckets = buckets }));
+            foreach (var unseen in all.Except(seen).Logs)
+            {
+                var slots = IntervalSet.Of(unseen.Ranges.Select(range => range.Entries));
+                after = Math.Min(
+                    after,
+                    await LocateAsync(store, logs[unseen.Log], slots, stop).ConfigureAwait(false));
+            }
+
+            return after;
+        });
+
+    /// <summary>Returns the messages before a place in this node's order.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<MessageFrontier> BeforeAsync(MessageOffset offset, CancellationToken stop)
+    {
+        if (offset == default || Delivery is not { } delivery)
+        {
+            return MessageFrontier.Empty;
+        }
+
+        var before = PastOf(delivery);
+        if (offset.Position < delivery.Position)
+        {
+            var later = await storage.AskAsync(
+                store => IOrderIndex.Of(store).SlotsAfterAsync(topic, offset.Position, stop))
+                .ConfigureAwait(false);
+            before = before.Except(MessageFrontier.Of(
+                later.Select(slots => MessageRange.Of(LogKey.Of(slots.Log), slots.Slots))));
+        }
+
+        return offset.Messages > 0
+            && await new TopicReader(storage, watermarks, topic)
+                .FindAsync(offset.Position + 1, stop).ConfigureAwait(false) is { Dot: var dot }
+            ? before.Add(new(LogKey.Of(dot.Log), new(dot.Seq, 0), new(dot.Seq, offset.Messages)))
+            : before;
+    }
+
+    /// <summary>Returns what each log has before its first entry of a time or later.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<MessageFrontier> BeforeAsync(DateTimeOffset time, CancellationToken stop)
+    {
+        var past = Delivery is { } delivery ? PastOf(delivery) : MessageFrontier.Empty;
+        var first = await storage.AskAsync(store => IOrderIndex.Of(store)
+            .FirstSinceAsync(topic, time.ToUnixTimeMilliseconds(), stop)).ConfigureAwait(false);
+        return past.Except(MessageFrontier.Of(first.Select(
+            dot => MessageRange.Of(LogKey.Of(dot.Log), new SeqRange(dot.Seq, Dot.SeqMax)))));
+    }
+
+    /// <summary>
+    /// Returns the entries that a reader would get next from each log, if this node had not deleted
+    /// them. It asks the store, because the node's facts follow a deletion with a delay.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task<MessageFrontier> DeletedBeyondAsync(MessageFrontier seen, CancellationToken stop) =>
+        storage.AskAsync(async store =>
+        {
+            var clock = ClockOf(Delivery);
+            var logs = clock.Components.Keys.ToDictionary(LogKey.Of);
+            var deleted = new List<MessageRange>();
+            foreach (var next in FrontierOf(clock).Beyond(seen).Ranges)
+            {
+                var oldest = await store
+                    .ReadHeadersAsync(topic, logs[next.Log], new(1, next.Entries.Last), 1, stop)
+                    .ConfigureAwait(false);
+                deleted.Add(
+                    oldest.IsEmpty ? next : next with { To = new(oldest[0].Header.Seq, 0) });
+            }
+
+            return MessageFrontier.Of(deleted);
+        });
+
+    /// <summary>
+    /// What a reader that starts at the end has left behind. A gap stays outside, so that what it
+    /// yields is delivered late. The deleted beginning of a log does not: another node may still
+    /// have it, and the reader has not asked for it.
+    /// </summary>
+    private static MessageFrontier PastOf(StatusView.Delivery delivery) =>
+        FrontierOf(delivery.Clock).Except(MessageFrontier.Of(
+            MissingMessages.FrontierOf(delivery.Missing).Ranges.Where(gap => gap.From.Seq > 1)));
+
+    private static MessageFrontier FrontierOf(VectorClock clock) => MessageFrontier.Of(
+        from log in clock.Components
+        where log.Value > 0
+        select MessageRange.Of(LogKey.Of(log.Key), new SeqRange(1, log.Value)));
+
+    private static VectorClock ClockOf(StatusView.Delivery? delivery) =>
+        delivery?.Clock ?? VectorClock.Zero;
+
+    /// <summary>
+    /// A log is delivered in the order of its slots, so its first unseen entry comes before all
+    /// others. Only a late entry does not, and then the search continues with the next one.
+    /// </summary>
+    private async Task<long> LocateAsync(
+        IEntryStore store, LogId log, IntervalSet unseen, CancellationToken stop)
+    {
+        var (after, late) = (long.MaxValue, 0);
+        foreach (var slots in unseen)
+        {
+            for (var seq = slots.First; seq <= slots.Last
+                && await store.ReadHeadersAsync(topic, log, new(seq, slots.Last), 1, stop)
+                    .ConfigureAwait(false) is [{ Id: var id } header]; seq = header.Header.Seq + 1)
+            {
+                if (late++ == LateEntriesMax
+                    || await store.LocateAsync(id, id, 1, stop).ConfigureAwait(false)
+                        is not [{ Position: > 0 and var position }]
+                    || await store.ReadDeliveredAsync(topic, position - 1, 1, 1, stop)
+                        .ConfigureAwait(false) is not [var first]
+                    || first.Position != position)
+                {
+                    return 0;
+                }
+
+                after = Math.Min(after, position - 1);
+                if (!first.IsLate)
+                {
+                    return after;
+                }
+            }
+        }
+
+        return after;
+    }
+}

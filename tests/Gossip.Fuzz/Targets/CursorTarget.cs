@@ -1,0 +1,82 @@
+using System.Buffers.Text;
+using System.Text;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Fuzz.Inputs;
+using Gossip.Fuzz.Loops;
+
+namespace Gossip.Fuzz.Targets;
+
+/// <summary>
+/// A reader's cursor. An input is its kind and its content, to which the checksum is added, because
+/// anybody can compute one. After a kind of 0 comes the text itself.
+/// </summary>
+internal sealed class CursorTarget : Target
+{
+    private static readonly TopicId Topic = TopicId.OfPublic(new("news"));
+
+    public override string Name => "cursor";
+
+    public override int BytesMax => CursorFormat.LengthMax + 16;
+
+    /// <summary>A step of two bytes becomes one of 24, and a log of 17 bytes an array.</summary>
+    public override long Allowance(byte[] input) => (30L * input.Length) + (64 * 1024);
+
+    public override IEnumerable<byte[]> Samples(Random random)
+    {
+        while (true)
+        {
+            var text = random.Next(4) == 0
+                ? CursorFormat.Encode(Topic, new("store", new(random.Next(), random.Next(9))))
+                : CursorFormat.TryEncode(Topic, new(Draw(random), Draw(random)))!;
+            var bytes = Base64Url.DecodeFromChars(text);
+            yield return random.Next(4) == 0
+                ? [0, .. Encoding.UTF8.GetBytes(text)]
+                : [bytes[0], .. bytes[9..^4]];
+        }
+    }
+
+    public override byte[] Mutate(byte[] input, byte[] other, Random random) =>
+        Havoc.Mutate(input, other, random);
+
+    public override Func<object?> Decoding(byte[] input)
+    {
+        var text = input switch
+        {
+            [] => "",
+            [0, .. var rest] => Encoding.UTF8.GetString(rest),
+            [var kind, .. var content] => CursorFormat.Seal(kind, Topic, content),
+        };
+        return () =>
+        {
+            try
+            {
+                return CursorFormat.Decode(Topic, text);
+            }
+            catch (GossipException e) when (e.Code == "cursor-invalid")
+            {
+                return null;
+            }
+        };
+    }
+
+    public override string Judge(byte[] input, object? result) => result switch
+    {
+        null => "refused",
+        CursorContent.Local { Offset: { Position: >= 0, Messages: >= 0 } } => "a position",
+        CursorContent.Portable cursor
+            when CursorFormat.TryEncode(Topic, cursor) is { } text
+                && CursorFormat.Decode(Topic, text) == cursor
+                && cursor.Reported.Beyond(cursor.Seen).CountEntries() >= 0
+                && cursor.Seen.CountEntries() >= 0 =>
+            $"a cursor with {Math.Min(cursor.Seen.Logs.Length, 3)} logs",
+        _ => throw new BrokenPromiseException("a cursor changes when it is written again"),
+    };
+
+    private static MessageFrontier Draw(Random random) => MessageFrontier.Of(
+        Enumerable.Range(0, random.Next(6)).Select(_ => new MessageRange(
+            new((ulong)random.Next(3), 0),
+            new(random.Next(1, 5000), random.Next(3)),
+            new(random.Next(50, 9000), random.Next(3)))));
+}

@@ -1,0 +1,95 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Tests.Cursors;
+
+/// <summary>One node's copy of a topic, whose order, gaps and floors a test decides.</summary>
+internal sealed class Replica(IEntryStore store, TopicName topic)
+{
+    private readonly DeliveryWatermarks _watermarks = new();
+    private readonly NodeFacts _facts = new();
+    private readonly Dictionary<LogId, LogRecord> _logs = [];
+    private long _position;
+
+    /// <summary>The entries that the replica holds, in its order of delivery.</summary>
+    public List<Entry> Order { get; } = [];
+
+    public static async Task<Replica> OpenAsync(IEntryStore store, TopicName topic)
+    {
+        await store.JoinAsync(topic, null, default);
+        await store.LoadAsync(topic, 1, default);
+        return new(store, topic);
+    }
+
+    public LogRecord RecordOf(LogId log) => _logs.GetValueOrDefault(log) ?? new() { Log = log };
+
+    /// <summary>Delivers entries. Slots before them become a gap; one in a gap is late.</summary>
+    public Task DeliverAsync(params IEnumerable<Entry> entries)
+    {
+        var placements = new List<DeliveryPosition>();
+        foreach (var entry in entries)
+        {
+            var (record, seq) = (RecordOf(entry.Dot.Log), entry.Dot.Seq);
+            var last = Math.Max(seq, record.Delivered);
+            placements.Add(new(entry.Dot, ++_position) { IsLate = seq < last });
+            Order.Add(entry);
+            _logs[record.Log] = record with
+            {
+                Head = last,
+                Delivered = last,
+                Lost = record.Lost
+                    .Union(IntervalSet.UpTo(seq).Within(record.Delivered + 1, seq))
+                    .Except(IntervalSet.Of(new SeqRange(seq, seq))),
+            };
+        }
+
+        return CommitAsync([.. Order.TakeLast(placements.Count)], placements);
+    }
+
+    public Task TrimAsync(LogId log, long floor)
+    {
+        var record = RecordOf(log);
+        Order.RemoveAll(entry => entry.Dot.Log == log && entry.Dot.Seq < floor);
+        _logs[log] = record with
+        {
+            Floor = floor,
+            FloorMax = floor,
+            Lost = record.Lost.Within(floor, Dot.SeqMax),
+        };
+        return CommitAsync([], []);
+    }
+
+    public async Task<CursorReader> ReadAsync(StartAt start)
+    {
+        TopicRef named = topic;
+        var reader = new TopicReader(new(store), _watermarks, named.Id);
+        var frontiers = new TopicFrontiers(new(store), _watermarks, _facts, named.Id);
+        var found = await new StartFinder(named, reader, frontiers).FindAsync(start, default);
+        return await CursorReader.OpenAsync(named, reader, frontiers, found, default);
+    }
+
+    private async Task CommitAsync(List<Entry> entries, List<DeliveryPosition> placements)
+    {
+        var id = TopicId.OfPublic(topic);
+        await store.CommitAsync(
+            new()
+            {
+                Topic = id,
+                Number = 0,
+                Entries = [.. entries],
+                Placements = [.. placements],
+                Logs = [.. _logs.Values],
+            },
+            1, default);
+        var clock = VectorClock.Of(
+            _logs.Select(log => KeyValuePair.Create(log.Key, log.Value.Delivered)));
+        _facts.Note(new StatusView.Delivery(id, _position, clock, [], [], [])
+        {
+            Missing = [.. _logs.Select(log => KeyValuePair.Create(
+                log.Key, IntervalSet.UpTo(log.Value.Floor - 1).Union(log.Value.Lost)))],
+        });
+        _watermarks.Advance(id, _position);
+    }
+}

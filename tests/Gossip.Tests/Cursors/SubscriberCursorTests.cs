@@ -1,0 +1,59 @@
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Gossip.Actors;
+using Gossip.Actors.Transport;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Tests.Cursors;
+
+/// <summary>Cursors and starts as applications use them, with whole nodes.</summary>
+public sealed class SubscriberCursorTests
+{
+    private const string News = "news";
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
+
+    [Fact]
+    public async Task A_reader_continues_on_a_node_that_has_another_order()
+    {
+        await using var cluster = new Cluster(new MemoryNetwork());
+        var (a, b) = (await cluster.StartAsync("a", null), await cluster.StartAsync("b", null));
+        await a.PublishManyAsync(News, ["a1", "a2", "a3"]);
+        await b.PublishManyAsync(News, ["b1", "b2"]);
+        var cursor = (await ReadAsync(a, 2, StartAt.After((string?)null)))[1].Cursor;
+
+        // The second node gets what the cursor covers only after the reader has moved there.
+        await using var moved = b
+            .SubscribeAsync<string>(News, new() { Start = StartAt.After(cursor) })
+            .GetAsyncEnumerator();
+        Assert.Equal(["b1", "b2"], [await NextAsync(), await NextAsync()]);
+        var c = await cluster.StartAsync("c", null, a, b);
+        Assert.Equal("a3", await NextAsync());
+        await Cluster.ConvergeAsync(5, a, b, c);
+
+        using var streams = a.System.Materializer();
+        var rest = await GossipSource
+            .Subscribe<string>(a, News, new() { Start = StartAt.After(cursor) })
+            .Take(3).RunWith(Sink.Seq<Message<string>>(), streams).WaitAsync(Deadline);
+        Assert.Equal(["a3", "b1", "b2"], rest.Select(message => message.Value));
+        Assert.Equal(moved.Current.Cursor, rest[2].Cursor);
+
+        // Readers that start in other ways have the same cursors.
+        Assert.Equal(rest[1].Cursor, (await ReadAsync(a, 1, StartAt.Last(2)))[0].Cursor);
+        await (await ReadAsync(a, 4, StartAt.Beginning, "durable"))[3].AcknowledgeAsync();
+        Assert.Equal(rest[2].Cursor, (await ReadAsync(a, 1, StartAt.Now, "durable"))[0].Cursor);
+        Assert.Equal("a3", (await ReadAsync(a, 1, StartAt.After(cursor), "new"))[0].Value);
+        Assert.Equal("a1", (await ReadAsync(a, 1, StartAt.Last(99)))[0].Value);
+        Assert.Equal("a1", (await ReadAsync(a, 1, StartAt.Time(rest[0].Time)))[0].Value);
+
+        async Task<string> NextAsync()
+        {
+            Assert.True(await moved.MoveNextAsync().AsTask().WaitAsync(Deadline));
+            return moved.Current.Value;
+        }
+    }
+
+    private static Task<List<Message<string>>> ReadAsync(
+        GossipNode node, int count, StartAt start, string? name = null) =>
+        node.SubscribeAsync<string>(News, new() { Start = start, Name = name })
+            .Take(count).ToListAsync().AsTask().WaitAsync(Deadline);
+}
