@@ -169,6 +169,13 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         var all = others.Append(RemoteTransport.ConfigPath).Distinct().Select(p => $"\"{p}\"");
         system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString(
             $"{EnabledTransports} = [{string.Join(", ", all)}]"));
+
+        // An application that uses Akka.Remote itself keeps its threads as they are.
+        if (IsOwn || system.Provider is GossipActorRefProvider)
+        {
+            system.Settings.InjectTopLevelFallback(
+                ConfigurationFactory.ParseString(HandOffExecutor.ForRemoting));
+        }
     }
 
     /// <summary>Claims the setup for a node; a system hosts one in its lifetime.</summary>

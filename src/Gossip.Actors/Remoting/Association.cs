@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Transport;
 using AkkaAddress = Akka.Actor.Address;
 
@@ -21,6 +22,12 @@ internal sealed class Association : AssociationHandle
 
     /// <summary>Time to send what was written before the end: a goodbye is small.</summary>
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The reader's thread runs the actors for a body up to this size. Larger ones are worth
+    /// another thread, so that the next one can be read meanwhile.
+    /// </summary>
+    private const int HandOffBytesMax = 4096;
 
     private readonly PeerConnections _connections;
     private readonly IConnection _connection;
@@ -218,19 +225,22 @@ internal sealed class Association : AssociationHandle
                 var pdu = RemotePdu.Read(frame);
                 var isAllowed = _filter.Allows(pdu);
                 RefuseUnread(pdu);
-                if (pdu.IsSessionMessage)
-                {
-                    await ReceiveBodyAsync(pdu, isAllowed).ConfigureAwait(false);
-                }
-
+                var bodyBytes = pdu.IsSessionMessage
+                    ? await ReceiveBodyAsync(pdu, isAllowed).ConfigureAwait(false)
+                    : (int?)null;
                 EndParts(isForSession: pdu.IsSessionMessage && isAllowed);
-                if (isAllowed)
+                var payload = new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame));
+                if (!isAllowed)
                 {
-                    listener.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame)));
+                    _connections.CountDropped();
+                }
+                else if (bodyBytes <= HandOffBytesMax)
+                {
+                    HandOff.Run<IHandleEvent>(listener.Notify, payload);
                 }
                 else
                 {
-                    _connections.CountDropped();
+                    listener.Notify(payload);
                 }
             }
 
@@ -251,14 +261,15 @@ internal sealed class Association : AssociationHandle
         }
     }
 
-    private async ValueTask ReceiveBodyAsync(RemotePdu pdu, bool isAllowed)
+    /// <summary>Reads the body that follows a session's message, and returns its length.</summary>
+    private async ValueTask<int> ReceiveBodyAsync(RemotePdu pdu, bool isAllowed)
     {
         var body = await _connection.ReceiveAsync(_stop.Token).ConfigureAwait(false)
             ?? throw new TransportException(
                 "The peer closed the connection before it sent the body of a message.");
         if (!isAllowed)
         {
-            return;
+            return body.Length;
         }
 
         if (pdu.Message.Length != SessionMessageSerializer.PlaceholderBytes)
@@ -278,6 +289,7 @@ internal sealed class Association : AssociationHandle
         BinaryPrimitives.WriteInt64LittleEndian(placeholder.Span, Number);
         BinaryPrimitives.WriteInt64LittleEndian(placeholder.Span[8..], Bodies.Add(body));
         await Allowance.ReadAsync(cost, OnSlowed, _stop.Token).ConfigureAwait(false);
+        return body.Length;
     }
 
     /// <summary>

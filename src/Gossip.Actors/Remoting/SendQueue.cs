@@ -32,7 +32,7 @@ internal sealed class SendQueue(int bytesMax, int burstBytesMax = 0)
     /// <summary>Bytes in the fullest priority: each has its own limit.</summary>
     public long MostBytes => _bytes.Max();
 
-    public bool IsEmpty => _messages.All(queue => queue.Count == 0);
+    public bool IsEmpty => _messages is [{ Count: 0 }, { Count: 0 }, { Count: 0 }];
 
     /// <summary>Adds a message; false when its priority is full. One message always fits.</summary>
     public bool TryAdd(SessionMessage message, SendPriority priority, TimeSpan now = default)

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Gossip.Actors.Remoting;
 
 namespace Gossip.Actors.Runtime;
 
@@ -13,7 +14,8 @@ internal static class ActorProps
 
     /// <summary>Props of an actor that runs a state machine, with its bounded mailbox.</summary>
     public static Props OfMachine<T>(Func<T> create)
-        where T : MachineActor => Of(create).WithMailbox(SignalMailbox.Path);
+        where T : MachineActor => Of(create)
+        .WithMailbox(SignalMailbox.Path).WithDispatcher(HandOffExecutor.DispatcherPath);
 
     private sealed class Producer<T>(Func<T> create) : IIndirectActorProducer
         where T : ActorBase

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -75,6 +76,7 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
 
     protected void Take(Signal signal)
     {
+        HandOff.Release(); // An actor that the previous step woke must not wait for this one.
         _owed.Note(signal);
         using (CpuProfile.Measure(StageOf(signal)))
         {
@@ -148,7 +150,7 @@ internal abstract class MachineActor : UntypedActor, IWithTimers
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_stopped.IsCancellationRequested)
         {
-            Ref.Tell(due, ActorRefs.NoSender);
+            HandOff.Run(timer => Ref.Tell(timer, ActorRefs.NoSender), due);
         }
     }
 

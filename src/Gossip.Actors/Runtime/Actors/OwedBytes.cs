@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class OwedBytes
 {
-    private readonly SortedDictionary<Link, long> _byLink = [];
+    private readonly Dictionary<Link, long> _byLink = [];
 
     /// <summary>Effects that return all outstanding bytes.</summary>
     public IEnumerable<Effect.Credit> Debts =>

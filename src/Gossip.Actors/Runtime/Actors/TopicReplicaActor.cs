@@ -2,6 +2,7 @@ using Akka.Actor;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -95,11 +96,15 @@ internal sealed class TopicReplicaActor(
     private async Task PersistAsync(TopicCommit commit)
     {
         await outputs.Faults.NoteAsync(commit.Topic, CommitAsync()).ConfigureAwait(false);
-        Answer(new Signal.Stored(commit.Topic, commit.Number));
+        HandOff.Run(Answer, new Signal.Stored(commit.Topic, commit.Number));
 
         async Task CommitAsync()
         {
-            await outputs.Holds.NoteAsync(commit, store, default).ConfigureAwait(false);
+            if (!topic.Name.IsPublic)
+            {
+                await outputs.Holds.NoteAsync(commit, store, default).ConfigureAwait(false);
+            }
+
             await store.CommitAsync(commit, Generation, default).ConfigureAwait(false);
         }
     }

@@ -1,0 +1,83 @@
+using System.Diagnostics;
+
+namespace Gossip.Actors.Threading;
+
+/// <summary>
+/// Lets a thread of the pool continue with the work that it has just caused. A message passes
+/// several actors in a row, and waking a thread for each of them costs more than most of them do.
+/// A thread keeps only one item for itself, so further items still run in parallel. Source: the
+/// "runnext" slot of Go's scheduler, and the LIFO slot of Tokio.
+/// </summary>
+/// <remarks>Work that runs in this way must never block on other work.</remarks>
+internal static class HandOff
+{
+    /// <summary>After this time, a thread leaves the next item to the pool, for fairness.</summary>
+    private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(2);
+
+    [ThreadStatic]
+    private static bool _isInTurn;
+
+    [ThreadStatic]
+    private static IThreadPoolWorkItem? _next;
+
+    /// <summary>Runs an item after the current one on this thread, or else in the pool.</summary>
+    public static void Schedule(IThreadPoolWorkItem work)
+    {
+        if (_isInTurn && _next is null)
+        {
+            _next = work;
+        }
+        else
+        {
+            Queue(work);
+        }
+    }
+
+    /// <summary>Passes the kept item to the pool. Call it before work that may be long.</summary>
+    public static void Release()
+    {
+        if (_next is { } work)
+        {
+            _next = null;
+            Queue(work);
+        }
+    }
+
+    /// <summary>
+    /// Runs an action, and then the items that follow from it. A thread that does not belong to the
+    /// pool has another job, and runs only the action.
+    /// </summary>
+    public static void Run<T>(Action<T> action, T state)
+    {
+        if (_isInTurn || !Thread.CurrentThread.IsThreadPoolThread)
+        {
+            action(state);
+            return;
+        }
+
+        var start = Stopwatch.GetTimestamp();
+        _isInTurn = true;
+        try
+        {
+            action(state);
+            while (_next is { } work && Stopwatch.GetElapsedTime(start) < TurnMax)
+            {
+                _next = null;
+                work.Execute();
+            }
+        }
+        finally
+        {
+            _isInTurn = false;
+            Release();
+        }
+    }
+
+    private static void Queue(IThreadPoolWorkItem work) =>
+        ThreadPool.UnsafeQueueUserWorkItem(new Turn(work), preferLocal: true);
+
+    private sealed class Turn(IThreadPoolWorkItem first) : IThreadPoolWorkItem
+    {
+        public void Execute() => Run(static work => work.Execute(), first);
+    }
+}
