@@ -26,7 +26,7 @@ internal static class LogTruncation
     }
 
     /// <summary>Gives up gaps that no connected peer could serve.</summary>
-    public static void Lose(TopicState topic, IEnumerable<(LogId Log, IntervalSet Slots)> unserved)
+    public static void Lose(TopicState topic, (LogId Log, IntervalSet Slots)[] unserved)
     {
         foreach (var (log, slots) in unserved)
         {

@@ -82,13 +82,14 @@ internal sealed class Lanes(
     }
 
     /// <summary>Pushes entries that this node wrote, in one log after the other.</summary>
-    public void Push(IEnumerable<Entry> entries, Outbox outbox) => Push(entries, null, outbox);
+    public void Push(Entry[] entries, Outbox outbox) => Push(entries, null, outbox);
 
     /// <summary>Takes new entries that a peer pushed, and pushes them on at once.</summary>
-    public void Relay(Link from, IReadOnlyCollection<Entry> entries, Outbox outbox)
+    public void Relay(Link from, Entry[] entries, Outbox outbox)
     {
-        foreach (var log in LogsOf(entries))
+        foreach (var run in ByLog(entries))
         {
+            var log = run[0].Header.Log;
             if (mesh.Find(from) is { IsInMesh: true } link && !link.Choked.Contains(log))
             {
                 link.IsUseful = true;
@@ -107,8 +108,7 @@ internal sealed class Lanes(
     /// if a push brings one after all, others wait for it. Who brings what a push should have
     /// brought pushes this log from now on: the peer that only named it may bring nothing.
     /// </summary>
-    public void Take(
-        Link from, IReadOnlyCollection<Entry> answer, ClockReading now, Outbox outbox)
+    public void Take(Link from, Entry[] answer, ClockReading now, Outbox outbox)
     {
         // Only the newest entry whose push failed goes on: else each node below would wait and ask.
         Entry[] missed = [.. answer.Where(entry => entry.Dot is var (log, seq)
@@ -117,7 +117,7 @@ internal sealed class Lanes(
         Remember(missed, arePushed: true);
         Remember(answer, arePushed: false);
         Push(missed, from, outbox);
-        if (answer.Count == 0 || mesh.Find(from) is not { } link)
+        if (answer.Length == 0 || mesh.Find(from) is not { } link)
         {
             return;
         }
@@ -144,7 +144,11 @@ internal sealed class Lanes(
         if (!pushed.IsEmpty)
         {
             mesh.Correct(from, now, outbox);
-            Choke(from, pushed.Where(IsHeld), outbox);
+        }
+
+        if (pushed.Any(IsHeld))
+        {
+            Choke(from, [.. pushed.Where(IsHeld)], outbox);
         }
 
         if (!pushed.Any(IsCopy))
@@ -219,7 +223,7 @@ internal sealed class Lanes(
     private HashSet<Link> SentTo(LogId log, Link? from)
     {
         var (links, isPushed) = Possible(log, from);
-        return [.. Chosen(log, links, isPushed)];
+        return [.. Chosen(log, links, isPushed).Select(link => link.Link)];
     }
 
     private void Unchoke(MeshLink link, LogId log, long missed, Outbox outbox)
@@ -259,18 +263,19 @@ internal sealed class Lanes(
         }
     }
 
-    private void Choke(Link from, IEnumerable<Entry> copies, Outbox outbox)
+    private void Choke(Link from, Entry[] copies, Outbox outbox)
     {
         if (mesh.Find(from) is not { } link)
         {
             return;
         }
 
-        link.IsUseful |= copies.Any();
+        link.IsUseful = true;
         ImmutableArray<LogId> slower =
         [
-            .. LogsOf(copies).Where(log => SourceOf(log) is { } source && source.Link != from
-                && !Keep(from, log) && link.Choked.Add(log)),
+            .. copies.Select(entry => entry.Header.Log).Distinct()
+                .Where(log => SourceOf(log) is { } source && source.Link != from
+                    && !Keep(from, log) && link.Choked.Add(log)),
         ];
         if (!slower.IsEmpty)
         {
@@ -299,7 +304,7 @@ internal sealed class Lanes(
         && (log.IdAt(entry.Header.Seq) == entry.Id
             || (_recent.ContainsKey(entry.Id) && log.Holds(entry.Header.Seq)));
 
-    private void Remember(IEnumerable<Entry> entries, bool arePushed)
+    private void Remember(Entry[] entries, bool arePushed)
     {
         foreach (var entry in entries)
         {
@@ -315,26 +320,28 @@ internal sealed class Lanes(
         }
     }
 
-    private void Push(IEnumerable<Entry> entries, Link? from, Outbox outbox)
+    private void Push(Entry[] entries, Link? from, Outbox outbox)
     {
-        foreach (var log in entries.GroupBy(entry => entry.Header.Log))
+        foreach (var run in ByLog(entries))
         {
-            var links = LinksFor(log.Key, from).ToArray();
+            var links = LinksFor(run[0].Header.Log, from);
             if (links.Length == 0)
             {
                 continue;
             }
 
-            foreach (var part in Announcements.Of(topic.Id, log, []))
+            foreach (var message in Announcements.Of(topic.Id, run, isRelayed: from is not null))
             {
-                var message = part with { IsRelayed = from is not null };
-                Array.ForEach(links, link => outbox.Send(link, message));
+                foreach (var link in links)
+                {
+                    outbox.Send(link.Link, message);
+                }
             }
         }
     }
 
     /// <summary>The links that get entries of this log; none if it came from there.</summary>
-    private IEnumerable<Link> LinksFor(LogId log, Link? from)
+    private MeshLink[] LinksFor(LogId log, Link? from)
     {
         var (links, isPushed) = Possible(log, from);
         if (from is not null && isPushed)
@@ -345,8 +352,8 @@ internal sealed class Lanes(
         return Chosen(log, links, isPushed);
     }
 
-    private static IEnumerable<Link> Chosen(LogId log, MeshLink[] links, bool isPushed) =>
-        links.Where(link => link.Chosen.GetValueOrDefault(log, isPushed)).Select(link => link.Link);
+    private static MeshLink[] Chosen(LogId log, MeshLink[] links, bool isPushed) => Array.FindAll(
+        links, link => link.Chosen.TryGetValue(log, out var isChosen) ? isChosen : isPushed);
 
     /// <summary>
     /// The links that may get entries of this log. Until a peer has chosen, it gets them; but where
@@ -357,11 +364,9 @@ internal sealed class Lanes(
         // Sessions hear only after the commit who may not read any more. That itself all may hear.
         var (readers, isPolicy) = (topic.Permissions.Readers, topic.IsPolicyLog(log));
         return (
-            [
-                .. mesh.Members.Where(link => options.Push && topic.IsScopeTold
-                    && link.Link != from && (isPolicy || readers.Allow(link.Did))
-                    && (from is null || !link.Did.Equals(log.Author))),
-            ],
+            Array.FindAll(mesh.All, link => link.IsInMesh && options.Push && topic.IsScopeTold
+                && link.Link != from && (isPolicy || readers.Allow(link.Did))
+                && (from is null || !link.Did.Equals(log.Author))),
             from is null || !mesh.IsWhole || mesh.MemberOf(log.Author) is null);
     }
 
@@ -392,6 +397,10 @@ internal sealed class Lanes(
 
     private bool IsInMesh(Link link) => mesh.Find(link) is { IsInMesh: true };
 
-    private static IEnumerable<LogId> LogsOf(IEnumerable<Entry> entries) =>
-        entries.Select(entry => entry.Header.Log).Distinct();
+    private static Entry[][] ByLog(Entry[] entries) => entries switch
+    {
+        [] => [],
+        [_] => [entries],
+        _ => [.. entries.GroupBy(entry => entry.Header.Log).Select(log => log.ToArray())],
+    };
 }

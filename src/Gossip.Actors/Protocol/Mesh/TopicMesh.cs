@@ -12,13 +12,14 @@ internal sealed class TopicMesh(TopicId topic, GossipMeshOptions options, Func<u
 {
     private readonly SortedDictionary<Link, MeshLink> _links = [];
     private ImmutableHashSet<Link> _outside = [];
+    private MeshLink[]? _all;
     private bool _isChanged;
     private TimeSpan _retryAt = TimeSpan.MaxValue;
 
     /// <summary>Links to all peers that carry the topic.</summary>
-    public IEnumerable<MeshLink> All => _links.Values;
+    public MeshLink[] All => _all ??= [.. _links.Values];
 
-    public IEnumerable<MeshLink> Members => _links.Values.Where(link => link.IsInMesh);
+    public IEnumerable<MeshLink> Members => All.Where(link => link.IsInMesh);
 
     /// <summary>Whether every subscriber is in the mesh.</summary>
     public bool IsWhole => _outside.IsEmpty;
@@ -26,12 +27,20 @@ internal sealed class TopicMesh(TopicId topic, GossipMeshOptions options, Func<u
     public MeshLink? Find(Link link) => _links.GetValueOrDefault(link);
 
     /// <summary>The link to this node, if it is in the mesh.</summary>
-    public MeshLink? MemberOf(Did did) => Members.FirstOrDefault(link => link.Did.Equals(did));
+    public MeshLink? MemberOf(Did did) =>
+        Array.Find(All, link => link.IsInMesh && link.Did.Equals(did));
 
-    public void Add(Signal.Subscribed subscribed) =>
+    public void Add(Signal.Subscribed subscribed)
+    {
         _isChanged |= _links.TryAdd(subscribed.Link, new(subscribed));
+        _all = null;
+    }
 
-    public void Remove(Link link) => _isChanged |= _links.Remove(link);
+    public void Remove(Link link)
+    {
+        _isChanged |= _links.Remove(link);
+        _all = null;
+    }
 
     /// <summary>The peer wants this link in the mesh. It must have kept its backoff.</summary>
     public void Graft(Link from, ClockReading now, Outbox outbox)

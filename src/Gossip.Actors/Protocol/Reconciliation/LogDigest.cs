@@ -96,21 +96,20 @@ public sealed record LogDigest(
         IEnumerable<KeyValuePair<long, EntryId>> islandIds,
         long? closedAt)
     {
-        using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        Span<byte> bytes = stackalloc byte[8 + Hash.Bytes];
-        sha.AppendData("gossip/row/1"u8);
+        const int IslandBytes = sizeof(long) + Hash.Bytes;
+        var islands = islandIds.ToArray();
+        Span<byte> bytes = new byte[Hash.Bytes + islands.Length * IslandBytes + sizeof(long)];
         headId.Hash.Write(bytes);
-        sha.AppendData(bytes[..Hash.Bytes]);
-        foreach (var (seq, id) in islandIds)
+        var rest = bytes[Hash.Bytes..];
+        foreach (var (seq, id) in islands)
         {
-            BinaryPrimitives.WriteInt64BigEndian(bytes, seq);
-            id.Hash.Write(bytes[8..]);
-            sha.AppendData(bytes);
+            BinaryPrimitives.WriteInt64BigEndian(rest, seq);
+            id.Hash.Write(rest[sizeof(long)..]);
+            rest = rest[IslandBytes..];
         }
 
-        BinaryPrimitives.WriteInt64BigEndian(bytes, closedAt ?? 0);
-        sha.AppendData(bytes[..8]);
-        return Hash.Finish(sha).Prefix;
+        BinaryPrimitives.WriteInt64BigEndian(rest, closedAt ?? 0);
+        return Hash.Of("gossip/row/1", bytes).Prefix;
     }
 
     /// <summary>

@@ -151,6 +151,11 @@ internal sealed class TopicSync(
     public void Judge(IReadOnlyCollection<LogId> changed, ClockReading now, Outbox outbox)
     {
         Review(changed, now, outbox);
+        if (_catchUps.Count == 0)
+        {
+            return;
+        }
+
         foreach (var catchUp in _catchUps.Values.ToArray())
         {
             catchUp.Judge(changed);
@@ -200,7 +205,7 @@ internal sealed class TopicSync(
 
         var before = topic.Next.Entries.Count;
         ingest.Take(link, said.Entries, said.Proofs, bytes, outbox);
-        lanes.Take(link, [.. topic.Next.Entries.Skip(before)], now, outbox);
+        lanes.Take(link, topic.Next.EntriesFrom(before), now, outbox);
         Assess(link, pull, said, outbox);
         if (pull is not null)
         {

@@ -48,9 +48,9 @@ internal sealed class UnavailableSlotSearch(TimeSpan patience, TopicState topic)
     public bool Review(IEnumerable<LogId> changed, ClockReading now)
     {
         var isNew = false;
-        foreach (var log in changed.Where(MayStay))
+        foreach (var log in changed)
         {
-            isNew |= _due.TryAdd(log, now.Elapsed);
+            isNew |= MayStay(log) && _due.TryAdd(log, now.Elapsed);
         }
 
         return isNew;

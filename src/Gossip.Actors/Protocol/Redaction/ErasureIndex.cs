@@ -127,10 +127,16 @@ internal sealed class ErasureIndex
     /// <summary>The part of a commit that concerns erasures; null if it has none.</summary>
     public ErasureCommit? Prepare(PendingCommit next, LocalAuthor author)
     {
-        next.ErasureSlots.UnionWith(next.Entries
-            .Where(e => e.IsErased || Tallies.MayCover(e.Dot) || _recent.At(e.Dot).Count > 0)
-            .Select(entry => entry.Dot));
-        ImmutableArray<LogId> recounts = [.. next.Touched.Where(Tallies.NeedsRecount)];
+        foreach (var entry in next.Entries)
+        {
+            if (entry.IsErased || Tallies.MayCover(entry.Dot) || _recent.At(entry.Dot).Count > 0)
+            {
+                next.ErasureSlots.Add(entry.Dot);
+            }
+        }
+
+        ImmutableArray<LogId> recounts =
+            Tallies.IsEmpty ? [] : [.. next.Touched.Where(Tallies.NeedsRecount)];
         var adopted = AdoptedBy(next, author.Did);
         return next.ErasureSlots.Count + recounts.Length + adopted.Length == 0
             ? null

@@ -101,6 +101,11 @@ internal sealed class ErasureSync(
     public void Resume(PendingCommit stored, ClockReading now, Outbox outbox)
     {
         _payloads.Resume(stored, outbox);
+        if (_peers.Count == 0)
+        {
+            return;
+        }
+
         foreach (var peer in _peers.Values)
         {
             peer.Pull?.Resume(stored, now, outbox);

@@ -14,31 +14,37 @@ internal static class Announcements
     public static IEnumerable<GossipMessage.Announcement> Of(
         TopicId topic, IEnumerable<Entry> entries, IEnumerable<ClosureProof> proofs) =>
     [
-        .. Split(entries).Select(part => new GossipMessage.Announcement(topic, part, [])),
+        .. Of(topic, [.. entries], isRelayed: false),
         .. proofs.Select(p => new GossipMessage.Announcement(topic, [], [p])),
     ];
 
     /// <summary>Splits by count and by bytes; an entry larger than a part travels alone.</summary>
-    private static IEnumerable<ImmutableArray<Entry>> Split(IEnumerable<Entry> entries)
+    public static List<GossipMessage.Announcement> Of(
+        TopicId topic, ReadOnlySpan<Entry> entries, bool isRelayed)
     {
-        var part = ImmutableArray.CreateBuilder<Entry>();
-        var bytes = 0;
-        foreach (var entry in entries)
+        var messages = new List<GossipMessage.Announcement>();
+        while (!entries.IsEmpty)
         {
-            if (part.Count > 0 && (part.Count >= MessageEntriesMax
-                || bytes + entry.Size > MessageBytesMax))
+            var count = CountFitting(entries);
+            messages.Add(new(topic, ImmutableArray.Create(entries[..count]), [])
             {
-                yield return part.DrainToImmutable();
-                bytes = 0;
-            }
-
-            part.Add(entry);
-            bytes += entry.Size + WireLimits.ItemOverheadBytes;
+                IsRelayed = isRelayed,
+            });
+            entries = entries[count..];
         }
 
-        if (part.Count > 0)
+        return messages;
+    }
+
+    private static int CountFitting(ReadOnlySpan<Entry> entries)
+    {
+        var (count, bytes) = (1, entries[0].Size);
+        while (count < Math.Min(entries.Length, MessageEntriesMax)
+            && (bytes += WireLimits.ItemOverheadBytes + entries[count].Size) <= MessageBytesMax)
         {
-            yield return part.DrainToImmutable();
+            count++;
         }
+
+        return count;
     }
 }

@@ -8,7 +8,11 @@ internal static class CommitReport
         PendingCommit stored, PublishDeduplication deduplication, Outbox outbox)
     {
         // Before the answers: a caller then finds its publish counted.
-        outbox.Count(Counter.PayloadsPublished, stored.Publishes.Sum(p => p.Entry.PayloadCount));
+        foreach (var (entry, _, _) in stored.Publishes)
+        {
+            outbox.Count(Counter.PayloadsPublished, entry.PayloadCount);
+        }
+
         outbox.Count(Counter.EntriesPublished, stored.Publishes.Count);
         foreach (var (publish, place) in stored.Published())
         {
@@ -27,8 +31,12 @@ internal static class CommitReport
             outbox.Add(new Effect.ReportDelivered([.. stored.Placements]));
         }
 
-        outbox.Count(Counter.EntriesTrimmed, stored.Bounds.Sum(b => b.Trimmed));
-        outbox.Count(Counter.SlotsLost, stored.Bounds.Sum(b => b.Lost));
+        if (stored.Bounds.Count > 0)
+        {
+            outbox.Count(Counter.EntriesTrimmed, stored.Bounds.Sum(b => b.Trimmed));
+            outbox.Count(Counter.SlotsLost, stored.Bounds.Sum(b => b.Lost));
+        }
+
         foreach (var (link, bytes) in stored.Credits)
         {
             outbox.Add(new Effect.Credit(link, bytes));
@@ -40,12 +48,17 @@ internal static class CommitReport
     {
         if (stored.Entries.Count > 0)
         {
-            var own = stored.Publishes.Select(p => p.Entry).ToHashSet();
-            outbox.Add(new Effect.ReportEntriesStored(
-                topic, [.. own], [.. stored.Entries.Where(e => !own.Contains(e))])
+            var own = stored.Written;
+            var received = stored.Entries.FindAll(entry => Array.IndexOf(own, entry) < 0);
+            outbox.Add(new Effect.ReportEntriesStored(topic, [.. own], [.. received])
             {
                 Arrived = [.. stored.Arrived],
             });
+        }
+
+        if (stored is { Closed: [], Policies: [], Erased: [], Revoked: [], Reopened: [] })
+        {
+            return;
         }
 
         NodeEvent[] events =

@@ -30,8 +30,10 @@ internal sealed class Delivery(TopicState topic, long position)
     public VectorClock Clock { get; private set; } = VectorClock.Of(
         topic.Logs.Select(l => KeyValuePair.Create(l.Key, l.Value.Delivered)));
 
-    public ImmutableArray<BlockedView> BlockedViews =>
-        [.. _blocked.Values.Take(ShownMax).Select(b => new BlockedView(b.Header.Header.Dot, b.On))];
+    public ImmutableArray<BlockedView> BlockedViews => _blocked.Count == 0
+        ? []
+        : [.. _blocked.Values.Take(ShownMax)
+            .Select(b => new BlockedView(b.Header.Header.Dot, b.On))];
 
     /// <summary>Logs whose next entry waits for another log.</summary>
     public IEnumerable<LogId> BlockedLogs => _blocked.Keys;
@@ -45,13 +47,30 @@ internal sealed class Delivery(TopicState topic, long position)
     /// </summary>
     public void Advance(IEnumerable<LogId> touched)
     {
-        var queue = new Queue<LogId>(touched.Where(log => !topic.IsPolicyLog(log)));
-        foreach (var dot in _late.Where(dot => topic.Logs[dot.Log].Holds(dot.Seq)))
+        var queue = new Queue<LogId>();
+        foreach (var log in touched)
         {
-            Place(new(dot, NextPosition()) { IsLate = true });
+            if (!topic.IsPolicyLog(log))
+            {
+                queue.Enqueue(log);
+            }
+        }
+
+        foreach (var dot in _late)
+        {
+            if (topic.Logs[dot.Log].Holds(dot.Seq))
+            {
+                Place(new(dot, NextPosition()) { IsLate = true });
+            }
         }
 
         _late.Clear();
+        if (queue.Count == 1 && _waitingOn.Count == 0)
+        {
+            Deliver(queue.Peek()); // No other log waits, so none can follow.
+            return;
+        }
+
         var news = queue.ToHashSet();
         while (queue.TryDequeue(out var log))
         {

@@ -29,11 +29,11 @@ internal sealed class DeliveryStatus
     public DeliveryStatus(TopicState topic, Delivery delivery, IEnumerable<LogRecord> stored)
     {
         (_topic, _delivery) = (topic, delivery);
-        Take(stored);
+        Take([.. stored]);
     }
 
     /// <summary>Takes logs as they are stored now.</summary>
-    public void Take(IEnumerable<LogRecord> stored)
+    public void Take(ImmutableArray<LogRecord> stored)
     {
         var isChanged = false;
         foreach (var log in stored)
@@ -41,9 +41,9 @@ internal sealed class DeliveryStatus
             var missing = log is { Floor: 1, Lost.IsEmpty: true }
                 ? IntervalSet.Empty
                 : IntervalSet.UpTo(log.Floor - 1).Union(log.Lost);
-            _missing = missing.IsEmpty
-                ? _missing.Remove(log.Log)
-                : _missing.SetItem(log.Log, missing);
+            _missing = !missing.IsEmpty ? _missing.SetItem(log.Log, missing)
+                : _missing.IsEmpty ? _missing
+                : _missing.Remove(log.Log);
             if (log.ClosedAt is not null || !GivenUp(log).IsEmpty)
             {
                 (_marked[log.Log], isChanged) = (log, true);

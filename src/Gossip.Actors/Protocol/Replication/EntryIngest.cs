@@ -22,13 +22,21 @@ internal sealed class EntryIngest(
         int bytes,
         Outbox outbox)
     {
-        foreach (var proof in proofs.Where(p => _accessCheck.Allows(LowerOf(p), outbox)))
+        foreach (var proof in proofs)
         {
-            forks.Examine(proof, outbox);
+            if (_accessCheck.Allows(LowerOf(proof), outbox))
+            {
+                forks.Examine(proof, outbox);
+            }
         }
 
         var signed = rules.VerifyAhead(entries, IsExpected);
-        var admitted = entries.Where((entry, i) => Judge(link, entry, signed?[i], outbox)).Count();
+        var admitted = 0;
+        for (var i = 0; i < entries.Length; i++)
+        {
+            admitted += Judge(link, entries[i], signed?[i], outbox) ? 1 : 0;
+        }
+
         outbox.Count(Counter.EntriesReceived, admitted);
         if (admitted > 0)
         {

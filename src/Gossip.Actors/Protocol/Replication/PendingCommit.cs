@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 
 namespace Gossip.Actors.Protocol;
 
@@ -90,16 +91,26 @@ internal sealed class PendingCommit
     public ImmutableArray<LogRecord> Logs { get; private set; } = [];
 
     /// <summary>Their digests, as peers are told.</summary>
-    public ImmutableArray<LogDigest> Digests { get; private set; } = [];
+    public List<LogDigest> Digests { get; } = [];
 
-    /// <summary>Those that have no digest then.</summary>
-    public ImmutableArray<LogId> Withdrawn { get; private set; } = [];
+    /// <summary>The logs of those digests.</summary>
+    public List<LogId> Advanced { get; } = [];
+
+    /// <summary>The touched logs that have no digest then.</summary>
+    public List<LogId> Withdrawn { get; } = [];
+
+    /// <summary>The entries of <see cref="Publishes"/>.</summary>
+    public Entry[] Written => Publishes.Count == 0 ? [] : [.. Publishes.Select(p => p.Entry)];
 
     /// <summary>True when nothing of it needs a commit.</summary>
     public bool IsEmpty =>
         Entries.Count == 0 && Placements.Count == 0 && Proofs.Count == 0 && Credits.Count == 0
         && Policies.Count == 0 && Revoked.Count == 0 && Erasures.Count == 0 && Bounds.Count == 0
         && Reopened.Count == 0 && Unconfirmed is null;
+
+    /// <summary>The entries that were added after the first ones.</summary>
+    public Entry[] EntriesFrom(int first) =>
+        first < Entries.Count ? CollectionsMarshal.AsSpan(Entries)[first..].ToArray() : [];
 
     /// <summary>Drops entries that their log does not hold any more: it was cut or trimmed.
     /// </summary>
@@ -115,14 +126,7 @@ internal sealed class PendingCommit
     public TopicCommit ToCommit(
         TopicState topic, long number, ulong? ownIncarnation, ClockReading now)
     {
-        LogState[] touched = [.. Touched.Select(log => topic.Logs[log])];
-        Logs =
-        [
-            .. touched.Where(s => s.IsKnown || Reopened.Exists(r => r.Log == s.Log))
-                .Select(s => s.Record),
-        ];
-        Digests = [.. touched.Select(topic.Policy.DigestOf).OfType<LogDigest>()];
-        Withdrawn = [.. Touched.Except(Digests.Select(d => d.Log))];
+        Describe(topic);
         return new()
         {
             Topic = topic.Id,
@@ -134,12 +138,9 @@ internal sealed class PendingCommit
             Policies = [.. Policies],
             Erasures = [.. Erasures],
             DeletedHeads = [.. DeletedHeads],
-            Keys =
-            [
-                .. Published()
-                    .Where(p => p.Publish.Key is not null)
-                    .Select(p => new PublishKeyRecord(p.Publish.Key!.Value, p.Place)),
-            ],
+            Keys = Publishes.Exists(p => p.Publishes.Any(publish => publish.Key is not null))
+                ? [.. Keys()]
+                : [],
             RecoveredKeys = [.. RecoveredKeys],
             OwnIncarnation = ownIncarnation,
             Unconfirmed = Unconfirmed,
@@ -162,5 +163,35 @@ internal sealed class PendingCommit
                 first += count;
             }
         }
+    }
+
+    private IEnumerable<PublishKeyRecord> Keys() => Published()
+        .Where(p => p.Publish.Key is not null)
+        .Select(p => new PublishKeyRecord(p.Publish.Key!.Value, p.Place));
+
+    /// <summary>Records the state and the digest of each touched log.</summary>
+    private void Describe(TopicState topic)
+    {
+        var records = ImmutableArray.CreateBuilder<LogRecord>(Touched.Count);
+        foreach (var log in Touched)
+        {
+            var state = topic.Logs[log];
+            if (state.IsKnown || Reopened.Exists(reopened => reopened.Log == log))
+            {
+                records.Add(state.Record);
+            }
+
+            if (topic.Policy.DigestOf(state) is { } digest)
+            {
+                Digests.Add(digest);
+                Advanced.Add(log);
+            }
+            else
+            {
+                Withdrawn.Add(log);
+            }
+        }
+
+        Logs = records.DrainToImmutable();
     }
 }

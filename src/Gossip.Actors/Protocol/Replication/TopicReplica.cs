@@ -107,7 +107,11 @@ public sealed class TopicReplica : IStateMachine
         Write(_own.Policy, now, outbox);
         FollowPolicy(outbox); // It decides on the entries below, and under which log they go.
         _delivery.Advance(_topic.Next.Touched); // Our entries come after all that is delivered.
-        Array.ForEach(_topic.Erasures.FindOrphans(), erasure => _own.Carry(erasure, CallId.None));
+        foreach (var erasure in _topic.Erasures.FindOrphans())
+        {
+            _own.Carry(erasure, CallId.None);
+        }
+
         Write(_own.Content, now, outbox);
         if (_rotation.IsDue)
         {
@@ -184,7 +188,7 @@ public sealed class TopicReplica : IStateMachine
             _sync.Keep(_topic.Unconfirmed.Readers, outbox);
         }
 
-        _sync.Judge([.. stored.Digests.Select(digest => digest.Log)], now, outbox);
+        _sync.Judge(stored.Advanced, now, outbox);
         _erasures.Resume(stored, now, outbox);
         CommitReport.RaiseEvents(stored, _topic.Name, outbox);
     }
@@ -236,7 +240,7 @@ public sealed class TopicReplica : IStateMachine
                 var before = _topic.Next.Entries.Count;
                 var entries = _lanes.Sort(link, said.Entries, now, outbox);
                 _ingest.Take(link, entries, said.Proofs, bytes, outbox);
-                _lanes.Relay(link, [.. _topic.Next.Entries.Skip(before)], outbox);
+                _lanes.Relay(link, _topic.Next.EntriesFrom(before), outbox);
                 break;
             case Signal.Received(var link, var from, GossipMessage.PolicyOffer offer, var bytes):
                 var known = _topic.Permissions;
@@ -407,7 +411,12 @@ public sealed class TopicReplica : IStateMachine
     /// </summary>
     private void Push(PendingCommit stored, Outbox outbox)
     {
-        _lanes.Push(stored.Publishes.Select(p => p.Entry), outbox);
+        _lanes.Push(stored.Written, outbox);
+        if (stored.Proofs.Count == 0)
+        {
+            return;
+        }
+
         foreach (var message in Announcements.Of(_topic.Id, [], stored.Proofs))
         {
             _sync.Subscribers.ToList().ForEach(link => outbox.Send(link, message));

@@ -207,9 +207,12 @@ internal sealed class TopicState
             outbox.Tell(new Signal.Advanced(Id, digest));
         }
 
-        foreach (var log in stored.Withdrawn.Where(_durable.Remove))
+        foreach (var log in stored.Withdrawn)
         {
-            outbox.Tell(new Signal.Withdrawn(Id, log));
+            if (_durable.Remove(log))
+            {
+                outbox.Tell(new Signal.Withdrawn(Id, log));
+            }
         }
     }
 }

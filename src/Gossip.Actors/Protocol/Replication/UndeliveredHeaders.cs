@@ -52,6 +52,11 @@ internal sealed class UndeliveredHeaders(TopicState topic)
     /// </summary>
     public void Read(Outbox outbox)
     {
+        if (_unread.Count == 0)
+        {
+            return;
+        }
+
         foreach (var state in _unread.Select(log => topic.Logs[log]))
         {
             var next = state.NextToDeliver;

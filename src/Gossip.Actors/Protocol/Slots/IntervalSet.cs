@@ -51,7 +51,7 @@ public sealed class IntervalSet : IReadOnlyCollection<SeqRange>, IEquatable<Inte
     /// </summary>
     internal static IntervalSet OfCanonical(ImmutableArray<SeqRange> ranges) => new(ranges);
 
-    public static IntervalSet UpTo(long last) => last < 1 ? Empty : Of(new SeqRange(1, last));
+    public static IntervalSet UpTo(long last) => last < 1 ? Empty : new([new SeqRange(1, last)]);
 
     public bool Contains(long seq)
     {

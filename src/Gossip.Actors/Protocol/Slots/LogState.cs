@@ -139,15 +139,17 @@ internal sealed class LogState
     /// <param name="disputed">
     /// Of a policy log: the revocations past its end that are held here. They still count.
     /// </param>
-    public LogDigest DigestWith(IEnumerable<Entry> disputed) => new(
+    public LogDigest DigestWith(Entry[] disputed) => new(
         Log,
         Holdings.Lowest(Wire.WireLimits.RangesMax), // All that peers are ever shown.
         HeadId.Hash.Prefix,
         ClosedAt,
         LogDigest.DigestOf(
             HeadId,
-            _islands.Select(i => KeyValuePair.Create(i.Key, i.Value.Id))
-                .Concat(disputed.Select(e => KeyValuePair.Create(e.Header.Seq, e.Id))),
+            _islands.Count + disputed.Length == 0
+                ? []
+                : _islands.Select(i => KeyValuePair.Create(i.Key, i.Value.Id))
+                    .Concat(disputed.Select(e => KeyValuePair.Create(e.Header.Seq, e.Id))),
             ClosedAt));
 
     /// <summary>The id in a slot, where it is known without reading the store.</summary>

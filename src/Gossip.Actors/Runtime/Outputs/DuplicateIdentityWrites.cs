@@ -20,8 +20,10 @@ internal sealed class DuplicateIdentityWrites(Did self, long since)
         [.. _logs.Values.OrderBy(t => t.FirstSeen)];
 
     /// <summary>Records received entries, and returns the new logs of other writers.</summary>
-    public IEnumerable<DuplicateIdentityView> Note(ImmutableArray<Entry> received, long now) =>
-        received.Select(entry => Note(entry, now)).OfType<DuplicateIdentityView>();
+    public DuplicateIdentityView[] Note(ImmutableArray<Entry> received, long now) =>
+        received.Any(entry => entry.Header.Log.Author.Equals(self))
+            ? [.. received.Select(entry => Note(entry, now)).OfType<DuplicateIdentityView>()]
+            : [];
 
     private DuplicateIdentityView? Note(Entry received, long now)
     {

@@ -52,8 +52,12 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
             case Effect.ReportEntriesStored entered:
                 outputs.History.Note(entered.Arrived);
                 outputs.Events.Publish(entered);
-                outputs.Foreign.Note(entered.Received, node.Now.UnixMilliseconds)
-                    .ToList().ForEach(twin => Raise(new NodeEvent.TwinSeen(twin)));
+                var now = node.Now.UnixMilliseconds;
+                foreach (var twin in outputs.Foreign.Note(entered.Received, now))
+                {
+                    Raise(new NodeEvent.TwinSeen(twin));
+                }
+
                 return true;
             default:
                 return false;
