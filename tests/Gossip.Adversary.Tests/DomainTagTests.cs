@@ -31,6 +31,7 @@ public sealed partial class DomainTagTests
         ["Storage/Sql/SqlRowMapper.cs"] = (1, "as in LogWriter.cs"),
         ["src/Gossip.TestKit/Contracts/TestLog.cs"] = (1, "as in LogWriter.cs"),
         ["Wire/HashMask.cs"] = (1, "as in LogWriter.cs"),
+        ["Wire/ShortEntry.cs"] = (1, "as in LogWriter.cs"),
         ["Transport/WebSocketUpgrade.cs"] = (1, "the answer that RFC 6455 asks for, never signed"),
         ["Maintenance/GossipBackup.cs"] = (
             2, "of a backup's files and its FORMAT, as sha256sum reads them, never signed"),

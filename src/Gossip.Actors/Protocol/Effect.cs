@@ -47,6 +47,9 @@ public abstract record Effect
     public sealed record Transmit(
         Link Link, OutboundFrame Frame, SendPriority Class, string Name) : Effect
     {
+        /// <summary>Whether the peer accepts a number in place of a repeated envelope.</summary>
+        internal bool HasShortEnvelope { get; init; }
+
         /// <summary>An encoded message.</summary>
         public static Transmit Of(Link link, GossipMessage message, OutboundFrame frame) =>
             new(

@@ -104,6 +104,15 @@ public abstract record GossipMessage
         /// <summary>Whether the sender reads <see cref="PeerRemovals"/>.</summary>
         internal bool RemovesPeers { get; init; }
 
+        /// <inheritdoc cref="Effect.Transmit.HasShortEnvelope"/>
+        internal bool TakesShortEnvelopes { get; init; }
+
+        /// <summary>Whether the sender reads a <see cref="Wire.ShortEntry"/>.</summary>
+        internal bool TakesShortEntries { get; init; }
+
+        /// <summary>Whether the sender reads and sends <see cref="Heads.AwaitsHeads"/>.</summary>
+        internal bool AsksForHeads { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }
@@ -189,6 +198,9 @@ public abstract record GossipMessage
     {
         /// <summary>Whether it also says that the receiver's bytes are arriving.</summary>
         internal bool IsReceipt { get; init; }
+
+        /// <summary>Whether a publish of the sender waits; see <see cref="AuthorHeads"/>.</summary>
+        internal bool AwaitsHeads { get; init; }
     }
 
     /// <summary>Says which entries the sender wants pushed. See README.md, "The mesh".</summary>

@@ -101,7 +101,7 @@ public static class Routing
         Signal.Stored(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.HeadersLookedUp(var topic, _, _, _) => To(new MachineId.Topic(topic)),
         Signal.HeadersLoaded(var topic, _, _) => To(new MachineId.Topic(topic)),
-        Signal.ErasuresChanged => To(new MachineId.VersionVectors()),
+        Signal.ErasuresChanged or Signal.AcksAwaited => To(new MachineId.VersionVectors()),
         Signal.ErasuresLookedUp found => To(new MachineId.Topic(found.Topic)),
         Signal.ErasuresLoaded loaded => To(new MachineId.Topic(loaded.Topic)),
         Signal.ErasurePageRead read => To(new MachineId.Topic(read.Page.Topic)),

@@ -357,6 +357,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <summary>Whether the peer ignores the limit in bytes of a pull request.</summary>
         internal bool IgnoresPageLimit { get; init; }
 
+        /// <inheritdoc cref="GossipMessage.Hello.AsksForHeads"/>
+        internal bool AsksForHeads { get; init; }
+
         /// <inheritdoc cref="SharedTopics.TakesPartInGroups"/>
         internal bool TakesPartInGroups { get; init; }
 
@@ -372,6 +375,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     /// <summary>Digest of a log as it is stored. Sent only after the commit.</summary>
     public sealed record Advanced(TopicId Topic, LogDigest Digest) : Signal;
+
+    /// <summary>A publish waits until peers have stored its entry.</summary>
+    internal sealed record AcksAwaited(TopicId Topic) : Signal;
 
     /// <summary>The root of a topic's erasures. Sent only after the commit.</summary>
     internal sealed record ErasuresChanged(TopicId Topic, UInt128 Root) : Signal;

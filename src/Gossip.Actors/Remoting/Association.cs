@@ -33,6 +33,7 @@ internal sealed class Association : AssociationHandle
     private readonly IConnection _connection;
     private readonly AssociationWriter _writer;
     private readonly MessageFilter _filter;
+    private readonly EnvelopeTable _envelopes = new();
     private readonly CancellationTokenSource _stop = new();
     private Task _reading = Task.CompletedTask;
     private bool _hasReportedParts;
@@ -120,7 +121,7 @@ internal sealed class Association : AssociationHandle
             return true;
         }
 
-        var isWritten = _writer.Write(payload.Memory, message.Body);
+        var isWritten = _writer.Write(payload.Memory, message);
         if (message.Name == SessionMessage.End)
         {
             message.Link?.Release();
@@ -220,8 +221,9 @@ internal sealed class Association : AssociationHandle
     {
         try
         {
-            while (await _connection.ReceiveAsync(_stop.Token).ConfigureAwait(false) is { } frame)
+            while (await _connection.ReceiveAsync(_stop.Token).ConfigureAwait(false) is { } read)
             {
+                var frame = _envelopes.Expand(read);
                 var pdu = RemotePdu.Read(frame);
                 var isAllowed = _filter.Allows(pdu);
                 RefuseUnread(pdu);

@@ -26,6 +26,7 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
         [new(), new()];
 
     private readonly Lock _gate = new();
+    private readonly EnvelopeTable _envelopes = new();
     private readonly TaskCompletionSource _finished =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -46,11 +47,12 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
     {
         IsShared |= kind is RemotePduKind.Envelope or RemotePduKind.Acknowledgement;
         var overtakes = kind is not (RemotePduKind.Associate or RemotePduKind.Disassociate);
-        return Write(overtakes ? 0 : 1, pdu, null);
+        return Write(overtakes ? 0 : 1, pdu, null, shortens: false);
     }
 
     /// <summary>Writes a message to a session, and its body.</summary>
-    public bool Write(ReadOnlyMemory<byte> pdu, OutboundFrame body) => Write(1, pdu, body);
+    public bool Write(ReadOnlyMemory<byte> pdu, SessionMessage message) =>
+        Write(1, pdu, message.Body, message.HasShortEnvelope);
 
     /// <summary>Refuses further frames; completes when waiting ones are sent or failed.</summary>
     public Task FinishAsync()
@@ -67,7 +69,7 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
         return _finished.Task;
     }
 
-    private bool Write(int queue, ReadOnlyMemory<byte> pdu, OutboundFrame? body)
+    private bool Write(int queue, ReadOnlyMemory<byte> pdu, OutboundFrame? body, bool shortens)
     {
         lock (_gate)
         {
@@ -76,6 +78,8 @@ internal sealed class AssociationWriter(IConnection connection, Action<string> o
                 return false;
             }
 
+            // Only now is it certain that the peer's table gets this envelope, and in this order.
+            pdu = shortens ? _envelopes.Shorten(pdu) : pdu;
             _waiting[queue].Enqueue((pdu, body));
             _waitingBytes += pdu.Length + (body?.Length ?? 0);
             if (_isWriting)

@@ -26,6 +26,9 @@ internal sealed record SessionMessage(string Name, Protocol.OutboundFrame Body)
     /// <summary>The session that sends it; null for a received one.</summary>
     public PeerLink? Link { get; init; }
 
+    /// <inheritdoc cref="Protocol.Effect.Transmit.HasShortEnvelope"/>
+    public bool HasShortEnvelope { get; init; }
+
     /// <summary>The connection that it came by; null for one that is sent.</summary>
     public Association? Origin { get; init; }
 

@@ -19,6 +19,7 @@ internal static class LinkMessageDecoder
         var comparesErasures = false;
         var (limitsPages, hasGroups) = (false, false);
         var hasFinalRevocations = false;
+        var (takesShortEnvelopes, takesShortEntries, asksForHeads) = (false, false, false);
         var removesPeers = false;
         ReadOnlyMemory<byte> name = default;
         var reader = new ProtobufReader(body);
@@ -77,6 +78,15 @@ internal static class LinkMessageDecoder
                 case Proto.Hello.RemovesPeersFieldNumber:
                     removesPeers = reader.Varint != 0;
                     break;
+                case Proto.Hello.TakesShortEnvelopesFieldNumber:
+                    takesShortEnvelopes = reader.Varint != 0;
+                    break;
+                case Proto.Hello.TakesShortEntriesFieldNumber:
+                    takesShortEntries = reader.Varint != 0;
+                    break;
+                case Proto.Hello.AsksForHeadsFieldNumber:
+                    asksForHeads = reader.Varint != 0;
+                    break;
                 case Proto.Hello.TracesEntriesFieldNumber:
                     tracesEntries = reader.Varint != 0;
                     break;
@@ -112,6 +122,9 @@ internal static class LinkMessageDecoder
             Region = Text(region, ProtocolLimits.RegionBytesMax),
             TracesEntries = tracesEntries,
             HasGroups = hasGroups,
+            TakesShortEnvelopes = takesShortEnvelopes,
+            TakesShortEntries = takesShortEntries,
+            AsksForHeads = asksForHeads,
             Name = NodeName.Read(name.Span),
             RemovesPeers = removesPeers,
         };

@@ -128,7 +128,7 @@ internal sealed class MessageDecoder(
             switch (reader.Field)
             {
                 case Proto.Announcement.EntriesFieldNumber:
-                    _items.TakeEntry(reader.Bytes, entries);
+                    _items.TakeEntry(reader.Bytes, entries, topic);
                     break;
                 case Proto.Announcement.ProofsFieldNumber:
                     _items.TakeProof(reader.Bytes, proofs);
@@ -225,7 +225,7 @@ internal sealed class MessageDecoder(
 
     private GossipMessage.Heads Heads(ReadOnlyMemory<byte> body)
     {
-        var (topic, isReceipt) = (Resolve(body), false);
+        var (topic, isReceipt, awaitsHeads) = (Resolve(body), false, false);
         var reader = new ProtobufReader(body);
         while (reader.Next())
         {
@@ -233,10 +233,14 @@ internal sealed class MessageDecoder(
             {
                 isReceipt = reader.Varint != 0;
             }
+            else if (reader.Field == Proto.Heads.AwaitsHeadsFieldNumber)
+            {
+                awaitsHeads = reader.Varint != 0;
+            }
         }
 
         var rows = RowDecoder.Rows(body, Proto.Heads.RowsFieldNumber, ref _rowsLeft);
-        return new(topic, rows) { IsReceipt = isReceipt };
+        return new(topic, rows) { IsReceipt = isReceipt, AwaitsHeads = awaitsHeads };
     }
 
     private GossipMessage.PeersResponse PeersResponse(ReadOnlyMemory<byte> body)

@@ -12,13 +12,12 @@ internal static class MessageEncoder
     /// <summary>Size of a payload list from which sharing it is cheaper than a copy.</summary>
     private const int SharedBytesMin = 16 * 1024;
 
-    public static byte[] Encode(GossipMessage message, TopicTokens? names)
-    {
-        var frame = FrameOf(message, names);
-        var bytes = GC.AllocateUninitializedArray<byte>(frame.CalculateSize());
-        frame.WriteTo(bytes.AsSpan());
-        return bytes;
-    }
+    public static byte[] Encode(GossipMessage message, TopicTokens? names) =>
+        BytesOf(FrameOf(message, names));
+
+    /// <summary>Encodes small entries for a peer that reads a <see cref="ShortEntry"/>.</summary>
+    public static byte[] EncodeShort(GossipMessage.Announcement pushed, TopicTokens? names) =>
+        BytesOf(Of(pushed, names, isShort: true));
 
     /// <summary>
     /// The same bytes, without a copy of the payloads that end an announcement: those go to every
@@ -48,6 +47,13 @@ internal static class MessageEncoder
             output.WriteTag(field, WireFormat.WireType.LengthDelimited);
             output.WriteLength(length);
         }
+    }
+
+    private static byte[] BytesOf(Proto.Frame frame)
+    {
+        var bytes = GC.AllocateUninitializedArray<byte>(frame.CalculateSize());
+        frame.WriteTo(bytes.AsSpan());
+        return bytes;
     }
 
     /// <summary>A small part of a received frame would keep all of it alive, uncounted.</summary>
@@ -130,6 +136,9 @@ internal static class MessageEncoder
         TakesMaskedHashes = hello.TakesMaskedHashes,
         TracesEntries = hello.TracesEntries,
         HasGroups = hello.HasGroups,
+        TakesShortEnvelopes = hello.TakesShortEnvelopes,
+        TakesShortEntries = hello.TakesShortEntries,
+        AsksForHeads = hello.AsksForHeads,
         Name = ByteString.CopyFromUtf8(hello.Name ?? ""),
         RemovesPeers = hello.RemovesPeers,
     };
@@ -142,11 +151,20 @@ internal static class MessageEncoder
             goodbye.Reason[..Math.Min(goodbye.Reason.Length, WireLimits.ReasonBytesMax / 3)]),
     };
 
-    private static Proto.Frame Of(GossipMessage.Announcement announcement, TopicTokens? names)
+    private static Proto.Frame Of(
+        GossipMessage.Announcement announcement, TopicTokens? names, bool isShort = false)
     {
         var message = new Proto.Announcement { Topic = Token(announcement.Topic, names) };
-        message.Entries.AddRange(announcement.Entries.Select(Of));
-        message.Proofs.AddRange(announcement.Proofs.Select(Of));
+        foreach (var entry in announcement.Entries)
+        {
+            message.Entries.Add(isShort ? ShortEntry.Encode(entry, announcement.Topic) : Of(entry));
+        }
+
+        foreach (var proof in announcement.Proofs)
+        {
+            message.Proofs.Add(Of(proof));
+        }
+
         return new() { Announcement = message };
     }
 
@@ -181,6 +199,7 @@ internal static class MessageEncoder
         {
             Topic = Token(heads.Topic, names),
             IsReceipt = heads.IsReceipt,
+            AwaitsHeads = heads.AwaitsHeads,
         };
         message.Rows.AddRange(heads.Rows.Select(Of));
         return new() { Heads = message };

@@ -14,11 +14,13 @@ internal sealed class RelayedItemDecoder
 
     public ImmutableArray<Effect.Refuse> Dropped => _dropped.ToImmutable();
 
-    public void TakeEntry(ReadOnlyMemory<byte> body, ImmutableArray<Entry>.Builder entries)
+    /// <summary>Takes an entry. Given its topic, it may be a <see cref="ShortEntry"/>.</summary>
+    public void TakeEntry(
+        ReadOnlyMemory<byte> body, ImmutableArray<Entry>.Builder entries, TopicId? topic = null)
     {
         try
         {
-            if (Entry(body) is { } entry)
+            if (Entry(body, topic) is { } entry)
             {
                 entries.Add(entry);
             }
@@ -77,8 +79,9 @@ internal sealed class RelayedItemDecoder
         _dropped.Add(new(code, detail));
     }
 
-    private Entry? Entry(ReadOnlyMemory<byte> body)
+    private Entry? Entry(ReadOnlyMemory<byte> body, TopicId? topic)
     {
+        var omittedAt = (Topic: 0UL, Hash: 0UL);
         ReadOnlyMemory<byte> header = default, signature = default, payloads = default;
         var reader = new ProtobufReader(body);
         while (reader.Next())
@@ -94,7 +97,18 @@ internal sealed class RelayedItemDecoder
                 case Proto.Entry.PayloadsFieldNumber:
                     payloads = reader.Bytes;
                     break;
+                case Proto.Entry.TopicAtFieldNumber when topic is not null:
+                    omittedAt.Topic = reader.Varint;
+                    break;
+                case Proto.Entry.PayloadHashAtFieldNumber when topic is not null:
+                    omittedAt.Hash = reader.Varint;
+                    break;
             }
+        }
+
+        if (omittedAt != default)
+        {
+            header = ShortEntry.Restore(header.Span, omittedAt, topic!.Value, payloads.Span);
         }
 
         var size = (long)header.Length + signature.Length + payloads.Length;

@@ -8,6 +8,7 @@ internal static class AllTargets
     public static IReadOnlyList<Target> Make() =>
     [
         new FrameTarget(),
+        new EnvelopeTarget(),
         new CompressedFrameTarget(),
         new MessageTarget(isBeforeHello: false),
         new MessageTarget(isBeforeHello: true),

@@ -30,6 +30,11 @@ internal sealed class MessageTarget(bool isBeforeHello) : ProtobufTarget(Proto.F
                 yield return MessageCodec.Encode(message, names);
             }
 
+            yield return MessageEncoder.EncodeShort(
+                new(Tests.Wire.Samples.Topic, [samples.Entry(), samples.Entry()], []), names);
+            yield return MessageCodec.Encode(
+                new GossipMessage.Heads(Tests.Wire.Samples.Topic, []) { AwaitsHeads = true },
+                names);
             yield return CompressedFrame.Of(MessageCodec.Encode(
                 new GossipMessage.Heads(
                     Tests.Wire.Samples.Topic,

@@ -30,6 +30,23 @@ public sealed class ApplicationSystemTests
         await system.Terminate();
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData(Remoting, false)]
+    public async Task Remoting_gets_the_executor_of_the_node_unless_the_application_uses_it_too(
+        string own, bool isChanged)
+    {
+        await using var cluster = new Cluster();
+        var system = await StartSystemAsync(cluster, null, own);
+
+        var dispatcher = system.Dispatchers.Lookup("akka.remote.default-remote-dispatcher");
+
+        var executor = dispatcher.Configurator.Config.GetString("executor");
+        Assert.Equal(isChanged, executor.Contains("HandOffExecutor", StringComparison.Ordinal));
+        await system.Terminate();
+        await GossipSetup.Of(system)!.DisposeAsync();
+    }
+
     [Fact]
     public async Task A_system_that_was_started_without_the_setup_is_refused()
     {

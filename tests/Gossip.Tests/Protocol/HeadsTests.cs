@@ -67,6 +67,81 @@ public sealed class HeadsTests
         Assert.Empty(TellHeads());
     }
 
+    [Fact]
+    public void An_author_that_says_when_it_waits_is_limited_until_it_does()
+    {
+        MeetAuthor();
+        Assert.Equal(32, Enumerable.Range(0, 40).Sum(_ => GrowAndCountHeads()));
+
+        Assert.Equal([5], Sent(AuthorWaits));
+        Assert.Empty(Sent(AuthorWaits));
+        Assert.Empty(TellHeads());
+    }
+
+    [Fact]
+    public void An_author_that_does_not_say_when_it_waits_is_never_limited()
+    {
+        MeetAuthor(asksForHeads: false);
+
+        Assert.Equal(40, Enumerable.Range(0, 40).Sum(_ => GrowAndCountHeads()));
+    }
+
+    [Fact]
+    public void An_author_that_does_not_wait_gets_the_last_head_when_the_limit_allows_it()
+    {
+        MeetAuthor();
+        Assert.Equal(32, Enumerable.Range(0, 40).Sum(_ => GrowAndCountHeads()));
+
+        _now += TimeSpan.FromSeconds(0.5);
+
+        Assert.Equal([5], TellHeads());
+    }
+
+    [Fact]
+    public void An_author_that_waits_is_told_after_each_commit_for_two_seconds()
+    {
+        MeetAuthor();
+        Grow(author: 5);
+        Assert.Equal([5], Sent(AuthorWaits));
+        Assert.Equal([5], Sent(new Signal.Advanced(Topic, DigestOf(5))));
+        Assert.Empty(TellHeads());
+        Assert.Empty(Sent(new Signal.Advanced(Topic, DigestOf(9))));
+
+        _now += TimeSpan.FromSeconds(2);
+
+        Assert.Empty(Sent(new Signal.Advanced(Topic, DigestOf(5))));
+        Assert.Equal([5], TellHeads());
+    }
+
+    [Fact]
+    public void Only_peers_in_the_mesh_that_understand_it_are_told_that_a_publish_waits()
+    {
+        MeetAuthor();
+        Tell(new Signal.Subscribed(new(6), Some.Author(6), Topic, true) { AsksForHeads = true });
+        Tell(new Signal.MeshChanged(Topic, [new(6)]));
+
+        Assert.Equal([5], Sent(new Signal.AcksAwaited(Topic)));
+    }
+
+    private static Signal.Received AuthorWaits => new(
+        new(5), Some.Author(5), new GossipMessage.Heads(Topic, []) { AwaitsHeads = true }, 1);
+
+    /// <summary>Makes author 5 the only peer in the mesh.</summary>
+    private void MeetAuthor(bool asksForHeads = true)
+    {
+        Tell(new Signal.MeshChanged(Topic, [new(1), new(2), new(3), new(4)]));
+        Tell(new Signal.Subscribed(new(5), Some.Author(5), Topic, true)
+        {
+            AsksForHeads = asksForHeads,
+        });
+    }
+
+    private int GrowAndCountHeads()
+    {
+        Grow(author: 5);
+        return TellHeads().Length;
+    }
+
     private static LogDigest DigestOf(int author) =>
         new(Some.Log(author), new(1, 1, IntervalSet.Empty), 7, null, 7);
 
@@ -76,10 +151,13 @@ public sealed class HeadsTests
         _versions.Handle(signal, new(_now, 1), _outbox);
 
     /// <summary>Returns the links on which heads are told now.</summary>
-    private long[] TellHeads(Signal.HeadsDue? due = null)
+    private long[] TellHeads(Signal.HeadsDue? due = null) => Sent(due ?? new());
+
+    /// <summary>Returns the links on which a signal causes messages.</summary>
+    private long[] Sent(Signal signal)
     {
         _outbox.Drain();
-        Tell(due ?? new());
+        Tell(signal);
         return
         [
             .. _outbox.Drain().OfType<Effect.Tell>().Select(told => told.Signal)

@@ -14,14 +14,19 @@ internal sealed class HeadsThrottle(GossipMeshOptions options)
 
     /// <summary>Adds logs that grew; returns all that wait if a message may go, else none.
     /// </summary>
-    public LogId[] Pass(IEnumerable<LogId> grown, TimeSpan now)
+    public LogId[] Pass(LogId[] grown, TimeSpan now)
     {
-        _waiting.UnionWith(grown);
-        if (!IsWaiting || _messages.Take(1, now) == 0)
+        foreach (var log in grown)
         {
-            return [];
+            _waiting.Add(log);
         }
 
+        return IsWaiting && _messages.Take(1, now) == 1 ? TakeAll() : [];
+    }
+
+    /// <summary>Returns all logs that wait, whatever the limit says.</summary>
+    public LogId[] TakeAll()
+    {
         LogId[] due = [.. _waiting];
         _waiting.Clear();
         return due;

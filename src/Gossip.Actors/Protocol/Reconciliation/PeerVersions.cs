@@ -44,6 +44,16 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <summary>Limits the heads that the peer is told; null until there are any.</summary>
     public HeadsThrottle? Throttle { get; set; }
 
+    /// <inheritdoc cref="GossipMessage.Hello.AsksForHeads"/>
+    public bool AsksForHeads { get; init; }
+
+    /// <summary>Times the heads of the peer's own logs; null until it is needed.</summary>
+    public AuthorHeads? OwnHeads { get; set; }
+
+    /// <summary>Whether a limit holds back heads for the peer.</summary>
+    public bool HasUntoldHeads =>
+        Throttle is { IsWaiting: true } || OwnHeads is { IsWaiting: true };
+
     /// <summary>How far the peer is behind this node.</summary>
     public LagView Lag => new(did.ToString(), _behind, _isEqual && _behind == 0, _comparedAt);
 

@@ -102,12 +102,15 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
             _ => WithoutDeletedLogs().Snapshot(isKeyed, isShared: true),
         };
 
-    public void Note(Link link, Did did, bool isDialled = true, bool comparesErasures = false)
+    public void Note(
+        Link link, Did did, bool isDialled = true, bool comparesErasures = false,
+        bool asksForHeads = false)
     {
         var peer = new PeerVersions(did, this, _own)
         {
             IsDialled = isDialled,
             ComparesErasures = comparesErasures,
+            AsksForHeads = asksForHeads,
             IsOutside = Outside.Contains(link),
         };
         if (Peers.TryAdd(link, peer))
@@ -119,27 +122,33 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <summary>
     /// Digests that grew, for each peer in the mesh that has not claimed them. Who dialled tells
     /// first, and the other an interval later: by then it mostly knows that its peer has them, too,
-    /// and says nothing. An author hears of its own logs at once: its publishers may wait for that.
+    /// and says nothing. For the peer's own logs, see <see cref="AuthorHeads"/>.
     /// </summary>
     public IEnumerable<KeyValuePair<Link, LogDigest[]>> News(GossipMeshOptions mesh, TimeSpan now)
     {
         var (grown, earlier) = (DigestsOf(_news), DigestsOf(_earlier));
-        foreach (var (link, peer) in Peers.Where(peer => !peer.Value.IsOutside))
+        foreach (var (link, peer) in Peers)
         {
+            if (peer.IsOutside)
+            {
+                continue;
+            }
+
             var lacking = Array.FindAll(peer.IsDialled ? grown : earlier, peer.MayLack);
             peer.Throttle ??= lacking.Length > 0 ? new(mesh) : null;
-            var due = peer.Throttle?.Pass(lacking.Select(digest => digest.Log), now) ?? [];
-            LogDigest[] told =
-            [
-                .. Array.FindAll(grown, peer.Wrote),
-                .. Array.FindAll(DigestsOf(due), peer.MayLack),
-            ];
-            if (told.Length > 0)
+            var due = peer.Throttle?.Pass(LogsOf(lacking), now) ?? [];
+            var own = OwnNewsFor(peer, grown, mesh, now);
+            var others = Array.FindAll(DigestsOf(due), peer.MayLack);
+            if (own.Length + others.Length > 0)
             {
-                yield return new(link, told);
+                yield return new(link, [.. own, .. others]);
             }
         }
     }
+
+    /// <summary>Records that a peer waits for heads, and returns those that it lacks.</summary>
+    public LogDigest[] Await(PeerVersions peer, GossipMeshOptions mesh, TimeSpan now) => DigestsOf(
+        (peer.OwnHeads ??= new(mesh)).Await(_news.Where(log => log.Author.Equals(peer.Did)), now));
 
     /// <summary>Digests that grew, for their authors outside the mesh.</summary>
     public IEnumerable<KeyValuePair<Link, LogDigest[]>> NewsForAuthors()
@@ -165,12 +174,15 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         _earlier.Clear();
         _earlier.UnionWith(_news);
         _news.Clear();
-        _unreported.UnionWith(_earlier.Where(log => Peers.Values.Any(
-            peer => peer.IsOutside && peer.Did.Equals(log.Author))));
+        if (!Outside.IsEmpty)
+        {
+            _unreported.UnionWith(_earlier.Where(log => Peers.Values.Any(
+                peer => peer.IsOutside && peer.Did.Equals(log.Author))));
+        }
+
         return (
             Peers.Values.Any(peer => !peer.IsOutside
-                && (peer.Throttle is { IsWaiting: true }
-                    || (_earlier.Count > 0 && !peer.IsDialled))),
+                && (peer.HasUntoldHeads || (_earlier.Count > 0 && !peer.IsDialled))),
             _unreported.Count > 0);
     }
 
@@ -189,6 +201,26 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         _shown = isNews ? view : _shown;
         return isNews ? view : null;
     }
+
+    /// <summary>
+    /// Returns those of the peer's own logs that it is told now. A peer that does not say when it
+    /// waits may always be waiting.
+    /// </summary>
+    private LogDigest[] OwnNewsFor(
+        PeerVersions peer, LogDigest[] grown, GossipMeshOptions mesh, TimeSpan now)
+    {
+        var written = Array.FindAll(grown, peer.Wrote);
+        if (!peer.AsksForHeads)
+        {
+            return written;
+        }
+
+        peer.OwnHeads ??= written.Length > 0 ? new(mesh) : null;
+        return DigestsOf(peer.OwnHeads?.Pass(LogsOf(written), now) ?? []);
+    }
+
+    private static LogId[] LogsOf(LogDigest[] digests) =>
+        Array.ConvertAll(digests, digest => digest.Log);
 
     /// <summary>Leaves out logs that were withdrawn since they grew.</summary>
     private LogDigest[] DigestsOf(IReadOnlyCollection<LogId> logs) =>

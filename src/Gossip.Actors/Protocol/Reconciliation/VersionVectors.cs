@@ -32,7 +32,10 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 ScheduleHeads(outbox);
                 break;
             case Signal.Advanced(var topic, var digest):
-                Advance(topic, digest, outbox);
+                Advance(topic, digest, now, outbox);
+                break;
+            case Signal.AcksAwaited(var topic):
+                AskForHeads(topic, outbox);
                 break;
             case Signal.ErasuresChanged(var topic, var root):
                 _topics.GetValueOrDefault(topic)?.Erasures = root;
@@ -49,7 +52,9 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 TellHeads(now, outbox);
                 break;
             case Signal.Subscribed(var link, var did, var topic, true) subscribed:
-                Change(topic)?.Note(link, did, subscribed.IsOutbound, subscribed.ComparesErasures);
+                Change(topic)?.Note(
+                    link, did, subscribed.IsOutbound, subscribed.ComparesErasures,
+                    subscribed.AsksForHeads);
                 ScheduleHeads(outbox);
                 break;
             case Signal.Subscribed(var link, _, var topic, false):
@@ -61,7 +66,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 ScheduleHeads(outbox);
                 break;
             case Signal.Received(var link, _, GossipMessage.Heads heads, var bytes):
-                Hear(link, heads, outbox);
+                Hear(link, heads, now, outbox);
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.TakeSnapshot(var link, var round) asked:
@@ -96,12 +101,33 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
         }
     }
 
-    private void Advance(TopicId id, LogDigest digest, Outbox outbox)
+    private void Advance(TopicId id, LogDigest digest, ClockReading now, Outbox outbox)
     {
-        if (Change(id) is { } topic)
+        if (Change(id) is not { } topic)
         {
-            topic.Advance(digest);
-            ScheduleHeads(outbox);
+            return;
+        }
+
+        topic.Advance(digest);
+        ScheduleHeads(outbox);
+        foreach (var (link, peer) in topic.Peers)
+        {
+            if (peer.OwnHeads?.AreAwaited(now.Elapsed) == true && peer.Wrote(digest))
+            {
+                outbox.Send(link, new GossipMessage.Heads(id, [digest]));
+            }
+        }
+    }
+
+    /// <summary>Tells the peers in the mesh that a publish waits for their heads.</summary>
+    private void AskForHeads(TopicId id, Outbox outbox)
+    {
+        foreach (var (link, peer) in _topics.GetValueOrDefault(id)?.Peers ?? [])
+        {
+            if (peer is { AsksForHeads: true, IsOutside: false })
+            {
+                outbox.Send(link, new GossipMessage.Heads(id, []) { AwaitsHeads = true });
+            }
         }
     }
 
@@ -165,10 +191,15 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
         }
     }
 
-    private void Hear(Link link, GossipMessage.Heads heads, Outbox outbox)
+    private void Hear(Link link, GossipMessage.Heads heads, ClockReading now, Outbox outbox)
     {
         if (Change(heads.Topic) is { } topic && topic.Peers.TryGetValue(link, out var peer))
         {
+            if (heads.AwaitsHeads)
+            {
+                Tell(topic, [new(link, topic.Await(peer, options.Mesh, now.Elapsed))], outbox);
+            }
+
             peer.Claim(heads.Rows);
             TellHeld(link, topic, outbox);
             var lacking = topic.Differing(heads.Rows);

@@ -178,9 +178,9 @@ public sealed class TopicReplica : IStateMachine
 
         _delivery.Headers.Read(outbox);
         _status.Show(outbox); // Before the answer: a caller then finds its entry in the status.
-        Push(stored, outbox); // Before the answer too: a caller may then shut the node down.
+        _topic.Advance(stored, outbox); // Before the push: a peer's head counts only after ours.
+        Push(stored, outbox); // Before the answer: a caller may then shut the node down.
         CommitReport.Acknowledge(stored, _deduplication, outbox);
-        _topic.Advance(stored, outbox);
         if (stored.ChangesRights)
         {
             _policy.Tell(outbox);

@@ -21,6 +21,9 @@ internal static class Handshake
             Region = self.Region,
             TracesEntries = true,
             HasGroups = true,
+            TakesShortEnvelopes = true,
+            TakesShortEntries = true,
+            AsksForHeads = true,
             Name = options.NodeName,
             RemovesPeers = true,
         };

@@ -47,6 +47,8 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
             case GossipMessage.PolicyOffer said:
                 entries = Cut(said.Entries, [], now, outbox).Entries;
                 return entries.IsEmpty ? null : said with { Entries = entries };
+            case GossipMessage.Heads { AwaitsHeads: true, Rows.IsEmpty: true }:
+                return Take(LimitKind.PeerRows, 1, now, outbox) == 1 ? message : null;
             case GossipMessage.Heads said:
                 var rows = First(
                     said.Rows, Take(LimitKind.PeerRows, said.Rows.Length, now, outbox));

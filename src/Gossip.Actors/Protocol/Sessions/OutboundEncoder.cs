@@ -13,13 +13,17 @@ internal sealed class OutboundEncoder(Link link, GossipOptions options)
 
     private bool _compresses;
     private bool _masksHashes;
+    private bool _shortensEntries;
+    private bool _shortensEnvelopes;
     private int _frameBytesMax = options.Sizes.FrameBytesMax;
 
-    /// <summary>Applies the frame size and compression of the peer's hello.</summary>
+    /// <summary>Applies the frame size and the encodings of the peer's hello.</summary>
     public void Heed(GossipMessage.Hello hello)
     {
         _compresses = hello.TakesCompressed && options.Compression != Compression.Off;
         _masksHashes = hello.TakesMaskedHashes;
+        (_shortensEntries, _shortensEnvelopes) =
+            (hello.TakesShortEntries, hello.TakesShortEnvelopes);
         _frameBytesMax = Math.Min(hello.FrameBytesMax, options.Sizes.FrameBytesMax);
     }
 
@@ -29,8 +33,12 @@ internal sealed class OutboundEncoder(Link link, GossipOptions options)
             && (options.Compression == Compression.All || message is GossipMessage.PullResponse);
         var frame = isWorthIt
             ? CompressedFrame.Of(MessageCodec.Encode(Fitting(message), names), _masksHashes)
+            : _shortensEntries && message is GossipMessage.Announcement pushed
+                && pushed.Entries.All(ShortEntry.IsSmall)
+            ? MessageEncoder.EncodeShort(pushed, names)
             : MessageEncoder.EncodeSharing(Fitting(message), names);
-        outbox.Add(Effect.Transmit.Of(link, message, frame));
+        var transmit = Effect.Transmit.Of(link, message, frame);
+        outbox.Add(transmit with { HasShortEnvelope = _shortensEnvelopes });
         MessageCounters.CountSent(message, frame.Length, outbox);
     }
 

@@ -123,7 +123,11 @@ public sealed class PeerSession(
         switch (decoded)
         {
             case DecodeResult.Read(var message, var dropped):
-                dropped.ToList().ForEach(outbox.Add);
+                foreach (var item in dropped)
+                {
+                    outbox.Add(item);
+                }
+
                 MessageCounters.CountReceived(message, frame.Bytes.Length, outbox);
                 Hear(_rateLimit.Admit(message, now, outbox), frame.Cost, now, outbox);
                 return;
@@ -267,6 +271,7 @@ public sealed class PeerSession(
         _topics.Locality = new(self.IsInRegion(hello.Region), isMember);
         _topics.TracesEntries = hello.TracesEntries;
         _topics.HasGroups = hello.HasGroups;
+        _topics.AsksForHeads = hello.AsksForHeads;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
     }

@@ -33,6 +33,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="GossipMessage.Hello.HasGroups"/>
     public bool HasGroups { get; set; }
 
+    /// <inheritdoc cref="GossipMessage.Hello.AsksForHeads"/>
+    public bool AsksForHeads { get; set; }
+
     /// <summary>Whether the peer reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; set; }
 
@@ -290,6 +293,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             TakesKeyedRounds = TakesKeyedRounds,
             ComparesErasures = ComparesErasures,
             IgnoresPageLimit = IgnoresPageLimit,
+            AsksForHeads = AsksForHeads,
             TakesPartInGroups = TakesPartInGroups(topic, peer),
             IsOutbound = isOutbound,
             RoundTrip = RoundTrip ?? TimeSpan.MaxValue,

@@ -141,7 +141,8 @@ internal sealed class SessionActor : MachineActor
     private void Transmit(Effect.Transmit transmit)
     {
         var (_, frame, priority, name) = transmit;
-        if (_link.Send(new(name, frame), priority, Node.Now.Elapsed))
+        SessionMessage message = new(name, frame) { HasShortEnvelope = transmit.HasShortEnvelope };
+        if (_link.Send(message, priority, Node.Now.Elapsed))
         {
             return;
         }

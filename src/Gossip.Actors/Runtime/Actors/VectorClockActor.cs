@@ -17,6 +17,12 @@ internal sealed class VectorClockActor(
     protected override Task<IStateMachine> CreateAsync() =>
         Task.FromResult<IStateMachine>(new VersionVectors(Node.Self, Node.Options));
 
+    protected override void OnStarting()
+    {
+        var router = Effects.Router;
+        acks.Awaited = topic => router.Tell(new Signal.AcksAwaited(topic));
+    }
+
     protected override void Perform(Effect effect)
     {
         if (effect is Effect.ReportPeerHolds(var topic, var log, var link, var holder, var head))

@@ -14,6 +14,9 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
     private readonly Dictionary<(TopicId, LogId), Log> _logs = [];
     private bool _isStopped;
 
+    /// <summary>Called when publishes begin to wait, and repeatedly while more do.</summary>
+    public Action<TopicId>? Awaited { get; set; }
+
     /// <summary>Records up to which slot a peer holds a log; 0 removes its link.</summary>
     public void Claim(TopicId topic, LogId log, Link link, Did holder, long head)
     {
@@ -62,19 +65,27 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
 
     private Wait Begin(TopicId topic, Dot dot, int count)
     {
-        var wait = new Wait(dot.Seq, count);
+        var (wait, asks) = (new Wait(dot.Seq, count), false);
         lock (_gate)
         {
             var log = LogOf(topic, dot.Log);
             if (!log.Claims.Values.Any(c => wait.Offer(c.Holder, c.Head)))
             {
                 log.Waiting.Add(wait);
+                asks = log.AskedAt is not { } at
+                    || time.GetElapsedTime(at) >= AuthorHeads.AskInterval;
+                log.AskedAt = asks ? time.GetTimestamp() : log.AskedAt;
             }
 
             if (_isStopped)
             {
                 wait.GiveUp();
             }
+        }
+
+        if (asks)
+        {
+            Awaited?.Invoke(topic);
         }
 
         return wait;
@@ -117,6 +128,9 @@ internal sealed class ReplicationAcks(GossipOptions options, TimeProvider time)
         public SortedDictionary<Link, (Did Holder, long Head)> Claims { get; } = [];
 
         public List<Wait> Waiting { get; } = [];
+
+        /// <summary>When the peers were last told that publishes wait.</summary>
+        public long? AskedAt { get; set; }
     }
 
     private sealed class Wait(long seq, int count)

@@ -42,6 +42,22 @@ public sealed class VectorClockActorTests : ActorTestKit
     }
 
     [Fact]
+    public async Task A_publish_that_waits_for_a_peer_tells_that_peer()
+    {
+        var session = ProbeAs(new MachineId.Session(SomeLink));
+        await JoinAsync();
+        await StartAsync(Id);
+        Router.Tell(new Signal.Subscribed(SomeLink, Peer, News.Id, true) { AsksForHeads = true });
+        ImmutableArray<Receipt> stored = [new(Some.Id(1), new(OwnLog.Log, 3), 0, 3)];
+
+        _ = Outputs.ReplicationAcks.HoldAsync(
+            News.Id, Task.FromResult(stored), new() { Acks = Acks.Peers(1) }, default);
+
+        var heads = Assert.IsType<GossipMessage.Heads>(session.ExpectMsg<Signal.Send>().Message);
+        Assert.True(heads.AwaitsHeads);
+    }
+
+    [Fact]
     public async Task After_a_restart_it_knows_the_topics_again()
     {
         await StartWithPeerAsync();
