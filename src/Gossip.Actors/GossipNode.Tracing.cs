@@ -51,6 +51,9 @@ public sealed partial class GossipNode
     public Task MendAsync(
         Did node, CancellationToken stop = default) => _node.Inquiry.MendAsync(node, stop);
 
+    /// <inheritdoc cref="EntryDiagnosis.Warnings"/>
+    internal ImmutableArray<string> WarningsAbout(Did node) => _node.Inquiry.WarningsAbout(node);
+
     private TopicRef? RefOf(TopicName? topic) =>
         topic is { } name ? new(IdOf(name), name) : null;
 }

@@ -49,7 +49,11 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         Connections = new(
             ground.Transport,
             ground.Listener,
-            new(Self.Did, Self.ListenAddress, RandomNumberGenerator.GetInt32(1, ushort.MaxValue)),
+            new(Self.Did, Self.ListenAddress, RandomNumberGenerator.GetInt32(1, ushort.MaxValue))
+            {
+                Network = options.Network,
+                Time = clock.Time,
+            },
             Membership.Of(options),
             options,
             clock)

@@ -34,6 +34,12 @@ public sealed record NodeStatus(
     public ImmutableArray<string> AccessWarnings { get; init; } = [];
 
     /// <summary>
+    /// Describes up to ten nodes that answer but cannot replicate with this one, for example
+    /// because of another network name or member secret. Newest first.
+    /// </summary>
+    public ImmutableArray<string> PeerWarnings { get; init; } = [];
+
+    /// <summary>
     /// Describes the topic actors that are parked or wait for their database, and the subscriptions
     /// that wait at an unreadable message; null if there are none.
     /// </summary>

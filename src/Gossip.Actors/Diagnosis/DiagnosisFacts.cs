@@ -32,6 +32,27 @@ internal sealed record DiagnosisFacts(Did Here, Did Node, EntryRoute Route, Entr
     /// <summary>The text by which another node joins the topic; null if unknown.</summary>
     public string? TopicReference { get; init; }
 
+    /// <summary>Between which nodes this node shares the topic.</summary>
+    public TopicScope Scope { get; init; }
+
+    /// <summary>What went wrong lately on connections with any peer.</summary>
+    public ImmutableArray<PeerProblem> Problems { get; init; } = [];
+
+    /// <summary>The peers that this node has banned or blocked.</summary>
+    public ImmutableArray<PeerView> Barred { get; init; } = [];
+
+    /// <summary>Whether this node lacks the entry, and no peer has answered about it.</summary>
+    public bool IsIsolated => Here.Equals(Node) && !IsHeldSomewhere
+        && !Route.Nodes.Any(n => n.Trace.IsReport && !n.Node.Equals(Here));
+
+    /// <summary>The problems that keep the entry from the node.</summary>
+    public IEnumerable<PeerProblem> Obstacles => Problems.Where(problem =>
+        IsIsolated
+        || (problem.Peer.Equals(Node) && (problem.Kind == PeerProblemKind.Stalled
+            || (problem.IsRefusal && IsThere(EntryState.NotConnected))
+            || (problem.IsAboutSecret && Scope == TopicScope.Cluster
+                && IsThere(EntryState.OutOfScope)))));
+
     public string Topic => Route.Topic.Value;
 
     /// <summary>The entry as commands accept it.</summary>

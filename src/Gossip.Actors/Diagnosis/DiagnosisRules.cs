@@ -18,7 +18,8 @@ internal static class DiagnosisRules
         new("Q1", Stage.Entry, "No node that was asked has heard of this entry.",
             "the person who asks",
             f => f.IsHeldSomewhere || f.IsHeardOf || f.Reports.Any(WasHeld) || IsPolicyMissing(f)
-                || f.Route.Nodes.Any(n => n.Trace.Fault is not null) ? null
+                || f.Route.Nodes.Any(n => n.Trace.Fault is not null)
+                || (f.IsIsolated && (f.Obstacles.Any() || !f.Barred.IsEmpty)) ? null
                 : $"nodes asked: {f.Reports.Length}; check the entry id and the topic"),
         new("Q3", Stage.Entry, "The entry is in another topic.", "the person who asks",
             f => f.WrongTopic is { } wrong ? $"it is in {f.Topic}, not in {wrong}" : null)
@@ -58,24 +59,35 @@ internal static class DiagnosisRules
         },
 
         new("P12", Stage.Connection, "This node has banned or blocked the other node.", ThisNode,
-            f => f.Peer?.Reputation is { IsBarred: true } barred ? barred.BarReason : null)
+            f => BarredOf(f) is not { } barred ? null
+                : f.IsIsolated ? $"{barred.Did}: {barred.Reputation.BarReason}"
+                : barred.Reputation.BarReason)
         {
-            Command = f => f.Peer?.Reputation.Blocked is null
-                ? $"gossip peers pardon {f.Node}"
-                : $"gossip peers unblock {f.Node}",
+            Command = f =>
+                $"gossip peers {(BarredOf(f)!.Reputation.Blocked is null ? "pardon" : "unblock")} "
+                + (f.IsIsolated ? BarredOf(f)!.Did : $"{f.Node}"),
         },
+        Obstacle("P5", "The nodes have different network names.",
+            problem => problem.Kind == PeerProblemKind.WrongNetwork),
+        Obstacle("P6", "A member secret is missing or different.",
+            problem => problem.IsAboutSecret),
+        Obstacle("P11", "Connections stall, probably because large packets are dropped.",
+            problem => problem.Kind == PeerProblemKind.Stalled, "the operator of the network"),
+        Obstacle("P14", "The other node has banned or blocked this node.",
+            problem => problem.Kind == PeerProblemKind.BarredByPeer,
+            "the operator of the other node"),
         new("P1", Stage.Connection, "The node is unreachable at its address.", ThatNode,
-            f => !f.IsThere(EntryState.NotConnected) || IsBarred(f) || !HasAddress(f) ? null
+            f => !f.IsThere(EntryState.NotConnected) || IsExplained(f) || !HasAddress(f) ? null
                 : $"{f.Peer!.Address}: {f.Peer.LastError ?? "not connected"}"),
         new("P2", Stage.Connection, "This node has no address for the other node.", ThisNode,
-            f => f.IsThere(EntryState.NotConnected) && !IsBarred(f) && !HasAddress(f)
+            f => f.IsThere(EntryState.NotConnected) && !IsExplained(f) && !HasAddress(f)
                 ? "no peer has its address, and it has not connected" : null)
         {
             Command = _ => "gossip peers",
         },
 
         new("P13", Stage.Access, "The topic is not replicated to the node's region or cluster.",
-            ThisNode, f => f.IsThere(EntryState.OutOfScope)
+            ThisNode, f => f.IsThere(EntryState.OutOfScope) && !f.Obstacles.Any()
                 ? "the node is outside the topic's scope" : null)
         {
             Command = _ => "gossip config show",
@@ -196,6 +208,12 @@ internal static class DiagnosisRules
         _ => false,
     };
 
+    private static DiagnosisRule Obstacle(
+        string code, string cause, Func<PeerProblem, bool> isOfRule,
+        string who = "the operator of the node whose setting is wrong") => new(
+        code, Stage.Connection, cause, who,
+        f => f.Obstacles.FirstOrDefault(isOfRule)?.ToString());
+
     private static DiagnosisRule Refused(string code, string refusal, string cause) => new(
         code, Stage.Check, cause, Author,
         f => !f.Theirs.IsHeld && f.Theirs.Refusal is { } last && last.Code == refusal
@@ -226,7 +244,14 @@ internal static class DiagnosisRules
 
     private static bool IsPolicyMissing(DiagnosisFacts f) => f.Policy is { Owner: null };
 
-    private static bool IsBarred(DiagnosisFacts f) => f.Peer?.Reputation.IsBarred == true;
+    private static PeerView? BarredOf(DiagnosisFacts f) =>
+        f.IsIsolated ? f.Barred.FirstOrDefault()
+        : f.Peer?.Reputation.IsBarred == true ? f.Peer
+        : null;
+
+    /// <summary>Whether another rule knows why the node is not connected.</summary>
+    private static bool IsExplained(DiagnosisFacts f) =>
+        BarredOf(f) is not null || f.Obstacles.Any();
 
     private static bool HasAddress(DiagnosisFacts f) => f.Peer is { Address.Length: > 0 };
 

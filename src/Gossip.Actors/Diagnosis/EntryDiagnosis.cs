@@ -81,7 +81,11 @@ public sealed record EntryDiagnosis(
     Did Node,
     EntryRoute Route,
     ImmutableArray<DiagnosisFinding> Findings,
-    ImmutableSortedDictionary<DiagnosisStage, StageState> Stages);
+    ImmutableSortedDictionary<DiagnosisStage, StageState> Stages)
+{
+    /// <summary>Problems that do not stop the entry, such as a peer's wrong clock.</summary>
+    public ImmutableArray<string> Warnings { get; init; } = [];
+}
 
 /// <summary>Entries of one log that a node lacks, and why it lacks the first of them.</summary>
 public sealed record MissingEntries(LogId Log, IntervalSet Slots, EntryDiagnosis Diagnosis);

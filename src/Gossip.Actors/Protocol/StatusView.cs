@@ -25,6 +25,10 @@ public abstract record StatusView
     /// <summary>From a session: why it ended, if an operator has to act.</summary>
     internal sealed record Problem(PeerProblem Seen) : StatusView;
 
+    /// <summary>From the peer book: a peer was removed or replaced, and so has no problems.
+    /// </summary>
+    internal sealed record Departure(Did Peer) : StatusView;
+
     /// <summary>
     /// From the peer exchange: this node and the others whose addresses are known; complete.
     /// </summary>

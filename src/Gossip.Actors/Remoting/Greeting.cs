@@ -20,6 +20,13 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <summary>The longest address, a nonce and a proof fit many times.</summary>
     private const int FrameBytesMax = 1024;
 
+    /// <summary>Why the peer is not a cluster member, if a secret or the network is the cause.
+    /// </summary>
+    public PeerProblem? Problem { get; init; }
+
+    /// <summary>Milliseconds by which the peer's clock is ahead; null if it sent no time.</summary>
+    public long? ClockOffset { get; init; }
+
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static Task<Greeting> ExchangeAsync(
         IConnection connection, LocalGreeting self, Membership members, CancellationToken stop) =>
@@ -46,7 +53,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         // A hello or a goodbye also parses as a greeting, but as one without a process.
         if (greeting.Process == 0 && FirstRelease.BeginsWith(greeting.ToByteArray()))
         {
-            if (readsFirst)
+            if (readsFirst && !self.IsProbe)
             {
                 await FirstRelease.SayGoodbyeAsync(connection, stop).ConfigureAwait(false);
             }
@@ -67,9 +74,12 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         var address = AddressIn(greeting, connection);
         var peer = new Membership.Party(connection.Peer, greeting.Nonce.ToByteArray());
-        var isMember = await ProveAsync(connection, members, own, peer, isAccepted, stop)
+        var place = isAccepted && RemoteAddress.ListenAddressOf(address) is { } listen
+            ? listen
+            : connection.RemoteAddress;
+        return await ProveAsync(
+            connection, self, members, (own, peer), (address, place), isAccepted, stop)
             .ConfigureAwait(false);
-        return new(address, isMember);
     }
 
     /// <summary>Tells the peer why its connection is ended now.</summary>
@@ -80,17 +90,21 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         stop);
 
     /// <summary>
-    /// Exchanges the proofs, and returns whether the peer is a member. A node that accepts only
+    /// Exchanges the proofs, and decides whether the peer is a member. A node that accepts only
     /// members reads the proof of the dialing side first, so that it can answer with a refusal.
     /// </summary>
-    private static async Task<bool> ProveAsync(
-        IConnection connection, Membership members, Membership.Party own, Membership.Party peer,
-        bool isAccepted, CancellationToken stop)
+    private static async Task<Greeting> ProveAsync(
+        IConnection connection, LocalGreeting self, Membership members,
+        (Membership.Party Own, Membership.Party Peer) parties,
+        (AkkaAddress Remote, string Shown) address, bool isAccepted, CancellationToken stop)
     {
+        var (own, peer) = parties;
         var answers = members.IsRequired && isAccepted;
         var proof = new Wire.Proto.MembershipProof
         {
             Proof = ByteString.CopyFrom(members.Prove(own, peer)),
+            Network = ByteString.CopyFromUtf8(self.Network),
+            TimeMs = (ulong)(self.Now() ?? 0),
         };
         if (!answers)
         {
@@ -101,9 +115,13 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             .ConfigureAwait(false);
         if (received.Refused)
         {
-            throw new TransportException(
-                $"{connection.RemoteAddress} accepts only cluster members. Give this node the same "
-                + "member secret, or add its key to the members of that node.");
+            var why = new PeerProblem(
+                peer.Did, address.Shown,
+                members.HasSecret ? PeerProblemKind.NotAccepted : PeerProblemKind.SecretRequired);
+            throw new TransportException($"{connection.RemoteAddress} {why.Advice}")
+            {
+                Problem = why,
+            };
         }
 
         // A connection to the node's own address must get far enough to be recognized as such.
@@ -115,10 +133,31 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             await connection.SendAsync([answer.ToByteArray()], stop).ConfigureAwait(false);
         }
 
-        return !isRefused ? isMember : throw new TransportException(
-            $"{connection.RemoteAddress} is not a cluster member, and members-only is set.")
+        var problem = !isMember && members.MismatchWith(received.Proof.Span) is { } kind
+            ? new PeerProblem(peer.Did, address.Shown, kind) { IsRefusal = isRefused }
+            : null;
+        if (isRefused)
         {
-            IsStranger = true,
+            throw new TransportException(
+                $"{connection.RemoteAddress} is not a cluster member, and members-only is set."
+                + (problem is null ? "" : $" It {problem.Advice}"))
+            {
+                IsStranger = true,
+                Problem = problem,
+            };
+        }
+
+        // The sessions refuse another network. Without this check it could join the Akka cluster.
+        var network = received.Network.ToStringUtf8();
+        var isForeign = network.Length > 0 && self.Network.Length > 0 && network != self.Network;
+        return new(address.Remote, isMember && !isForeign)
+        {
+            Problem = !isForeign ? problem : new(
+                peer.Did, address.Shown, PeerProblemKind.WrongNetwork,
+                Handshake.NetworkMismatch(network, self.Network)),
+            ClockOffset = received.TimeMs is > 0 and <= ProtocolLimits.TimeMax
+                ? (long)received.TimeMs - self.Now()
+                : null,
         };
     }
 
@@ -182,6 +221,17 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 {
     public AkkaAddress Address { get; } = RemoteAddress.Of(Did, ListenAddress, Process);
+
+    /// <summary>The name of its network; empty if it sends none.</summary>
+    public string Network { get; init; } = "";
+
+    /// <summary>Its clock; null if it sends no time.</summary>
+    public TimeProvider? Time { get; init; }
+
+    /// <summary>Whether it only checks the peer, and so sends nothing to a first release.</summary>
+    public bool IsProbe { get; init; }
+
+    public long? Now() => Time?.GetUtcNow().ToUnixTimeMilliseconds();
 
     public byte[] Encode(byte[] nonce) => new Wire.Proto.Greeting
     {

@@ -12,9 +12,36 @@ internal static class MemberSecret
     private const int GeneratedBytes = 32;
     private const int FileBytesMax = 1024;
 
-    /// <returns>The secret; null without a file.</returns>
+    /// <summary>
+    /// Creates the file unless it exists, and returns whether it did. Of several nodes that share a
+    /// file and start together, exactly one creates it.
+    /// </summary>
+    /// <exception cref="GossipException">member-secret: the file cannot be written.</exception>
+    public static bool CreateIfMissing(string? path)
+    {
+        if (path is null || File.Exists(path))
+        {
+            return false;
+        }
+
+        var secret = Convert.ToBase64String(RandomNumberGenerator.GetBytes(GeneratedBytes));
+        try
+        {
+            return ExclusiveFile.TryCreate(path, secret + "\n");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new GossipException(
+                "member-secret",
+                $"The member secret {path} does not exist, and cannot be created: {e.Message} Copy "
+                + "the file from another cluster member.",
+                e);
+        }
+    }
+
+    /// <returns>The secret; null without a path.</returns>
     /// <exception cref="GossipException">member-secret: the file cannot be used.</exception>
-    public static byte[]? ReadOrCreate(string? path)
+    public static byte[]? Read(string? path)
     {
         if (path is null)
         {
@@ -23,13 +50,6 @@ internal static class MemberSecret
 
         try
         {
-            if (!File.Exists(path))
-            {
-                var made = RandomNumberGenerator.GetBytes(GeneratedBytes);
-                PrivateFile.Write(path, Convert.ToBase64String(made) + "\n", replaces: false);
-                return made;
-            }
-
             var secret = Convert.FromBase64String(PrivateFile.Read(path, FileBytesMax).Trim());
             return secret.Length >= Membership.SecretBytesMin
                 ? secret

@@ -25,14 +25,29 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? secret, 
     /// <summary>Whether connections with all other peers are refused.</summary>
     public bool IsRequired { get; init; }
 
+    public bool HasSecret => secret is not null;
+
+    /// <summary>Whether this node has just created the secret, so that no peer has it.</summary>
+    public bool IsSecretNew { get; private init; }
+
     /// <exception cref="GossipException">member-secret: it cannot be used.</exception>
-    public static Membership Of(GossipOptions options) => new(
-        options.Members,
-        MemberSecret.ReadOrCreate(options.MemberSecretFile),
-        options.TrustsLoopback)
+    public static Membership Of(GossipOptions options)
     {
-        IsRequired = options.MembersOnly,
-    };
+        var isNew = MemberSecret.CreateIfMissing(options.MemberSecretFile);
+        return new(
+            options.Members, MemberSecret.Read(options.MemberSecretFile), options.TrustsLoopback)
+        {
+            IsRequired = options.MembersOnly,
+            IsSecretNew = isNew,
+        };
+    }
+
+    /// <summary>Explains why a proof was not accepted; null if neither side has a secret.</summary>
+    public PeerProblemKind? MismatchWith(ReadOnlySpan<byte> proof) =>
+        HasSecret && proof.IsEmpty ? PeerProblemKind.PeerHasNoSecret
+        : HasSecret ? PeerProblemKind.DifferentSecret
+        : proof.IsEmpty ? null
+        : PeerProblemKind.NoOwnSecret;
 
     /// <summary>Computes what a prover shows to a verifier; empty without a secret.</summary>
     public byte[] Prove(Party prover, Party verifier) => secret is null

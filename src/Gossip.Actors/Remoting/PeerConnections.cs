@@ -63,7 +63,13 @@ internal sealed class PeerConnections(
     public Action<Did, string, bool> RefusedFirstRelease { get; set; } = (_, _, _) => { };
 
     /// <summary>Called with the key and address of a peer that members-only excludes.</summary>
-    public Action<Did, string> RefusedStranger { get; set; } = (_, _) => { };
+    public Action<Did, string, PeerProblem?> RefusedStranger { get; set; } = (_, _, _) => { };
+
+    /// <summary>Called with a peer's key and with the problem that its greeting showed.</summary>
+    public Action<Did, PeerProblem?> Greeted { get; set; } = (_, _) => { };
+
+    /// <inheritdoc cref="Membership.IsSecretNew"/>
+    public bool IsSecretNew => members.IsSecretNew;
 
     /// <summary>
     /// Whether members can reach actors other than the sessions. They cannot in an application's
@@ -226,10 +232,12 @@ internal sealed class PeerConnections(
                 throw new TransportException(refusal);
             }
 
-            var (address, isMember) = await Greeting
+            var greeting = await Greeting
                 .ExchangeAsync(connection, self, members, readsFirst, isAccepted, either.Token)
                 .ConfigureAwait(false);
             _firstRelease.Remove(connection.Peer);
+            Greeted(connection.Peer, greeting.Problem);
+            var (address, isMember) = greeting;
             return new(this, Interlocked.Increment(ref _last), connection, address, isMember)
             {
                 Allowance = allowance,
@@ -243,9 +251,13 @@ internal sealed class PeerConnections(
                 var warns = _firstRelease.Add(connection.Peer);
                 RefusedFirstRelease(connection.Peer, connection.RemoteAddress, warns);
             }
-            else if (e is TransportException { IsStranger: true })
+            else if (e is TransportException { IsStranger: true } stranger)
             {
-                RefusedStranger(connection.Peer, connection.RemoteAddress);
+                RefusedStranger(connection.Peer, connection.RemoteAddress, stranger.Problem);
+            }
+            else if (e is TransportException { Problem: { } problem })
+            {
+                Greeted(connection.Peer, problem);
             }
 
             await connection.DisposeAsync().ConfigureAwait(false);

@@ -131,6 +131,7 @@ internal static class ResponseMapper
         [.. status.RecentRefusals], status.ForgettingSuspended, status.Cluster, status.Region)
         {
             Name = status.Name,
+            PeerWarnings = [.. status.PeerWarnings],
             AccessWarnings = [.. status.AccessWarnings],
             AbsentActors = [.. status.AbsentActors],
             ConsumerFault = status.ConsumerFault,

@@ -54,7 +54,8 @@ internal sealed record StageShape(string Stage, string State);
 
 /// <summary>Verdict: delivered, cause-found or unknown. The first finding is the cause.</summary>
 internal sealed record DiagnosisShape(
-    string Verdict, string Node, FindingShape[] Findings, StageShape[] Stages, TraceShape Entry)
+    string Verdict, string Node, FindingShape[] Findings, StageShape[] Stages, TraceShape Entry,
+    string[]? Warnings = null)
 {
     public static DiagnosisShape Of(EntryDiagnosis found) => new(
         ApiJson.NameOf(found.Verdict), $"{found.Node}",
@@ -63,7 +64,7 @@ internal sealed record DiagnosisShape(
             f.IsCommandForThisNode))],
         [.. found.Stages.Select(s => new StageShape(
             ApiJson.NameOf(s.Key), ApiJson.NameOf(s.Value)))],
-        TraceShape.Of(found.Route));
+        TraceShape.Of(found.Route), [.. found.Warnings]);
 }
 
 /// <summary>Entries of one log that a node lacks, and why it lacks the first.</summary>
@@ -75,6 +76,7 @@ internal sealed record MissingShape(
         missing.Slots.Slots, DiagnosisShape.Of(missing.Diagnosis));
 }
 
-internal sealed record AllMissingShape(string Node, MissingShape[] Missing);
+internal sealed record AllMissingShape(
+    string Node, MissingShape[] Missing, string[]? Warnings = null);
 
 internal sealed record MendedShape(string Node);

@@ -1,51 +1,77 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
-using Gossip.Actors.Wire;
 using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Doctor;
 
 /// <summary>
-/// Checks whether the program at a bootstrap address is a node, and not one of the first
-/// release. It connects with a temporary key and only reads, so nobody is penalized.
+/// Greets the node at a bootstrap address as this node would, and compares the member secret, the
+/// network name and the clock. It starts no session, so nothing is replicated or penalized.
 /// </summary>
 internal static class PeerCheck
 {
+    private const string Name = "bootstrap";
+
     public static async Task<Finding> RunAsync(
         string address, GossipOptions options, TimeProvider time, CancellationToken stop)
     {
-        using var keys = P256Signer.Generate();
+        using var own = MembershipCheck.ListedKey(options);
+        using var temporary = P256Signer.Generate();
+        var keys = own ?? temporary;
         var times = options.Times with { IdleTimeout = options.Times.HandshakeTimeout };
         var transport = new TcpTransport(keys, times, options.Sizes, time)
         {
             UsesWebSocket = options.Transport == TransportKind.WebSocket,
         };
+        var self = new LocalGreeting(keys.Self, "", 1)
+        {
+            Network = options.Network,
+            Time = time,
+            IsProbe = true,
+        };
+        var members = new Membership(
+            [keys.Self, .. options.Members], MembershipCheck.Secret(options),
+            options.TrustsLoopback);
         try
         {
             await using var connection = await transport.DialAsync(address, stop);
-            return await connection.ReceiveAsync(stop) switch
-            {
-                null => Warning($"{address} closed the connection before the handshake."),
-                { } frame when IsOfFirstRelease(frame, options) => Warning(
-                    $"{address} runs the first release of Gossip (commit 228347b), which cannot "
-                    + "replicate with this version. Upgrade that node."),
-                _ => new("bootstrap", FindingLevel.Ok, $"{address} is reachable."),
-            };
+            var greeting = await Greeting.ExchangeAsync(
+                connection, self, members, readsFirst: true, isAccepted: false, stop);
+            return Judge(address, greeting, options);
+        }
+        catch (TransportException e) when (e.Problem is not null)
+        {
+            // The peer may list this node's key, which could not be used here.
+            return options.Members.Count > 0 && own is null
+                ? new(Name, FindingLevel.Warning,
+                    $"{e.Message} This check used a temporary key, because it cannot read the "
+                    + "node key.")
+                : new(Name, FindingLevel.Failure, e.Message);
         }
         catch (TransportException e)
         {
-            return Warning(e.Message);
+            return new(Name, FindingLevel.Warning, e.Message);
         }
     }
 
-    /// <summary>Only that release begins with a hello or a goodbye. Others greet first.</summary>
-    private static bool IsOfFirstRelease(ReadOnlyMemory<byte> frame, GossipOptions options) =>
-        MessageCodec.Decode(frame, null, options.Sizes) is DecodeResult.Read
+    private static Finding Judge(string address, Greeting greeting, GossipOptions options) =>
+        greeting switch
         {
-            Message: GossipMessage.Hello or GossipMessage.Goodbye { Code: not GoodbyeCode.None },
+            { Problem: { } problem } => new(
+                Name,
+                problem.IsFault || options.MembersOnly
+                    ? FindingLevel.Failure
+                    : FindingLevel.Warning,
+                $"{address} {problem.Advice}"),
+            { IsMember: false } when options.MembersOnly => new(Name, FindingLevel.Failure,
+                $"{address} is not listed in members, so this node refuses it."),
+            _ when ClockOffsets.Warning(address, greeting.ClockOffset) is { } warning =>
+                new(Name, FindingLevel.Warning, warning),
+            { IsMember: true } =>
+                new(Name, FindingLevel.Ok, $"{address} is reachable, and is a cluster member."),
+            _ => new(Name, FindingLevel.Ok, $"{address} is reachable."),
         };
-
-    private static Finding Warning(string text) => new("bootstrap", FindingLevel.Warning, text);
 }

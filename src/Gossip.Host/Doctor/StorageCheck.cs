@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Actors.Storage;
 using Gossip.Host.Contracts;
 
 namespace Gossip.Host.Doctor;
@@ -37,8 +38,9 @@ internal static class StorageCheck
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             return [new(Name, FindingLevel.Failure,
-                $"{path} is not writable: {e.Message} Give the node's user write permission, or "
-                + "specify another directory with --data.")];
+                $"{path} is not writable: " + PrivateFile.Explain(e,
+                    "Give the node's user write permission, or specify another directory with "
+                    + "--data"))];
         }
     }
 

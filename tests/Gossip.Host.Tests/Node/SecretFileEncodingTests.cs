@@ -100,7 +100,7 @@ public sealed class SecretFileEncodingTests : IDisposable
             (token, path => Assert.Equal(token, ApiEndpoint.ReadToken(path))),
             ($"# note\n{line}", path => Assert.Single(new TokenFile(path).Read())),
             (Convert.ToBase64String(secret),
-                path => Assert.Equal(secret, MemberSecret.ReadOrCreate(path))),
+                path => Assert.Equal(secret, MemberSecret.Read(path))),
         ];
 
         foreach (var (text, check) in files)

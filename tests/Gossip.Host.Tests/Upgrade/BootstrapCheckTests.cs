@@ -19,8 +19,57 @@ public sealed class BootstrapCheckTests
 
         var finding = await CheckAsync(node.Address!, transport);
 
-        Assert.Equal(new("bootstrap", FindingLevel.Ok, $"{node.Address} is reachable."), finding);
+        Assert.Equal(("bootstrap", FindingLevel.Ok), (finding.Check, finding.Level));
+        Assert.StartsWith($"{node.Address} is reachable", finding.Text, StringComparison.Ordinal);
         Assert.Empty(node.Status().RecentRefusals);
+    }
+
+    [Fact]
+    public async Task The_greeting_compares_the_secret_the_network_and_the_clock()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var right = new GossipOptions
+        {
+            Network = "test",
+            Times = RecordedPeer.Times,
+            MemberSecretFile = cluster.DirectoryOf("secret"),
+            MembersOnly = true,
+        };
+        var node = await cluster.StartAsync("node", _ => right with { Listen = "127.0.0.1:0" });
+        var wrong = right with { MemberSecretFile = cluster.DirectoryOf("other") };
+
+        await ExpectAsync(right, FindingLevel.Ok, "is a cluster member");
+        await ExpectAsync(right with { Network = "prod" }, FindingLevel.Failure, "network 'test'");
+        await ExpectAsync(right, FindingLevel.Warning, "by -3d", new AheadClock());
+        await ExpectAsync(wrong, FindingLevel.Failure, "this node has no member secret");
+        Assert.Contains(MembershipCheck.Run(wrong), f => f.Level == FindingLevel.Warning);
+        Assert.True(Actors.Remoting.MemberSecret.CreateIfMissing(wrong.MemberSecretFile));
+        await ExpectAsync(wrong, FindingLevel.Failure, "refused this node's member secret");
+        Assert.All(MembershipCheck.Run(wrong), f => Assert.Equal(FindingLevel.Ok, f.Level));
+
+        async Task ExpectAsync(
+            GossipOptions options, FindingLevel level, string text, TimeProvider? time = null)
+        {
+            var finding = await PeerCheck.RunAsync(
+                node.Address!, options, time ?? TimeProvider.System, default);
+            Assert.Contains(text, finding.Text, StringComparison.Ordinal);
+            Assert.Equal(level, finding.Level);
+        }
+    }
+
+    [Fact]
+    public async Task A_cluster_that_lists_keys_is_greeted_with_the_node_key()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var folder = Directory.CreateDirectory(cluster.DirectoryOf("own")).FullName;
+        using var key = Actors.Keys.KeyFile.LoadOrCreate(folder);
+        var node = await cluster.StartAsync("node", options =>
+            options with { Times = RecordedPeer.Times, Members = [key.Self], MembersOnly = true });
+        var own = node.Options with { Members = [node.Did], DataDirectory = folder };
+
+        var finding = await PeerCheck.RunAsync(node.Address!, own, TimeProvider.System, default);
+
+        Assert.Equal(FindingLevel.Ok, finding.Level);
     }
 
     [Fact]
@@ -43,7 +92,17 @@ public sealed class BootstrapCheckTests
     internal static async Task<Finding> CheckAsync(
         string address, TransportKind transport = TransportKind.Tcp)
     {
-        var options = new GossipOptions { Times = RecordedPeer.Times, Transport = transport };
+        var options = new GossipOptions
+        {
+            Network = "test",
+            Times = RecordedPeer.Times,
+            Transport = transport,
+        };
         return await PeerCheck.RunAsync(address, options, TimeProvider.System, default);
+    }
+
+    private sealed class AheadClock : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(3);
     }
 }

@@ -19,6 +19,7 @@ public sealed class BrokenNetwork : IAsyncLifetime
     public static readonly TopicName Regional = new("regional");
     private readonly Cluster _cluster = new(onDisk: false);
     private readonly List<HostilePeer> _peers = [];
+    private readonly List<GossipNode> _guests = [];
 
     public GossipNode Author { get; private set; } = null!;
 
@@ -92,8 +93,26 @@ public sealed class BrokenNetwork : IAsyncLifetime
         return peer;
     }
 
+    /// <summary>
+    /// Starts a node that dials the author, until all such nodes leave. Its settings can use the
+    /// path of a secret.
+    /// </summary>
+    internal async Task<GossipNode> JoinAsync(
+        string name, Func<GossipOptions, string, GossipOptions> change)
+    {
+        var secret = _cluster.DirectoryOf($"{name}.secret");
+        _guests.Add(await _cluster.StartAsync(name, o => change(o, secret), Author));
+        return _guests[^1];
+    }
+
     internal async Task LeaveAsync()
     {
+        foreach (var guest in _guests)
+        {
+            await _cluster.StopAsync(guest);
+        }
+
+        _guests.Clear();
         foreach (var peer in _peers)
         {
             await peer.DisposeAsync();

@@ -36,6 +36,10 @@ public sealed class DiagnosisRulesTests
                 },
             },
         },
+        ["P5"] = Unconnected(PeerProblemKind.WrongNetwork),
+        ["P6"] = Unconnected(PeerProblemKind.DifferentSecret),
+        ["P11"] = Unconnected(PeerProblemKind.Stalled),
+        ["P14"] = Unconnected(PeerProblemKind.BarredByPeer),
         ["P13"] = Facts(Held, new(EntryState.OutOfScope)),
         ["S1"] = Facts(Held, new(EntryState.NotShared)),
         ["S5"] = Facts(Held, new(EntryState.NotShared)) with
@@ -140,6 +144,9 @@ public sealed class DiagnosisRulesTests
 
     private static LogDigest Row(long head) => new(
         Slot.Log, new(1, head, IntervalSet.Empty), 7, null, 7);
+
+    private static DiagnosisFacts Unconnected(PeerProblemKind kind) =>
+        Facts(Held, new(EntryState.NotConnected)) with { Problems = [new(There, "b:1", kind)] };
 
     private static PeerView Peer(string address) =>
         new($"{There}", address, "waiting", 0, 3, 0, "connection refused");

@@ -37,6 +37,11 @@ internal sealed class InjectedCauses(BrokenNetwork network)
         ("P1", () => Ask(First, network.Gone)),
         ("P2", () => Ask(First, Stranger)),
         ("P12", () => Ask(First, network.Blocked)),
+        ("P5", () => MisconfigureAsync("P5", (o, _) => o with { Network = "other" })),
+        ("P6", () => MisconfigureAsync(
+            "P6", (o, secret) => o with { MemberSecretFile = secret, MembersOnly = true })),
+        ("P11", StallAsync),
+        ("P14", BlockThereAsync),
         ("P13", async () => (await PublishAsync($"{BrokenNetwork.Regional}"))
             with { To = network.Outsider.Did }),
         ("S1", async () => (await PublishAsync("local")) with { To = network.Outsider.Did }),
@@ -70,6 +75,47 @@ internal sealed class InjectedCauses(BrokenNetwork network)
         await Author.JoinAsync(new TopicName(topic), Go);
         var receipt = await Author.PublishAsync(new(topic), "text"u8.ToArray(), Go);
         return new(Author, $"{receipt.Entry}", Author.Did);
+    }
+
+    /// <summary>Asks a node that cannot connect to the author why it lacks an entry.</summary>
+    private async Task<Question> MisconfigureAsync(
+        string name, Func<GossipOptions, string, GossipOptions> change)
+    {
+        var node = await network.JoinAsync(name, change);
+        return new(node, First, node.Did, Cluster.Topic);
+    }
+
+    private async Task<Question> BlockThereAsync()
+    {
+        var node = await network.JoinAsync("blocking", (o, _) => o with { Topics = [] });
+        await node.BlockAsync(Author.Did, "by mistake", Go);
+        Author.Discover(node.Address!);
+        return new(Author, First, node.Did);
+    }
+
+    /// <summary>A peer whose connections work for the hellos, and then transfer nothing.</summary>
+    private async Task<Question> StallAsync()
+    {
+        var node = await network.JoinAsync("stalling", (o, _) => o with
+        {
+            Bootstrap = [],
+            Times = o.Times with
+            {
+                PingInterval = TimeSpan.FromMilliseconds(100),
+                IdleTimeout = TimeSpan.FromMilliseconds(400),
+            },
+        });
+        var entry = await node.PublishAsync(Cluster.Topic, "large"u8.ToArray(), Go);
+        var keys = P256Signer.Generate();
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                await using var peer = await HostilePeer.MeetAsync(node, keys);
+                await peer.HearAsync<GossipMessage.Goodbye>();
+                return !node.Status().PeerWarnings.IsEmpty;
+            },
+            () => "The stalls were not noticed.");
+        return new(node, $"{entry.Entry}", keys.Self);
     }
 
     private async Task<Question> OwnAsync(string label, PolicyTerms terms)

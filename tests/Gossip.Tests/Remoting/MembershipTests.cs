@@ -79,7 +79,7 @@ public sealed class MembershipTests
         {
             var path = Path.Combine(folder.FullName, "secret");
             Gossip.Actors.Storage.PrivateFile.Write(path, text, replaces: true);
-            var refusal = Assert.Throws<GossipException>(() => MemberSecret.ReadOrCreate(path));
+            var refusal = Assert.Throws<GossipException>(() => MemberSecret.Read(path));
             Assert.Equal("member-secret", refusal.Code);
         }
         finally

@@ -145,6 +145,7 @@ public sealed class PeerBook(
 
         _candidates.Known = _candidates.Known.RemoveAll(k => k.Did.Equals(peer));
         outbox.Tell(new Signal.PeerForgotten(peer));
+        outbox.Add(new Effect.Show(new StatusView.Departure(peer)));
     }
 
     private bool IsInUse(string address) => _links.Values.Any(

@@ -17,6 +17,9 @@ internal enum PeerProblemKind
 
     NoOwnSecret,
 
+    /// <summary>The peer accepts only cluster members, and this node has no secret.</summary>
+    SecretRequired,
+
     /// <summary>The peer accepts only cluster members, and not this node's secret.</summary>
     NotAccepted,
 }
@@ -34,7 +37,7 @@ internal sealed record PeerProblem(
 
     public bool IsAboutSecret => Kind is PeerProblemKind.DifferentSecret
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
-        or PeerProblemKind.NotAccepted;
+        or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted;
 
     /// <summary>Whether it cannot be intended. An open network has nodes without a secret.
     /// </summary>
@@ -57,15 +60,19 @@ internal sealed record PeerProblem(
             "has no member secret. If it should be a cluster member, give it this node's "
             + "member-secret-file.",
         PeerProblemKind.NoOwnSecret =>
-            "belongs to a cluster, but this node has no member secret. To join it, copy the secret "
-            + "from a cluster member and set member-secret-file, or add this node's key to members "
-            + "there.",
+            $"has a member secret, but this node has none. To join its cluster, {GetIt}",
+        PeerProblemKind.SecretRequired =>
+            $"accepts only cluster members, and this node has no member secret. To join, {GetIt}",
         _ => $"accepts only cluster members, and refused this node's member secret. {CopyIt}",
     };
 
     private static string CopyIt =>
         "Copy the member-secret-file of a working cluster member to the node that differs, and "
         + "restart that node.";
+
+    private static string GetIt =>
+        "copy the secret from a cluster member and set member-secret-file, or add this node's key "
+        + "to members there.";
 
     private string Shown => new([.. Detail.Where(c => !char.IsControl(c))]);
 

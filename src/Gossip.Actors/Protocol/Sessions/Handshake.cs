@@ -28,6 +28,9 @@ internal static class Handshake
             RemovesPeers = true,
         };
 
+    public static string NetworkMismatch(string theirs, string own) =>
+        $"network '{theirs}', here '{own}'";
+
     public static (RefusalCode Refusal, GoodbyeCode Code, string Reason)? ObjectionTo(
         GossipMessage.Hello hello, Did proven, LocalNode self) => hello switch
         {
@@ -40,7 +43,7 @@ internal static class Handshake
                 "the node key in the hello differs from the one that authenticated the connection"),
             { Network: var network } when network != self.Network => (
                 RefusalCode.NetworkWrong, GoodbyeCode.WrongNetwork,
-                $"network '{network}', here '{self.Network}'"),
+                NetworkMismatch(network, self.Network)),
             { From: var from, Instance: var instance }
                 when from.Equals(self.Did) && instance == self.Instance => (
                 RefusalCode.SelfDialed, GoodbyeCode.SelfDial, "this node connected to itself"),

@@ -50,6 +50,7 @@ internal sealed class NodeCore : IAsyncDisposable
         _connections.Exceeded = (limit, detail) => effects.Reports.Exceed(limit, 1, detail);
         _connections.RefusedFirstRelease = effects.Reports.RefuseFirstRelease;
         _connections.RefusedStranger = effects.Reports.RefuseStranger;
+        _connections.Greeted = effects.Reports.Greeted;
         _knownPeers = new(options.DataDirectory);
         Calls = new(_router, Outputs.Calls, Storage);
         Machines = new(_router);
@@ -81,7 +82,7 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Storage, Outputs, Calls, _router, effects.Reports, _connectionTable);
         Inquiry = new(
             node, new(Storage, Topics, Outputs.Status), tracer, Topics, Outputs.Status, Calls,
-            PeerAdministration, Actors);
+            PeerAdministration, Actors, Outputs.PeerProblems);
         Limits = new(
             options, Outputs, _connectionTable, _connections, Publisher, _router, ground.Listener);
         Lanes = new(Calls, node.Time);
@@ -215,6 +216,7 @@ internal sealed class NodeCore : IAsyncDisposable
     private async Task BeginAsync(CancellationToken stop)
     {
         _ground.Report(_logger, Time);
+        AccessLog.Report(_logger, Options, _connections.IsSecretNew);
         (Store as SqlStore)?.Damaged = _damaged.Add;
         if (_ground.Listener is LateListener late)
         {

@@ -11,6 +11,7 @@ internal sealed class NodeOutputs
     {
         (Foreign, Readers, ReplicationAcks) = (foreign, new(time), new(options, time));
         (Faults, ReplayHolds) = (new(time), new(time));
+        PeerProblems = new(options.Times, time);
         History = new(options.Sizes.TracesMax);
         Events = new(options.Sizes.EventsMax, () => Status.Exceed(LimitKind.Events, 1));
     }
@@ -23,6 +24,9 @@ internal sealed class NodeOutputs
 
     /// <summary>Who sent which entries of late, and which were refused.</summary>
     public EntryHistory History { get; }
+
+    /// <summary>Why connections with peers have failed lately.</summary>
+    public PeerProblems PeerProblems { get; }
 
     /// <summary>Why topics cannot store.</summary>
     public TopicFaults Faults { get; }

@@ -14,6 +14,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     private readonly long[] _loggedAt = new long[Enum.GetValues<LimitKind>().Length];
 
     private readonly StrangerLog _strangers = new(node);
+    private readonly PeerProblemLog _peerLog = new(node);
 
     /// <summary>Performs an effect that only reports; false when it does more.</summary>
     public bool TryReport(Effect effect)
@@ -33,6 +34,16 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
                 return true;
             case Effect.Count(var counter, var amount) { Label: var label }:
                 outputs.Status.Count(counter, amount, label);
+                return true;
+            case Effect.Show(StatusView.Problem(var problem)):
+                Report(problem);
+                return true;
+            case Effect.Show(StatusView.Departure(var peer)):
+                outputs.PeerProblems.ClearAll(peer);
+                return true;
+            case Effect.Show(StatusView.Peers peers):
+                outputs.Show(peers);
+                _peerLog.CheckClocks(peers.All);
                 return true;
             case Effect.Show(var view):
                 outputs.Show(view);
@@ -94,10 +105,28 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     }
 
     /// <summary>Counts a connection that was closed because of <c>members-only</c>.</summary>
-    public void RefuseStranger(Did peer, string address)
+    public void RefuseStranger(Did peer, string address, PeerProblem? problem)
     {
         outputs.Status.Refuse(RefusalCode.NotMember, $"{peer} at {address}");
-        _strangers.Refused(peer, address);
+        if (problem is not null)
+        {
+            outputs.PeerProblems.Note(problem);
+        }
+
+        _strangers.Refused(peer, address, problem);
+    }
+
+    /// <summary>Records what a greeting showed; null if nothing was wrong.</summary>
+    public void Greeted(Did peer, PeerProblem? problem)
+    {
+        if (problem is null)
+        {
+            outputs.PeerProblems.ClearSecret(peer);
+        }
+        else
+        {
+            Report(problem);
+        }
     }
 
     /// <summary>Counts that a limit was reached, and logs it at most once a second.</summary>
@@ -127,6 +156,11 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
             outputs.Synchronized?.Invoke(result);
         }
 
+        if (happened is NodeEvent.PeerAdded added)
+        {
+            outputs.PeerProblems.ClearRefusals(added.Peer);
+        }
+
         if (happened is NodeEvent.Erased erased)
         {
             outputs.Watermarks.CountErasure(topics.IdOf(erased.Topic));
@@ -140,5 +174,13 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
         }
 
         outputs.Events.Publish(happened);
+    }
+
+    private void Report(PeerProblem problem)
+    {
+        if (outputs.PeerProblems.Note(problem))
+        {
+            _peerLog.Report(problem);
+        }
     }
 }

@@ -15,7 +15,7 @@ internal sealed partial class StrangerLog(NodeContext node)
     private TimeSpan _next;
     private long _count;
 
-    public void Refused(Did peer, string address)
+    public void Refused(Did peer, string address, PeerProblem? problem)
     {
         lock (_gate)
         {
@@ -23,13 +23,16 @@ internal sealed partial class StrangerLog(NodeContext node)
             if (node.Now.Elapsed >= _next)
             {
                 _next = node.Now.Elapsed + Interval;
-                Warn(node.Logger, peer, address, _count);
+                Warn(
+                    node.Logger, peer, address, _count,
+                    problem?.Advice ?? "is not listed in members.");
             }
         }
     }
 
     [LoggerMessage(242, LogLevel.Warning,
-        "Refused {peer} at {address}, which is not a cluster member (refusals so far: {count}). If "
-        + "it should be one, give it the same member secret or add its key to members.")]
-    private static partial void Warn(ILogger logger, Did peer, string address, long count);
+        "Refused {peer} at {address}, which is not a cluster member (refusals so far: {count}). "
+        + "It {advice}")]
+    private static partial void Warn(
+        ILogger logger, Did peer, string address, long count, string advice);
 }

@@ -10,6 +10,9 @@ internal sealed class NodeStatusReader(
     NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
     Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors)
 {
+    /// <summary>Anyone can cause one, and people read the list.</summary>
+    private const int PeerWarningsMax = 10;
+
     public NodeStatus Read()
     {
         var shown = outputs.Status;
@@ -32,6 +35,11 @@ internal sealed class NodeStatusReader(
             Region = node.Options.Region,
             AccessWarnings =
                 [.. AccessWarnings.Of(topics, shown).Distinct().Order(StringComparer.Ordinal)],
+            PeerWarnings =
+            [
+                .. outputs.PeerProblems.Current(shown.Peers).Where(problem => problem.IsFault)
+                    .Take(PeerWarningsMax).Select(problem => $"{problem}"),
+            ],
             NotListening = (listener as LateListener)?.Fault,
             ConsumerFault = ConsumerFault(),
             AbsentActors = [.. actors.Stored.Absent],

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Diagnosis;
 using Gossip.Actors.Protocol;
 
@@ -6,7 +7,8 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Collects what became of an entry at all nodes that can be asked.</summary>
 internal sealed class EntryInquiry(
     NodeContext node, EntrySearch search, EntryTracer tracer, CarriedTopics carriedTopics,
-    NodeReadModel status, MachineCalls calls, PeerAdministration administration, TopicActors actors)
+    NodeReadModel status, MachineCalls calls, PeerAdministration administration, TopicActors actors,
+    PeerProblems problems)
 {
     /// <summary>Peers that are asked, one after the other, to ask a node of theirs.</summary>
     private const int RelaysMax = 8;
@@ -36,9 +38,17 @@ internal sealed class EntryInquiry(
         string entry, Did to, TopicRef? topic, CancellationToken stop)
     {
         var route = await TraceAsync(entry, topic, stop).ConfigureAwait(false);
-        return DiagnosisRule.Diagnose(
-            await FactsAsync(route, to, topic, stop).ConfigureAwait(false));
+        var facts = await FactsAsync(route, to, topic, stop).ConfigureAwait(false);
+        return DiagnosisRule.Diagnose(facts) with { Warnings = WarningsAbout(to) };
     }
+
+    /// <summary>Warns of a node's clock; for this node, of those of all its peers.</summary>
+    public ImmutableArray<string> WarningsAbout(Did to) =>
+    [
+        .. status.Peers.Where(peer => to.Equals(node.Self.Did) || peer.Did == $"{to}")
+            .Select(peer => ClockOffsets.Warning(peer.Did, peer.ClockOffset))
+            .OfType<string>().Distinct(),
+    ];
 
     /// <summary>Compares with a node, and dials it if it is not connected.</summary>
     public async Task MendAsync(Did to, CancellationToken stop)
@@ -101,6 +111,9 @@ internal sealed class EntryInquiry(
             WrongTopic = asked is { } wrong && wrong.Id != topic ? wrong.Name : null,
             TopicReference = new TopicRef(topic, route.Topic).ToString(),
             Peer = PeerOf(to),
+            Scope = carried.Scope,
+            Problems = problems.Current(status.Peers),
+            Barred = [.. administration.Peers.Where(peer => peer.Reputation.IsBarred)],
             MayRead = carried.Readers.Allow(to),
             Policy = route.Topic.IsPublic
                 ? null

@@ -32,7 +32,7 @@ internal sealed class TraceRoutes(GossipNode node)
     {
         var to = Node(context.Request.Query["to"]);
         var missing = await node.DiagnoseMissingAsync(to, Topic(context), context.RequestAborted);
-        return new($"{to}", [.. missing.Select(MissingShape.Of)]);
+        return new($"{to}", [.. missing.Select(MissingShape.Of)], [.. node.WarningsAbout(to)]);
     }
 
     private async Task<MendedShape> MendAsync(HttpContext context)

@@ -48,6 +48,8 @@ internal static class BugReportCommand
                 (topic["policy"] as JsonObject)?.Remove("ref");
             }
 
+            // They quote hosts and network names of strangers, which the redaction does not know.
+            report["/status"]!.AsObject().Remove("peerWarnings");
             var target = call.Result.GetValue(file)!;
             await File.WriteAllTextAsync(
                 target.FullName, redaction.Apply(report)!.ToJsonString(Indented) + "\n", call.Stop);

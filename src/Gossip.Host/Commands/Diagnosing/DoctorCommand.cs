@@ -20,8 +20,9 @@ internal static class DoctorCommand
         var command = new Command("doctor",
             CommandHelp.Of(
                 "Checks a node's configuration and environment.",
-                "Checks the settings, disk, clock, ports, peers and checkpoints. Pass the same "
-                + "options as to the node.",
+                "Checks the settings, disk, clock, ports, peers and checkpoints, and who can "
+                + "connect. It greets each bootstrap peer, to compare the network name and the "
+                + "member secret. Pass the same options as to the node.",
                 "gossip doctor --config node.conf"))
         {
             role,
@@ -55,9 +56,10 @@ internal static class DoctorCommand
                 new Finding("configuration", FindingLevel.Warning, note))
                 .DefaultIfEmpty(new("configuration", FindingLevel.Ok,
                     "The configuration is valid.")),
+            .. MembershipCheck.Run(settings.Options),
             .. StorageCheck.Run(settings.Options.DataDirectory),
             .. ClockCheck.Run(time),
-            .. await PeerClockCheck.RunAsync(settings.Options.DataDirectory, stop),
+            .. await RunningPeersCheck.RunAsync(settings.Options.DataDirectory, stop),
             .. node is null ? NetworkCheck.OwnPorts(settings) : [node],
             .. await CheckpointCheck.RunAsync(settings.Options.DataDirectory, stop),
             .. await NetworkCheck.BootstrapAsync(settings, time, stop),

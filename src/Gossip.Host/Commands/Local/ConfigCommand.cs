@@ -74,7 +74,7 @@ internal static class ConfigCommand
             return result.Errors.Count == 0 ? ExitCode.Done : ExitCode.Usage;
         }
 
-        foreach (var note in result.Notes.Concat(result.Missing))
+        foreach (var note in NotesOf(result))
         {
             terminal.Note(note);
         }
@@ -110,6 +110,13 @@ internal static class ConfigCommand
                     error.Location.Source.HasLines ? error.Location.Column : null,
                     error.Message)),
             ],
-            [.. configured.Notes, .. configured.Missing]);
+            NotesOf(configured));
     }
+
+    /// <summary>A node logs invalid topic scopes itself, so they are not among the notes.</summary>
+    private static string[] NotesOf(ConfigurationResult result) =>
+    [
+        .. result.Notes, .. result.Missing,
+        .. Actors.AccessSettings.InvalidScopes(result.Settings.Options),
+    ];
 }

@@ -1,0 +1,40 @@
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Logs at the start of a node who has access to it, if that may be a surprise.</summary>
+internal static partial class AccessLog
+{
+    public static void Report(ILogger logger, GossipOptions options, bool isSecretNew)
+    {
+        if (AccessSettings.Exposure(options) is { } exposure)
+        {
+            Open(logger, exposure);
+        }
+
+        foreach (var warning in AccessSettings.InvalidScopes(options))
+        {
+            InvalidScope(logger, warning);
+        }
+
+        if (isSecretNew)
+        {
+            // A node without bootstrap addresses is the first one, which is meant to create it.
+            var level = options.Bootstrap.Count > 0 ? LogLevel.Warning : LogLevel.Information;
+            SecretCreated(logger, level, options.MemberSecretFile);
+        }
+    }
+
+    [LoggerMessage(482, LogLevel.Warning, "{warning}")]
+    private static partial void Open(ILogger logger, string warning);
+
+    [LoggerMessage(483, LogLevel.Warning, "{warning}")]
+    private static partial void InvalidScope(ILogger logger, string warning);
+
+    [LoggerMessage(
+        EventId = 484,
+        Message = "The member secret {path} did not exist, so this node created a new one. If this "
+            + "is the first node of a cluster, copy the file to the others. Otherwise, replace it "
+            + "with the cluster's secret and restart this node.")]
+    private static partial void SecretCreated(ILogger logger, LogLevel level, string? path);
+}

@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Remembers why connections with peers have failed lately, for the status and for diagnosis. A
+/// problem is forgotten when a later connection does not have it, or when it does not recur.
+/// </summary>
+internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time)
+{
+    /// <summary>Anyone can connect, so the oldest give way. A cluster has far fewer.</summary>
+    private const int CountMax = 256;
+
+    /// <summary>One stalled connection is any outage; a second one shows a pattern.</summary>
+    private const int StallsMin = 2;
+
+    /// <summary>Three times the longest default wait between two dials.</summary>
+    private static readonly TimeSpan LifetimeMin = TimeSpan.FromSeconds(90);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(Did Peer, PeerProblemKind Kind), Sighting> _seen = [];
+
+    private TimeSpan Lifetime =>
+        times.IdleTimeout * 10 > LifetimeMin ? times.IdleTimeout * 10 : LifetimeMin;
+
+    /// <summary>Records a problem, and returns whether it is certain enough to report.</summary>
+    public bool Note(PeerProblem problem)
+    {
+        lock (_gate)
+        {
+            var key = (problem.Peer, problem.Kind);
+            var count = 1;
+            if (_seen.TryGetValue(key, out var last) && Age(last) < Lifetime)
+            {
+                // The two sessions of one connection end together, and count once.
+                count = last.Count + (Age(last) > times.IdleTimeout / 2 ? 1 : 0);
+            }
+
+            Clear(problem.Peer, other => problem.IsAboutSecret && other.IsAboutSecret);
+            _seen[key] = last = new(problem, time.GetTimestamp(), count);
+            if (_seen.Count > CountMax)
+            {
+                _seen.Remove(_seen.MinBy(seen => seen.Value.At).Key);
+            }
+
+            return last.IsCertain;
+        }
+    }
+
+    /// <summary>Records that a greeting found nothing wrong with the peer's secret.</summary>
+    public void ClearSecret(Did peer) => Clear(peer, problem => problem.IsAboutSecret);
+
+    /// <summary>Records that a session with the peer has begun.</summary>
+    public void ClearRefusals(Did peer) => Clear(
+        peer, problem => problem.Kind is PeerProblemKind.WrongNetwork
+            or PeerProblemKind.BarredByPeer);
+
+    /// <summary>Records that the peer was removed or replaced.</summary>
+    public void ClearAll(Did peer) => Clear(peer, _ => true);
+
+    /// <summary>The current problems, newest first.</summary>
+    public ImmutableArray<PeerProblem> Current(ImmutableArray<PeerView> peers)
+    {
+        var connected = peers.Where(p => p.State == "connected").Select(p => p.Did).ToHashSet();
+        lock (_gate)
+        {
+            return
+            [
+                .. from seen in _seen.Values
+                   where seen.IsCertain && (Age(seen) < Lifetime
+                       || (!seen.Problem.IsRefusal && connected.Contains($"{seen.Problem.Peer}")))
+                   orderby seen.At descending
+                   select seen.Problem,
+            ];
+        }
+    }
+
+    private void Clear(Did peer, Func<PeerProblem, bool> isSolved)
+    {
+        lock (_gate)
+        {
+            foreach (var kind in Enum.GetValues<PeerProblemKind>())
+            {
+                if (_seen.TryGetValue((peer, kind), out var seen) && isSolved(seen.Problem))
+                {
+                    _seen.Remove((peer, kind));
+                }
+            }
+        }
+    }
+
+    private TimeSpan Age(Sighting seen) => time.GetElapsedTime(seen.At);
+
+    private sealed record Sighting(PeerProblem Problem, long At, int Count)
+    {
+        public bool IsCertain => Problem.Kind != PeerProblemKind.Stalled || Count >= StallsMin;
+    }
+}

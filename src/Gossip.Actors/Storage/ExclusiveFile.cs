@@ -1,0 +1,44 @@
+using System.Runtime.InteropServices;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>Creates a private file that several processes may try to create at once.</summary>
+internal static class ExclusiveFile
+{
+    /// <summary>Returns false if the file exists. No reader ever sees a part of it.</summary>
+    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">This user may not write there.</exception>
+    public static bool TryCreate(string path, string text)
+    {
+        var draft = $"{path}.{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+        PrivateFile.Write(draft, text, replaces: false);
+        try
+        {
+            // On Unix, File.Move checks and then renames, which can replace another process's file.
+            // It remains for file systems without hard links, and fails if the file exists.
+            if (OperatingSystem.IsWindows() || Link(Native(draft), Native(path)) != 0)
+            {
+                File.Move(draft, path);
+            }
+
+            NativeFile.FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
+            return true;
+        }
+        catch (IOException) when (File.Exists(path))
+        {
+            return false;
+        }
+        finally
+        {
+            File.Delete(draft);
+        }
+    }
+
+    private static byte[] Native(string path) => [.. Encoding.UTF8.GetBytes(path), 0];
+
+    [DllImport("libc", EntryPoint = "link")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Link(byte[] existing, byte[] path);
+}
