@@ -7,7 +7,10 @@ RUN apt-get update \
 COPY gossip /usr/local/bin/
 
 # The executable unpacks its SQLite library into the volume, so everything else can be read-only.
+# Only nodes that have the member secret can connect. The first node creates it.
 ENV GOSSIP_LISTEN=0.0.0.0:7700 \
+    GOSSIP_MEMBERS_ONLY=true \
+    GOSSIP_MEMBER_SECRET_FILE=/var/lib/gossip/secrets/member.secret \
     GOSSIP_DATA_DIRECTORY=/var/lib/gossip/node \
     DOTNET_BUNDLE_EXTRACT_BASE_DIR=/var/lib/gossip/.net
 USER 7700:7700

@@ -1,4 +1,6 @@
 # Three nodes, each with its own volume, that find each other by DNS name. See docs/installing.md.
+# Only nodes that have the member secret can connect. Create it first:
+#   kubectl create secret generic gossip --from-literal=member.secret="$(openssl rand -base64 32)"
 apiVersion: v1
 kind: Service
 metadata:
@@ -40,6 +42,22 @@ spec:
         # Otherwise each start makes the node key readable by the group, and the node refuses it.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      # Kubernetes makes a mounted secret readable by the group, and the node refuses such a file.
+      initContainers:
+        - name: member-secret
+          image: gossip:0.2.0
+          command: [install, -D, -m, "600", /secret/member.secret,
+                    /var/lib/gossip/secrets/member.secret]
+          resources:
+            requests: { cpu: 10m, memory: 16Mi }
+            limits: { memory: 64Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/gossip }
+            - { name: secret, mountPath: /secret, readOnly: true }
       containers:
         - name: gossip
           image: gossip:0.2.0
@@ -50,7 +68,11 @@ spec:
             - { name: GOSSIP_BOOTSTRAP, value: "gossip-0.gossip:7700,gossip-1.gossip:7700" }
             - { name: GOSSIP_NETWORK, value: production }
             - { name: GOSSIP_TOPICS, value: news }
-            # The Akka cluster would need a secret, and is not used here. See docs/akka.md.
+            - { name: GOSSIP_NODE_NAME, value: "$(POD_NAME)" }
+            - { name: GOSSIP_MEMBERS_ONLY, value: "true" }
+            - { name: GOSSIP_MEMBER_SECRET_FILE, value: /var/lib/gossip/secrets/member.secret }
+            - { name: GOSSIP_DISCOVERY_MULTICAST, value: "false" }
+            # Replication does not need the Akka cluster. See docs/akka.md.
             - { name: GOSSIP_CLUSTER, value: "false" }
           ports:
             - { name: peers, containerPort: 7700 }
@@ -73,6 +95,9 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/gossip }
+      volumes:
+        - name: secret
+          secret: { secretName: gossip, defaultMode: 0440 }
   volumeClaimTemplates:
     - metadata:
         name: data
