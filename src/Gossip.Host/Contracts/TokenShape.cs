@@ -5,6 +5,7 @@ namespace Gossip.Host.Contracts;
 /// <summary>JSON output for a token; the token itself only when it is created.</summary>
 internal sealed record TokenShape(
     string Name, string[] Scopes,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Token);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Token,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string[]? Topics);
 
 internal sealed record TokensShape(TokenShape[] Tokens);

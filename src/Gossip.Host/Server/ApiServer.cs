@@ -19,6 +19,7 @@ internal sealed class ApiServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly ApiRefusals _refusals = new();
+    private readonly ApiAuthorization _authorization;
     private readonly NodeApi _api;
     private readonly IDisposable _watch;
     private readonly CancellationTokenSource _stopping = new();
@@ -39,12 +40,12 @@ internal sealed class ApiServer : IAsyncDisposable
                 + $"create{ShellCommand.Option("--tokens", http.Tokens!)}");
         }
 
-        var authorization = new ApiAuthorization(tokens, new(http, _refusals, time), _refusals);
+        _authorization = new(tokens, new(http, _refusals, time), _refusals);
         var bodies = new RequestBodyBudget(http, _refusals);
         _app = Build(settings, certificates, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
         var hosts = new HostHeaderFilter(http, certificates.FirstOrDefault(), _refusals);
-        _api = new(_refusals, logger, hosts.Guard, authorization.Guard, bodies.Guard);
+        _api = new(_refusals, logger, hosts.Guard, _authorization.Guard, bodies.Guard);
         _app.Run(_api.AnswerAsync);
     }
 
@@ -108,8 +109,11 @@ internal sealed class ApiServer : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    public void Serve(GossipNode node, GossipOptions options, TimeProvider time) =>
+    public void Serve(GossipNode node, GossipOptions options, TimeProvider time)
+    {
+        _authorization.Serve(node);
         _api.Serve(node, options, time, entitiesAfter: TimeSpan.Zero, _stopping.Token);
+    }
 
     private WebApplication Build(
         Settings settings, X509Certificate2Collection certificates, ILoggerFactory logs,

@@ -17,6 +17,9 @@ internal sealed class Caller(Func<Scope> scopes)
     /// </summary>
     public bool HasAmbientCredentials { get; init; }
 
+    /// <summary>The topics that the caller is limited to; null if it may use all.</summary>
+    public IReadOnlyList<string>? Topics { get; init; }
+
     private Scope Scopes => scopes();
 
     /// <summary>Whether the caller may see details in the answer of an open route.</summary>
@@ -27,6 +30,10 @@ internal sealed class Caller(Func<Scope> scopes)
     /// </summary>
     public static Scope ScopesOf(HttpContext context) =>
         context.Features.Get<Caller>()?.Scopes ?? Scope.Open;
+
+    /// <inheritdoc cref="Topics"/>
+    public static IReadOnlyList<string>? TopicsOf(HttpContext context) =>
+        context.Features.Get<Caller>()?.Topics;
 
     /// <summary>Refuses a caller that may only view: subscriptions belong to consumers.</summary>
     public static void CheckConsumer(

@@ -11,11 +11,15 @@ namespace Gossip.AspNetCore.Api;
 internal sealed class EventRoute(GossipNode node, ServerSentEventWriter pump, TimeProvider time)
 {
     public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/events",
-        context => pump.RunAsync(context, "from now on", node.WatchAsync, happened =>
-        {
-            var shape = EventMapper.Shape(
-                happened, time.GetUtcNow().ToUnixTimeMilliseconds());
-            return $"event: {shape.Event}\ndata: "
-                + $"{JsonSerializer.Serialize(shape, EventJson.Shared.EventShape)}\n\n";
-        })).Needs(Scope.Read);
+        context => pump.RunAsync(
+            context, "from now on", stop => WatchAsync(context, stop),
+            shape => $"event: {shape.Event}\ndata: "
+                + $"{JsonSerializer.Serialize(shape, EventJson.Shared.EventShape)}\n\n"))
+        .Needs(Scope.Read);
+
+    /// <summary>A token that is limited to topics gets only the events of those.</summary>
+    private IAsyncEnumerable<EventShape> WatchAsync(HttpContext context, CancellationToken stop) =>
+        node.WatchAsync(stop)
+            .Select(raised => EventMapper.Shape(raised, time.GetUtcNow().ToUnixTimeMilliseconds()))
+            .Where(shape => shape.Missed is not null || TopicLimit.Allows(context, shape.Topic));
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
@@ -30,8 +31,12 @@ internal static class TokenCommand
         var tokens = Tokens();
         var scope = Option<string>("--scope", "SCOPE,…",
             $"What the token allows: {Scopes.Names}. No scope includes another, except that read "
-            + "includes view. Only read can use, move and take over named subscriptions.");
+            + "includes view. A token with view only looks: unlike read, it cannot use or change "
+            + "named subscriptions and consumer groups.");
         scope.Required = true;
+        var topics = Option<string[]>("--topic", "TOPIC,…",
+            "Limit the token to these topics, by their full names. You can repeat this option. "
+            + "Default: all topics.");
         var name = Option<string?>("--name", "NAME",
             "The token's name, which is not secret. Default: token-1, token-2 and so on.");
         var output = Option<string?>("--out", "FILE",
@@ -41,7 +46,7 @@ internal static class TokenCommand
             "Creates a token and prints it once.",
             "gossip token create --scope read,publish --name billing"))
         {
-            tokens, scope, name, output,
+            tokens, scope, topics, name, output,
         }.Does((result, terminal, _) =>
         {
             var file = new TokenFile(result.GetValue(tokens)!);
@@ -51,7 +56,10 @@ internal static class TokenCommand
                 Scopes.Parse(result.GetValue(scope)!) ?? throw CommandException.Usage(
                     $"--scope must be one or more of {Scopes.Names}, not "
                     + $"'{result.GetValue(scope)}'."),
-                AccessToken.HashOf(text));
+                AccessToken.HashOf(text))
+            {
+                Topics = TopicsIn(result.GetValue(topics) ?? []),
+            };
             var path = result.GetValue(output);
             Keep(path, text, () => file.Add(token));
             Print(terminal, token, path is null ? text : null, file.Path, path);
@@ -63,7 +71,7 @@ internal static class TokenCommand
     {
         var tokens = Tokens();
         return new Command("list", CommandHelp.Of(
-            "Lists the names and scopes of the tokens.",
+            "Lists the names, scopes and topics of the tokens.",
             "gossip token list")) { tokens }
             .Does((result, terminal, _) =>
             {
@@ -76,7 +84,8 @@ internal static class TokenCommand
                 else
                 {
                     terminal.Table(
-                        all, ("NAME", t => t.Name), ("SCOPES", t => Scopes.Show(t.Scopes)));
+                        all, ("NAME", t => t.Name), ("SCOPES", t => Scopes.Show(t.Scopes)),
+                        ("TOPICS", t => t.Topics is null ? "(all)" : string.Join(',', t.Topics)));
                 }
 
                 return Task.FromResult(ExitCode.Done);
@@ -109,6 +118,16 @@ internal static class TokenCommand
                 : $"revoked '{revoked}'");
             return Task.FromResult(ExitCode.Done);
         });
+    }
+
+    /// <summary>Returns null, which means all topics, only if the option is absent.</summary>
+    private static string[]? TopicsIn(string[] options)
+    {
+        string[] topics =
+            [.. options.SelectMany(o => o.Split(',', StringSplitOptions.TrimEntries)).Distinct()];
+        return topics.Select(TopicName.Refusal).FirstOrDefault(why => why is not null) is { } reason
+            ? throw CommandException.Usage($"--topic must name topics, without wildcards. {reason}")
+            : topics.Length > 0 ? topics : null;
     }
 
     private static string Name(string? asked, TokenFile file)
@@ -171,15 +190,16 @@ internal static class TokenCommand
         }
 
         terminal.Note(
-            $"token '{token.Name}' allows {Scopes.Show(token.Scopes)} on nodes that run with "
-            + $"--tokens {tokens}; "
+            $"token '{token.Name}' allows {Scopes.Show(token.Scopes)} "
+            + (token.Topics is null ? "" : $"in {string.Join(", ", token.Topics)} ")
+            + $"on nodes that run with --tokens {tokens}; "
             + (output is null
                 ? "it is shown only once, so save it in a file that only you can read (0600)"
                 : $"use it with --token-file {output}"));
     }
 
     private static TokenShape Shape(AccessToken token, string? text) =>
-        new(token.Name, Scopes.Show(token.Scopes).Split(','), text);
+        new(token.Name, Scopes.Show(token.Scopes).Split(','), text, token.Topics?.ToArray());
 
     private static Option<string> Tokens() =>
         Option("--tokens", "FILE", "The token file.", Default);

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 
@@ -11,6 +12,13 @@ internal sealed class ApiAuthorization(
     TokenRegistry? tokens, RequestRate rate, ApiRefusals refusals)
 {
     private const string Scheme = "Bearer ";
+
+    private TopicAccess? _topics;
+    private ViewAccess? _view;
+
+    /// <summary>Sets the node that limited tokens are checked against, before it has routes.
+    /// </summary>
+    public void Serve(GossipNode node) => (_topics, _view) = (new(node, refusals), new(node));
 
     public async Task Guard(HttpContext context, RequestDelegate next)
     {
@@ -29,18 +37,21 @@ internal sealed class ApiAuthorization(
         if (need != Scope.Open)
         {
             Check(context, need, given, token);
-            context.Features.Set(CallerOf(given));
+            context.Features.Set(CallerOf(given, token));
             if (token is not null || !RequestBody.IsExpected(context))
             {
                 context.Features.Get<IEvictableConnection>()?.Trust();
             }
         }
-        else if (tokens is null || token?.Scopes.Admit(Scope.Read) == true)
+        else if (tokens is null || (token is { Topics: null } && token.Scopes.Admit(Scope.Read)))
         {
-            context.Features.Set(CallerOf(given));
+            // The details of the probes name any topic.
+            context.Features.Set(CallerOf(given, token));
         }
 
-        await next(context);
+        await (token is null
+            ? next(context)
+            : _topics!.Guard(context, request => _view!.Guard(request, next)));
     }
 
     /// <summary>
@@ -82,8 +93,11 @@ internal sealed class ApiAuthorization(
             ? header[Scheme.Length..].Trim()
             : null;
 
-    private Caller CallerOf(string? given) => new(() =>
+    private Caller CallerOf(string? given, AccessToken? token) => new(() =>
         tokens is null ? Caller.Everything
         : given is null ? Scope.Open
-        : tokens.Find(given)?.Scopes ?? Scope.Open);
+        : tokens.Find(given)?.Scopes ?? Scope.Open)
+    {
+        Topics = token?.Topics,
+    };
 }

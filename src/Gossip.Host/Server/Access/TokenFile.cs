@@ -32,7 +32,8 @@ internal sealed class TokenFile(string path)
             {
                 var token = AccessToken.Parse(line) ?? throw Unusable(
                     $"line {index + 1} is not a valid token. Expected name scope[,scope] "
-                    + $"sha256-in-hex, with token scopes from {Scopes.Names}.");
+                    + $"sha256-in-hex, with token scopes from {Scopes.Names}, and optionally "
+                    + "topics=topic[,topic].");
                 tokens.Add(tokens.All(known => known.Name != token.Name)
                     ? token
                     : throw Unusable($"line {index + 1} repeats the token name '{token.Name}'."));
@@ -77,6 +78,12 @@ internal sealed class TokenFile(string path)
 
     private void Write(string text) => Try(() =>
     {
+        // A node would refuse the whole file, and with it every token.
+        if (System.Text.Encoding.UTF8.GetByteCount(text) >= BytesMax)
+        {
+            throw new IOException($"it would have more than {BytesMax} bytes.");
+        }
+
         PrivateFile.Write(path, text + "\n", replaces: true);
         return "";
     });
