@@ -78,6 +78,7 @@ internal sealed class NodeApi(
             new TrustRoutes(node, options).Map(routes);
             new PeerRoutes(node).Map(routes);
             new NodeRoutes(node, options, refusals, histograms, IsStopping).Map(routes);
+            OpenApiRoute.Map(routes);
             new DashboardRoutes(node, pump, time).Map(routes);
         });
         _routes = app.Build();

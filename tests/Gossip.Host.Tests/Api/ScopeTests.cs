@@ -28,6 +28,7 @@ public sealed class ScopeTests
         "GET /limits: Read",
         "GET /metrics: Read",
         "GET /missing: Read",
+        "GET /openapi.json: Read",
         "GET /peers: Read",
         "GET /status/actors: Read",
         "GET /status: Read",

@@ -19,9 +19,8 @@ internal static partial class ApiErrors
             {
                 await Write(context, context.Response.StatusCode, "route-unknown",
                     $"The API has no route {context.Request.Method} {context.Request.Path}. Its "
-                    + "routes include /topics, /closures, /actors, /subscriptions, /trust, "
-                    + "/events, /peers, /status, /limits, /metrics, /sync, /healthz, /readyz and "
-                    + "/version. The dashboard is at /dashboard/.");
+                    + "routes, such as /topics and /status, are listed in /openapi.json. The "
+                    + "dashboard is at /dashboard/.");
             }
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
