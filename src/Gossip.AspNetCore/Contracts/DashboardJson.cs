@@ -13,6 +13,9 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(PeerShape))]
 [JsonSerializable(typeof(ActorShape))]
 [JsonSerializable(typeof(GroupShape))]
+[JsonSerializable(typeof(SubscriptionShape))]
+[JsonSerializable(typeof(MessagePageShape))]
+[JsonSerializable(typeof(MessageDetailShape))]
 [JsonSerializable(typeof(LimitShape))]
 [JsonSerializable(typeof(EventShape))]
 internal sealed partial class DashboardJson : JsonSerializerContext

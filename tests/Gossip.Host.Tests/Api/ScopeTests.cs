@@ -20,6 +20,8 @@ public sealed class ScopeTests
         "GET /checkpoints: Read",
         "GET /closures: Read",
         "GET /dashboard/stream: Read",
+        "GET /dashboard/topics/{name}/messages/{at}: Read",
+        "GET /dashboard/topics/{name}/messages: Read",
         "GET /dashboard/{file?}: Open",
         "GET /diagnosis: Read",
         "GET /entries/{id}: Read",

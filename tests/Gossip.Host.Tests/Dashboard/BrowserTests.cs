@@ -1,4 +1,6 @@
+using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Embedded;
@@ -127,13 +129,26 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         await Expect(page.Locator(".chosen button.command")).ToHaveTextAsync("Sync now");
         await Expect(page.Locator("#entries form")).ToBeVisibleAsync();
 
-        await Expect(page.Locator("#groups")).ToBeHiddenAsync();
+        await Expect(page.Locator("#consumers table")).ToBeHiddenAsync();
         await rig.Node.PublishAsync("news", "waiting");
         await using var worker = await rig.Node.Groups.JoinAsync(
             "news", "billing", new() { WorkerName = "<b>one</b>" });
-        await Expect(page.Locator("#groups tbody tr > *"))
-            .ToHaveTextAsync(["billing", "news", "<b>one</b>", "1", "0", "0", "0"]);
-        await Expect(page.Locator("#groups")).ToBeVisibleAsync();
+        await Expect(page.Locator("#consumers tbody tr > *"))
+            .ToHaveTextAsync(["billing", "group", "news", "1 worker: <b>one</b>", "1"]);
+        await Expect(page.Locator("#consumers table")).ToBeVisibleAsync();
+        await Expect(page.Locator(".message code")).ToHaveTextAsync("waiting");
+
+        var limited = AccessToken.Draw();
+        new TokenFile(path).Add(
+            new("team", Scope.View, AccessToken.HashOf(limited)) { Topics = ["bills"] });
+        await rig.Node.PublishAsync("bills", "unpaid");
+        new TokenFile(path).Remove("read-publish-admin");
+        await SaysAsync(page, "This token is not valid for this node.");
+        await GiveAsync(limited);
+        await SaysAsync(page, "This token shows 1 topic.");
+        await Expect(page.Locator(".message code")).ToHaveTextAsync("unpaid");
+        await Expect(page.Locator("#consumers table")).ToBeHiddenAsync();
+        await Expect(page.Locator("#network")).ToBeHiddenAsync();
 
         async Task GiveAsync(string token)
         {
@@ -171,6 +186,8 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
             await Expect(page.Locator("#entries ol")).ToContainTextAsync($"from {path}.");
         }
 
+        await page.Locator(".message").First.ClickAsync();
+        await Expect(page.Locator("#message pre")).ToContainTextAsync("from /ops/gossip");
         Assert.Empty(problems);
 
         // The page's requests go without the cookie, as they do when it has expired.

@@ -38,6 +38,7 @@ internal sealed class Cities : IAsyncDisposable
                 name,
                 options => options with
                 {
+                    NodeName = name,
                     Listen = $"{name}:7700",
                     Topics = [.. Topics.Select(topic => new TopicName(topic))],
                     Times = options.Times with
@@ -71,13 +72,20 @@ internal sealed class Cities : IAsyncDisposable
             return;
         }
 
+        var oslo = _nodes["oslo"];
+        await using var billing = await oslo.Groups.JoinAsync<string>(
+            "orders", "billing", (_, _) => Task.CompletedTask);
+        var audit = await oslo.SubscribeAsync(new TopicName("orders"), "audit");
         await page.ReloadAsync();
         for (var i = 0; i < 300; i++)
         {
-            var (city, topic) = (Names[i * 7 % 5], Topics[(i % 4 == 0 ? 2 : 3)]);
-            await PublishAsync(city, topic, topic == "orders"
-                ? $"{{\"order\":{1000 + i},\"items\":{1 + (i * 5 % 7)}}}"
-                : $"{{\"room\":\"{(char)('A' + (i % 6))}\",\"celsius\":{19 + (i * 3 % 8)}}}");
+            var (topic, region) = (Topics[i % 4 == 0 ? 2 : 3], i % 3 == 0 ? "us" : "eu");
+            var (subject, text) = topic == "orders"
+                ? ($"orders.{region}.{(i % 5 < 3 ? "placed" : "shipped")}",
+                    $"{{\"order\":{1000 + i},\"items\":{1 + (i * 5 % 7)}}}")
+                : ($"sensors.{region}",
+                    $"{{\"room\":\"{(char)('A' + (i % 6))}\",\"celsius\":{19 + (i * 3 % 8)}}}");
+            await _nodes[Names[i * 7 % 5]].PublishAsync(topic, text, new() { Subject = subject });
             if (i == 90)
             {
                 Network.Cut("oslo", "lima");
@@ -90,6 +98,13 @@ internal sealed class Cities : IAsyncDisposable
             await Task.Delay(TimeSpan.FromMilliseconds(40 + (i * i % 110)), TimeProvider.System);
         }
 
+        await audit.AcknowledgeAsync(64, default);
+        await page.GetByLabel("Topic to browse").SelectOptionAsync("orders");
+        await page.Locator("#messages .newest").DispatchEventAsync("click");
+        await Assertions.Expect(page.Locator("#consumers tr", new() { HasText = "audit" }))
+            .ToContainTextAsync("12");
+        await page.SetViewportSizeAsync(1280, 1080);
+        await page.EvaluateAsync("scrollTo({ top: 0, behavior: 'instant' })");
         await Assertions.Expect(page.Locator("h1")).ToHaveTextAsync("All 5 nodes are in sync.");
         await page.ScreenshotAsync(new()
         {

@@ -5,6 +5,7 @@ using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
+using Gossip.Samples.Actors;
 using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Dashboard;
@@ -110,6 +111,33 @@ public sealed class StreamTests : IDisposable
         {
             Assert.Equal("message", events.Current.EventType);
         }
+    }
+
+    [Fact]
+    [Row("G8")]
+    public async Task A_token_that_is_limited_to_topics_is_told_only_about_these()
+    {
+        var (path, _) = ApiRig.Tokens(_folder);
+        var token = AccessToken.Draw();
+        new TokenFile(path).Add(
+            new("team", Scope.View, AccessToken.HashOf(token)) { Topics = ["news"] });
+        await using var rig = await ApiRig.StartAsync(new() { Tokens = path });
+        foreach (var topic in new[] { "news", "hidden" })
+        {
+            await rig.Node.PublishAsync(topic, $"in {topic}");
+            await rig.Node.AttachAsync(new(topic), "taster", () => new Taster(), default);
+            await (await rig.Node.SubscribeAsync(new TopicName(topic), "mail"))
+                .AcknowledgeAsync(1, default);
+        }
+
+        await using var events = await EventsAsync(rig.Client(token));
+        await NextAsync(events);
+        var first = await NextAsync(events);
+
+        Assert.Matches(
+            "^now topics/news actors/news/taster subscriptions/news mail entries/[12]$",
+            Fields(first));
+        Assert.DoesNotContain("hidden", first.GetRawText(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -53,12 +53,14 @@ internal static class TopicRouteRules
             [$"{Topic}/keys/{{key}}", $"{Topic}/subscriptions/{{subscription}}"]),
         (TopicRule.InPath, "DELETE",
             [$"{Topic}/keys/{{key}}", $"{Topic}/subscriptions/{{subscription}}"]),
+        (TopicRule.InPath, "GET",
+            [$"/dashboard{Topic}/messages", $"/dashboard{Topic}/messages/{{at}}"]),
         (TopicRule.InQuery, "GET", ["/trace", "/diagnosis", "/missing"]),
         (TopicRule.OfEntry, "GET", ["/entries/{id}"]),
         (TopicRule.List, "GET",
             ["/topics", "/closures", "/subscriptions", "/groups", "/actors", "/checkpoints"]),
         (TopicRule.Metrics, "GET", ["/metrics"]),
-        (TopicRule.ByRoute, "GET", ["/version", "/events"]),
+        (TopicRule.ByRoute, "GET", ["/version", "/events", "/dashboard/stream"]),
     ];
 
     /// <summary>The rules by route, such as <c>GET /topics</c>.</summary>

@@ -21,6 +21,7 @@ internal sealed class DashboardRoutes(
         routes.MapGet("/dashboard/stream", context => pump.RunAsync(
             context, "everything, then what changes", stop => ChangesAsync(context, stop),
             text => text)).Needs(Scope.Read);
+        new MessageRoutes(node).Map(routes);
     }
 
     /// <summary>
@@ -32,8 +33,11 @@ internal sealed class DashboardRoutes(
     {
         AccessShape? before = null;
         DashboardView? seen = null;
-        await foreach (var view in _feed.ReadAsync(stop))
+        await foreach (var whole in _feed.ReadAsync(stop))
         {
+            var view = TopicLimit.Of(context) is null
+                ? whole
+                : whole.Of(topic => TopicLimit.Allows(context, topic));
             var scopes = Caller.ScopesOf(context);
             if (!scopes.Admit(Scope.Read))
             {

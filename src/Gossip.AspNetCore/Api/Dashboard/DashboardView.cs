@@ -11,10 +11,34 @@ namespace Gossip.AspNetCore.Api;
 /// </summary>
 internal sealed class DashboardView
 {
-    private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
+    /// <summary>The key of the only value that says nothing about the node or its topics.</summary>
+    public const string Now = "now";
 
-    public void Set<T>(string key, T value) => _values[key] = JsonSerializer.Serialize(
-        value, (JsonTypeInfo<T>)DashboardJson.Shared.GetTypeInfo(typeof(T))!);
+    private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _topics = new(StringComparer.Ordinal);
+
+    /// <summary>Sets a value, and names its topic if it is about one topic only.</summary>
+    public void Set<T>(string key, T value, string? topic = null)
+    {
+        _values[key] = JsonSerializer.Serialize(
+            value, (JsonTypeInfo<T>)DashboardJson.Shared.GetTypeInfo(typeof(T))!);
+        if (topic is not null)
+        {
+            _topics[key] = topic;
+        }
+    }
+
+    /// <summary>Returns the part that a token may see which is limited to some topics.</summary>
+    public DashboardView Of(Func<string, bool> allows)
+    {
+        var part = new DashboardView();
+        foreach (var key in _topics.Where(t => allows(t.Value)).Select(t => t.Key).Prepend(Now))
+        {
+            part._values[key] = _values[key];
+        }
+
+        return part;
+    }
 
     /// <summary>
     /// Returns a JSON object with every value that is new or different since an older view, and

@@ -9,18 +9,19 @@ internal sealed class NodeLook(
     GossipNode node, RecentEvents events, RecentEntries entries, TimeProvider time)
 {
     private ImmutableArray<TopicStatus> _topics = [];
+    private ImmutableArray<SubscriptionStatus> _subscriptions = [];
 
     public async Task<DashboardView> TakeAsync(CancellationToken stop)
     {
         await ReadStoreAsync(stop);
         var view = new DashboardView();
         var status = node.Status();
-        view.Set("now", new MomentShape(
+        view.Set(DashboardView.Now, new MomentShape(
             time.GetUtcNow().ToUnixTimeMilliseconds(), status.UptimeMilliseconds));
         view.Set("node", SelfShape.Of(status));
         foreach (var topic in _topics)
         {
-            view.Set($"topics/{topic.Name}", CarriedTopicShape.Of(topic));
+            view.Set($"topics/{topic.Name}", CarriedTopicShape.Of(topic), topic.Name.Value);
         }
 
         foreach (var peer in node.Peers())
@@ -30,12 +31,21 @@ internal sealed class NodeLook(
 
         foreach (var actor in node.Actors())
         {
-            view.Set($"actors/{actor.Topic}/{actor.Name}", ResponseMapper.Shape(actor));
+            view.Set(
+                $"actors/{actor.Topic}/{actor.Name}", ResponseMapper.Shape(actor),
+                actor.Topic.Value);
         }
 
         foreach (var group in node.Groups.List())
         {
-            view.Set($"groups/{group.Topic}/{group.Name}", GroupShape.Of(group));
+            view.Set($"groups/{group.Topic}/{group.Name}", GroupShape.Of(group), group.Topic);
+        }
+
+        foreach (var subscription in _subscriptions)
+        {
+            view.Set(
+                $"subscriptions/{subscription.Topic} {subscription.Name}",
+                SubscriptionRoutes.Shape(subscription), subscription.Topic.Value);
         }
 
         foreach (var limit in node.Limits().Where(limit => limit.Use is not null))
@@ -49,8 +59,8 @@ internal sealed class NodeLook(
     }
 
     /// <summary>
-    /// Reads topics and entries. While the store fails they stay as they were: the status names
-    /// the fault.
+    /// Reads topics, entries and subscriptions. They stay as they were while the store fails, which
+    /// the status reports, and if a topic is left during the read.
     /// </summary>
     private async Task ReadStoreAsync(CancellationToken stop)
     {
@@ -58,8 +68,10 @@ internal sealed class NodeLook(
         {
             _topics = await node.TopicsAsync(stop);
             await entries.ReadAsync(_topics, stop);
+            _subscriptions = await node.AllSubscriptionsAsync(stop);
         }
-        catch (GossipException e) when (e.Code.StartsWith("store-", StringComparison.Ordinal))
+        catch (GossipException e) when (e.Code == "topic-unknown"
+            || e.Code.StartsWith("store-", StringComparison.Ordinal))
         {
             // See above.
         }

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using System.Text;
-using System.Text.Unicode;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -60,7 +58,7 @@ internal sealed class RecentEntries(GossipNode node)
     {
         foreach (var (number, entry) in _entries)
         {
-            view.Set($"entries/{number}", entry);
+            view.Set($"entries/{number}", entry, entry.Topic);
         }
     }
 
@@ -83,11 +81,6 @@ internal sealed class RecentEntries(GossipNode node)
         var (header, payloads) = (delivered.Entry.Header, delivered.Entry.Payloads);
         return new(
             topic.Value, $"{header.Log.Author}", header.Time, payloads.Length,
-            payloads.IsEmpty ? null : TextOf(payloads[0].Data.Span));
+            payloads.IsEmpty ? null : PayloadText.Beginning(payloads[0].Data.Span, TextBytesMax));
     }
-
-    /// <summary>The beginning of a text; null when the bytes are none.</summary>
-    internal static string? TextOf(ReadOnlySpan<byte> data) => Utf8.IsValid(data)
-        ? Encoding.UTF8.GetString(data[..Math.Min(data.Length, TextBytesMax)]).TrimEnd('\ufffd')
-        : null;
 }

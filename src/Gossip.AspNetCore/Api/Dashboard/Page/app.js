@@ -1,11 +1,12 @@
 // The page: follows the node, and draws what changed.
+import { Browse } from './browse.js';
 import { buttons } from './commands.js';
-import { $, el, keyed, say, set } from './dom.js';
+import { Consumers } from './consumers.js';
+import { $, el, keyed, say, set, visible } from './dom.js';
 import { Entries } from './entries.js';
 import { events } from './events.js';
 import { follow, useToken } from './feed.js';
 import { findings, verdict } from './findings.js';
-import { groups } from './groups.js';
 import { lookAtLanes } from './lanes.js';
 import { limits } from './limits.js';
 import { mark, remark } from './mark.js';
@@ -17,7 +18,12 @@ import { clock, compact, span } from './words.js';
 
 const model = new Model();
 const picture = new Picture($('#network'));
-const topics = new Topics($('#topics'));
+const browse = new Browse($('#browse'));
+const topics = new Topics($('#topics'), (name) => {
+  browse.open(name, 'messages');
+  $('#browse').scrollIntoView();
+});
+const consumers = new Consumers($('#consumers'));
 const entries = new Entries($('#entries'));
 const nodes = new Nodes($('#nodes'), (id) => {
   picture.select(id);
@@ -38,7 +44,8 @@ function draw() {
   events($('#events'), model);
   entries.draw(model);
   nodes.draw(model);
-  groups($('#groups'), model);
+  consumers.draw(model);
+  browse.draw(model);
   limits($('#limits'), model);
 }
 
@@ -50,12 +57,14 @@ function headline({ state, title, detail, commands, target }) {
   say(line.firstChild, detail);
   buttons(line.lastChild, commands, target, model);
   const name = model.node ? ` · ${model.name(model.node.did)}` : '';
-  document.title = `${{ needs: '■ ', mends: '▲ ', away: '○ ' }[state] ?? ''}${title}${name}`;
+  const sign = { needs: '■ ', recovering: '▲ ', away: '○ ' }[state] ?? '';
+  document.title = visible(`${sign}${title}${name}`);
 }
 
 function tellFindings(found) {
   keyed($('#findings'), found, (finding) => finding.key,
-    () => el('li', {}, mark('mends'), el('strong'), el('span'), el('span', { class: 'commands' })),
+    () => el('li', {}, mark('recovering'), el('strong'), el('span'),
+      el('span', { class: 'commands' })),
     (li, { level, title, detail, commands, target }) => {
       remark(li.children[0], level);
       say(li.children[1], title);
@@ -78,7 +87,7 @@ function numbers() {
 /** What stands below stays as it was last seen. */
 function lost() {
   model.lostAt ??= Date.now();
-  document.body.className = 'lost';
+  document.body.className = model.isLimited ? 'lost limited' : 'lost';
   headline({
     state: 'away',
     title: 'This node is unreachable.',
@@ -91,6 +100,7 @@ function lost() {
 /** What was shown before is hidden too: it was for who had a token. */
 function refused({ error, message }) {
   document.body.className = 'refused';
+  $('#message').close();
   const isSignedOut = error === 'signed-out';
   $('#access').hidden = isSignedOut;
   const asks = {
@@ -108,7 +118,7 @@ follow({
   access: (rights) => (model.access = rights),
   changes(changes, isFirst) {
     model.change(changes, isFirst);
-    document.body.className = '';
+    document.body.className = model.isLimited ? 'limited' : '';
     $('#access').hidden = true;
     draw();
   },

@@ -12,9 +12,16 @@ function fill(node, attributes, children) {
     if (name.startsWith('on')) node.addEventListener(name.slice(2), value);
     else set(node, { [name]: value });
   }
-  node.append(...children.filter((child) => child != null));
+  node.append(...children.filter((child) => child != null)
+    .map((child) => (child instanceof Node ? child : visible(child))));
   return node;
 }
+
+/** Control characters are invisible, and some reverse the text around them. */
+const CONTROLS = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
+
+export const visible = (text) => String(text).replace(CONTROLS,
+  (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
 /** Writes only attributes that changed: an unchanged page costs no layout. */
 export function set(node, attributes) {
@@ -26,7 +33,8 @@ export function set(node, attributes) {
 }
 
 export function say(node, text) {
-  if (node.textContent !== String(text)) node.textContent = text;
+  const shown = visible(text);
+  if (node.textContent !== shown) node.textContent = shown;
 }
 
 /** One child per item, kept between updates, so that focus, selection and scroll stay. */

@@ -13,18 +13,18 @@ const says = {
   'peer-added': ['well', (e, who) => `${who} connected`],
   'peer-removed': ['away', (e, who) => `${who} disconnected: ${e.reason}`],
   'dial-failed': ['away', (e) => `${e.address} is unreachable: ${e.reason}`],
-  'partition-suspected': ['mends', (e, who) => `${who} stopped responding`],
+  'partition-suspected': ['recovering', (e, who) => `${who} stopped responding`],
   'partition-healed': ['well', (e, who) => `${who} caught up after ${span(e.seconds * 1000)}`],
-  'peer-judged': ['mends', (e, who) =>
+  'peer-judged': ['recovering', (e, who) =>
     `${who} is ${e.standing === 'good' ? 'in good standing again' : e.standing}: ${e.reason}`],
   'actor-parked': ['needs', (e) => `${e.actor} was parked at an entry of ${e.topic}: ${e.error}`],
-  closed: ['mends', (e) => `a log of ${e.topic} was closed: ${e.kind}`],
+  closed: ['recovering', (e) => `a log of ${e.topic} was closed: ${e.kind}`],
   rotated: ['well', (e) => `${shortDid(e.author)} has a new node key in ${e.topic}`],
-  'key-replaced': ['mends', () => 'this node has a new node key and must be restarted'],
+  'key-replaced': ['recovering', () => 'this node has a new node key and must be restarted'],
   erased: ['well', (e) => `an entry of ${e.topic} was erased`],
   twin: ['needs', () => 'another process is using this node’s key'],
   attested: ['well', (e) => `${shortDid(e.author)} attested trust in ${shortDid(e.subject)}`],
-  'forgetting-suspended': ['mends', (e) => `retention by age is suspended: ${e.reason}`],
+  'forgetting-suspended': ['recovering', (e) => `retention by age is suspended: ${e.reason}`],
 };
 
 export function events(root, model) {

@@ -1,5 +1,5 @@
-// What is wrong, in sentences. The page's one distinction: does it mend by itself, or does it need
-// you? A pure function of the model. `commands` name what can be done about it: see commands.js.
+// What is wrong, in sentences, as a pure function of the model. A finding either recovers
+// automatically or needs attention. `commands` name what can be done about it: see commands.js.
 import { count, list, plural, span } from './words.js';
 
 const LONG = 10 * 60_000;
@@ -7,8 +7,8 @@ const MANY = 20;
 
 export function findings(model) {
   return [
-    ...unready(model), ...parked(model), ...twins(model), ...judged(model), ...apart(model),
-    ...behind(model), ...blocked(model), ...clock(model),
+    ...unready(model), ...parked(model), ...unreadable(model), ...twins(model),
+    ...judged(model), ...apart(model), ...behind(model), ...blocked(model), ...clock(model),
   ].sort((a, b) => (a.level === 'needs' ? 0 : 1) - (b.level === 'needs' ? 0 : 1));
 }
 
@@ -28,6 +28,14 @@ const parked = (model) => model.all('actors/').filter((actor) => actor.state ===
     target: actor,
   }));
 
+const unreadable = (model) => model.all('subscriptions/').filter(({ blockedAt }) => blockedAt)
+  .map(({ topic, name, blockedAt }) => ({
+    level: 'needs',
+    key: `unreadable ${topic} ${name}`,
+    title: `Subscription ${name} cannot read a message.`,
+    detail: `It waits at position ${blockedAt} of ${topic}. The application’s log says why.`,
+  }));
+
 const twins = ({ node }) => node.twins === 0 ? [] : [{
   level: 'needs',
   key: 'twins',
@@ -39,7 +47,7 @@ const twins = ({ node }) => node.twins === 0 ? [] : [{
 const judged = (model) => model.peers
   .filter((peer) => ['banned', 'quarantined'].includes(peer.reputation.standing))
   .map((peer) => ({
-    level: 'mends',
+    level: 'recovering',
     key: peer.did,
     title: `${model.name(peer.did)} is ${peer.reputation.standing}.`,
     detail: peer.reputation.reasons[0]?.evidence ?? '',
@@ -51,24 +59,24 @@ const judged = (model) => model.peers
 /** Who came back stays a finding until a round finds both sides equal. */
 function apart(model) {
   const { node, now, lateBy } = model;
-  const names = (all) => list(all.map(({ did }) => model.name(did)));
-  const silent = node.partitions.filter((p) => !p.isBack);
+  const names = (all) => list(all.map(({ did, address }) => model.name(did ?? address)));
+  const silent = model.down;
   const back = node.partitions.filter((p) => p.isBack);
-  const since = now - Math.min(...silent.map((p) => p.silentSince));
+  const since = now - Math.min(...silent.map((p) => p.since));
   const found = [];
   if (silent.length)
     found.push({
-      level: since > LONG ? 'needs' : 'mends',
+      level: since > LONG ? 'needs' : 'recovering',
       key: 'silent',
       about: silent.map((p) => p.did),
       title: `${names(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable.`,
-      detail: `There has been no response for ${span(since)}. ` + (since > LONG
-        ? 'Check the machine and the network.'
-        : 'Both sides keep working, and catch up automatically when they reconnect.'),
+      detail: `There has been no connection for ${span(since)}. ` + (since > LONG
+        ? 'Check the machine and the network. For a node that is gone, run: gossip peers remove'
+        : 'The other nodes keep working, and all catch up automatically when they reconnect.'),
     });
   if (back.length)
     found.push({
-      level: 'mends',
+      level: 'recovering',
       key: 'back',
       about: back.map((p) => p.did),
       title: `${names(back)} ${back.length === 1 ? 'is' : 'are'} back and catching up.`,
@@ -80,6 +88,7 @@ function apart(model) {
 }
 
 function behind(model) {
+  if (model.isLimited) return [];
   const known = new Set(model.node.partitions.map((p) => p.did));
   return [...model.lateBy]
     .filter(([did, entries]) => entries > MANY && !known.has(did))
@@ -88,7 +97,7 @@ function behind(model) {
         sum + (model.lagsOf(topic).get(did)?.at(-12) ?? 0), 0);
       const grows = before > 0 && entries > before;
       return {
-        level: grows ? 'needs' : 'mends',
+        level: grows ? 'needs' : 'recovering',
         key: `behind ${did}`,
         about: [did],
         title: `${model.name(did)} ${grows ? 'is falling behind' : 'is catching up'}: `
@@ -102,17 +111,17 @@ function behind(model) {
     });
 }
 
-const blocked = ({ topics }) => topics.filter((topic) => topic.blocked > 0).map((topic) => ({
-  level: 'mends',
+const blocked = ({ topics, isLimited }) => topics.filter((t) => t.blocked > 0).map((topic) => ({
+  level: 'recovering',
   key: `blocked ${topic.name}`,
   title: `${plural(topic.blocked, 'entry', 'entries')} of ${topic.name} ${
     topic.blocked === 1 ? 'is waiting' : 'are waiting'} for an earlier one.`,
   detail: 'This node is requesting the missing entry from its peers.',
-  commands: ['sync'],
+  commands: isLimited ? [] : ['sync'],
 }));
 
 const clock = ({ node }) => node.forgettingSuspended ? [{
-  level: 'mends',
+  level: 'recovering',
   key: 'clock',
   title: 'Retention by age is suspended.',
   detail: node.forgettingSuspended,
@@ -125,6 +134,11 @@ export function verdict(found, model) {
 }
 
 function calm(model) {
+  if (model.isLimited)
+    return {
+      title: `This token shows ${plural(model.topics.length, 'topic')}.`,
+      detail: 'To see the state of the nodes, use a token for all topics.',
+    };
   const connected = model.peers.filter(model.isConnected);
   const gone = model.peers.filter((peer) => !model.isConnected(peer));
   const shared = model.topics.filter((topic) => topic.peers);

@@ -3,13 +3,13 @@ import { svg } from './dom.js';
 
 export const shapes = {
   well: 'M-4.5 0a4.5 4.5 0 1 0 9 0a4.5 4.5 0 1 0 -9 0Z',
-  mends: 'M0 -6L6 5H-6Z',
+  recovering: 'M0 -6L6 5H-6Z',
   needs: 'M-5.2 -5.2H5.2V5.2H-5.2Z',
   away: 'M-4.5 0a4.5 4.5 0 1 0 9 0a4.5 4.5 0 1 0 -9 0Z',
 };
 
 export const words = {
-  well: 'healthy', mends: 'recovering', needs: 'needs attention', away: 'unreachable',
+  well: 'healthy', recovering: 'recovering', needs: 'needs attention', away: 'unreachable',
 };
 
 export const mark = (state) =>

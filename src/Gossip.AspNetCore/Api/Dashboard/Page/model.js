@@ -7,6 +7,11 @@ const REACH = 300_000;
 /** What arrives within so many looks was on its way: without patience every burst flickers. */
 const PATIENCE = 4;
 
+const UNKNOWN_NODE = { did: 'self', name: 'this node', notReady: [], partitions: [], twins: 0 };
+
+/** Dead letters come after the topics that people have named. */
+const isDeadLetters = ({ name }) => name.startsWith('dead-letters/');
+
 export class Model {
   values = new Map();
   access = { publish: false, admin: false };
@@ -26,12 +31,15 @@ export class Model {
     }
     this.heardAt = performance.now();
     this.lostAt = null;
-    this.node = this.values.get('node');
+    // A token that is limited to some topics is told nothing about the node and its peers.
+    this.isLimited = !this.values.has('node');
+    this.node = this.values.get('node') ?? UNKNOWN_NODE;
     this.peers = this.#peers().sort((a, b) => a.address.localeCompare(b.address));
-    this.topics = this.all('topics/').sort((a, b) => a.name.localeCompare(b.name));
-    const met = [...this.met].map(([did, address]) => ({ did, address }));
-    this.names = names([this.node, ...met, ...this.peers]);
-    this.away = new Set(this.node.partitions.filter((p) => !p.isBack).map((p) => p.did));
+    this.topics = this.all('topics/')
+      .sort((a, b) => isDeadLetters(a) - isDeadLetters(b) || a.name.localeCompare(b.name));
+    const met = [...this.met].map(([did, known]) => ({ did, ...known }));
+    this.names = names([...met, ...this.peers, this.node]);
+    this.down = this.#down();
     this.#count(before);
     this.#sample();
   }
@@ -80,18 +88,39 @@ export class Model {
     const told = this.all('peers/');
     const present = new Set(told.map((peer) => peer.did));
     const silent = node.partitions.filter(({ did }) => !present.has(did))
-      .map(({ did, silentSince }) => ({
-        did, address: '', state: 'away', lastSeen: silentSince,
+      .map(({ did, name, address, silentSince }) => ({
+        did, name, address, state: 'away', lastSeen: silentSince,
         reputation: { standing: 'good', score: 0, reasons: [] },
       }));
     const peers = new Map();
     const connectedLast = (a, b) => this.isConnected(a) - this.isConnected(b);
     for (const peer of [...told, ...silent].sort(connectedLast)) {
-      if (peer.did && peer.address) met.set(peer.did, peer.address);
-      const address = peer.address || met.get(peer.did) || '';
-      peers.set(peer.did ?? address, { ...peer, address });
+      const known = met.get(peer.did);
+      const address = peer.address || known?.address || '';
+      const name = this.isConnected(peer) ? peer.name : peer.name ?? known?.name;
+      if (peer.did && (address || name)) met.set(peer.did, { address, name });
+      peers.set(peer.did ?? address, { ...peer, address, name });
     }
     return [...peers.values()];
+  }
+
+  /**
+   * The peers that should be connected and are not, each with the time since when. The node reports
+   * a partition only after a threshold, but it knows at once that it is dialing in vain.
+   */
+  #down() {
+    const { time, uptime } = this.values.get('now');
+    const silent = new Map(this.node.partitions.filter((p) => !p.isBack)
+      .map((p) => [p.did, p.silentSince]));
+    const isMissed = (peer) => !['blocked', 'banned'].includes(peer.reputation.standing)
+      && (peer.member?.goneSince
+        || (['dialing', 'waiting'].includes(peer.state) && (peer.lastSeen || peer.lastError)));
+    return this.peers
+      .filter((peer) => silent.has(peer.did) || (!this.isConnected(peer) && isMissed(peer)))
+      .map((peer) => ({
+        ...peer,
+        since: silent.get(peer.did) || peer.lastSeen || peer.member?.goneSince || time - uptime,
+      }));
   }
 
   /** How many entries were delivered between two looks, for the last minutes. */
@@ -118,7 +147,7 @@ export class Model {
       const behind = new Map(lags.map((lag) => [lag.did, lag.behind]));
       for (const did of new Set([...rows.keys(), ...runs.keys(), ...behind.keys()])) {
         this.#add(rows, runs, did, behind.get(did) ?? 0);
-        if (!connected.has(did)) rows.delete(did);
+        if (!connected.has(did) && !this.isLimited) rows.delete(did);
         const late = rows.get(did)?.at(-1) ?? 0;
         if (late) this.lateBy.set(did, (this.lateBy.get(did) ?? 0) + late);
       }

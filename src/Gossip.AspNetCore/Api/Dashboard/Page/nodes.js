@@ -5,7 +5,7 @@ import { idOf, stateOf } from './picture.js';
 import { compact, count, span } from './words.js';
 
 const FIRST = 10;
-const ORDER = ['needs', 'away', 'mends', 'well'];
+const ORDER = ['needs', 'away', 'recovering', 'well'];
 
 /** The API's value for a partial repair is not a word to show. */
 const outcomeOf = ({ outcome }) => (outcome === 'mended in part' ? 'partly repaired' : outcome);

@@ -3,10 +3,12 @@ import { $, keyed, say, set, svg } from './dom.js';
 import { kindOf } from './lanes.js';
 import { shapes, words } from './mark.js';
 import { about, buttons } from './commands.js';
-import { compact, span } from './words.js';
+import { compact, shorten, span } from './words.js';
 
 const still = matchMedia('(prefers-reduced-motion: reduce)');
 const CROWD = 14;
+/** In pixels: the space between a node and its name, and the usual width of a letter. */
+const [LABEL_GAP, LETTER] = [22, 9];
 const WAVE_PAUSE = 1200;
 const LANES = 'Thick line: the peer is the first to deliver new entries to this node. Thin line: '
   + 'this node pushes entries to the peer. Dashed line: the peer is only notified, and requests '
@@ -28,7 +30,10 @@ export class Picture {
     this.model = model;
     const nodes = [{ ...model.node, isMe: true }, ...model.peers];
     const { width, height } = this.stage.getBoundingClientRect();
-    this.at = layout(nodes, width, height);
+    const longest = Math.max(...nodes.map((node) => model.name(idOf(node)).length));
+    const margin = Math.max(90, Math.min(width * 0.36, LABEL_GAP + LETTER * longest));
+    this.letters = Math.floor((margin - LABEL_GAP) / LETTER);
+    this.at = layout(nodes, width, height, margin);
     const [links, , circles] = this.layers;
     const peers = nodes.slice(1);
     keyed(links, peers, idOf, () => svg('path'), (path, peer) => set(path, {
@@ -76,11 +81,11 @@ export class Picture {
       'aria-pressed': String(this.selected === idOf(node)),
     });
     set(shape, { d: shapes[state] });
-    const anchor = { x: side * 22, 'text-anchor': ['end', 'middle', 'start'][side + 1] };
+    const anchor = { x: side * LABEL_GAP, 'text-anchor': ['end', 'middle', 'start'][side + 1] };
     const above = !side && y < this.at.middle;
     set(label, { ...anchor, y: side ? 5 : above ? -19 : 36 });
     set(note, { ...anchor, y: side ? 21 : above ? -34 : 51 });
-    say(label, name);
+    say(label, shorten(name, this.letters));
     say(note, late ? `−${compact(late)}` : state === 'away' ? 'unreachable' : '');
   }
 
@@ -158,7 +163,7 @@ function sentences(peer, model) {
  * An ellipse, in up to three rings when it gets crowded. Its lowest place stays free: there stands
  * the name of the node in the middle.
  */
-function layout([me, ...peers], width, height) {
+function layout([me, ...peers], width, height, margin) {
   const middle = height / 2;
   const places = new Map([[idOf(me), { x: width / 2, y: middle, side: 0 }]]);
   places.middle = middle;
@@ -168,7 +173,7 @@ function layout([me, ...peers], width, height) {
     const far = 1 - ((i % rings) / rings) * 0.6;
     const [x, y] = [Math.cos(angle) * far, Math.sin(angle) * far];
     places.set(idOf(peer), {
-      x: Math.round(width / 2 + x * (width / 2 - 90)),
+      x: Math.round(width / 2 + x * (width / 2 - margin)),
       y: Math.round(middle + y * (middle - 50)),
       side: Math.abs(x) < 0.25 ? 0 : Math.sign(x),
     });

@@ -13,8 +13,9 @@ const MOST = 200;
 export class Topics {
   open = new Set();
 
-  constructor(root) {
+  constructor(root, browse) {
     this.root = root;
+    this.browse = browse;
     $('input', root).addEventListener('input', () => this.draw(this.model));
     $('.more', root).addEventListener('click', () => {
       this.all = !this.all;
@@ -61,16 +62,17 @@ export class Topics {
         el('span', { class: 'number entries' }),
         el('span', { class: 'number age' })),
       el('div', { class: 'opened', hidden: true },
-        el('div', { class: 'multiples' }), el('ul'), el('ul', { class: 'actors' })));
+        el('div', { class: 'multiples' }), el('ul'), el('ul', { class: 'actors' }),
+        el('button', { onclick: () => this.browse(name) }, 'Browse messages')));
   }
 
   #update(li, { topic, late }) {
     const [button, opened] = li.children;
     const [, chart, same, entries, age] = button.children;
     const worst = late.length && this.model.found.find((f) => f.about?.includes(late[0][0]));
-    const state = late.length ? worst?.level ?? 'mends' : 'well';
+    const state = late.length ? worst?.level ?? 'recovering' : 'well';
     redraw(chart, [...this.model.lagsOf(topic).values()]);
-    set(li, { class: { well: null, mends: 'late', needs: 'late stuck' }[state] });
+    set(li, { class: { well: null, recovering: 'late', needs: 'late stuck' }[state] });
     remark(same.firstChild, topic.peers ? state : 'away');
     say(same.lastChild, !topic.peers ? 'this node only'
       : !late.length ? `${topic.peers + 1} nodes in sync`

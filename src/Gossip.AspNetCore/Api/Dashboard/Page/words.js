@@ -5,6 +5,7 @@ const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFraction
 export const count = (n) => whole.format(Math.round(n));
 export const compact = (n) => (n < 10_000 ? count(n) : short.format(n));
 export const clock = (time) => new Date(time).toLocaleTimeString('en-GB');
+export const dateTime = (time) => new Date(time).toLocaleString('sv');
 export const plural = (n, one, many = `${one}s`) => `${count(n)} ${n === 1 ? one : many}`;
 
 export function bytes(n) {
@@ -28,14 +29,37 @@ export function list(names) {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
+/** Keeps both ends, because the names of instances often differ only in their last characters. */
+export function shorten(text, most) {
+  const letters = [...text];
+  if (letters.length <= most) return text;
+  const end = Math.floor(most / 2);
+  return `${letters.slice(0, most - end - 1).join('')}…${letters.slice(-end).join('')}`;
+}
+
 export const shortDid = (did) => `…${did.slice(-6)}`;
 
 /**
- * A short name for each address: what all share is left out. Nodes of one machine differ by port,
+ * What to call each node. A node chooses its own name, so one that several use is followed by the
+ * end of the DID. A node without a name is called by its address.
+ */
+export function names(nodes) {
+  const all = shortAddresses(nodes);
+  const named = new Map(nodes.map(({ did, name }) => [did, did && name]));
+  for (const [did, name] of named) if (name) all.set(did, name);
+  const uses = new Map();
+  for (const name of all.values()) uses.set(name, (uses.get(name) ?? 0) + 1);
+  for (const [did, name] of named)
+    if (name && uses.get(name) > 1) all.set(did, `${name} ${shortDid(did)}`);
+  return all;
+}
+
+/**
+ * A short form of each address: what all share is left out. Nodes of one machine differ by port,
  * machines with one port by host. An address made from a key, of a node that cannot be dialled,
  * says nothing: its DID stands for it.
  */
-export function names(nodes) {
+function shortAddresses(nodes) {
   const parts = nodes.map(({ did, address }) => {
     const colon = address?.lastIndexOf(':') ?? -1;
     const host = address?.slice(0, colon);

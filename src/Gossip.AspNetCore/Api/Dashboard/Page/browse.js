@@ -1,0 +1,48 @@
+// The section that looks into one topic. It has a tab for the messages and one for the keys.
+import { $, el, keyed, set } from './dom.js';
+import { Keys } from './keys.js';
+import { Messages } from './messages.js';
+
+const TOPICS = 200;
+
+export class Browse {
+  tab = 'messages';
+
+  constructor(root) {
+    this.root = root;
+    this.select = $('select', root);
+    this.tabs = { messages: new Messages($('#messages')), keys: new Keys($('#keys')) };
+    this.select.addEventListener('change', () => this.open(this.select.value));
+    for (const button of root.querySelectorAll('[data-tab]'))
+      button.addEventListener('click', () => this.open(this.topic, button.dataset.tab));
+  }
+
+  open(topic, tab = this.tab) {
+    Object.assign(this, { topic, tab });
+    for (const name of Object.keys(this.tabs)) {
+      $(`#${name}`).hidden = name !== tab;
+      set($(`[data-tab=${name}]`, this.root), { 'aria-pressed': String(name === tab) });
+    }
+    this.tabs[tab].open(topic, this.model);
+    this.#choices();
+  }
+
+  draw(model) {
+    this.model = model;
+    const { topics } = model;
+    this.root.hidden = !topics.length;
+    if (!topics.length) return;
+    if (!model.values.has(`topics/${this.topic}`))
+      return this.open(topics.reduce((a, b) => (b.newest > a.newest ? b : a)).name, 'messages');
+    this.#choices();
+    this.tabs[this.tab].draw?.(model);
+  }
+
+  /** Topics beyond the first ones are opened from the list of topics. */
+  #choices() {
+    const names = new Set(this.model.topics.slice(0, TOPICS).map(({ name }) => name));
+    keyed(this.select, [...names.add(this.topic)], (name) => name,
+      (name) => el('option', { value: name }, name));
+    if (this.select.value !== this.topic) this.select.value = this.topic;
+  }
+}

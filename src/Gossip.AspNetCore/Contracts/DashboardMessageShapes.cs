@@ -1,0 +1,24 @@
+namespace Gossip.AspNetCore.Contracts;
+
+/// <summary>
+/// A page of a topic's messages, newest first. Older and Newer are the places from which to
+/// continue, or null at an end. Searched is the number of entries that were read, if the search
+/// stopped before the page was full. Newest is the topic's last position.
+/// </summary>
+internal sealed record MessagePageShape(
+    MessageRowShape[] Messages, string? Older, string? Newer, int? Searched, long Newest);
+
+/// <summary>
+/// A message as one line. At is POSITION.INDEX. Text is its beginning, or null if it is binary.
+/// Bytes is null for an erased entry.
+/// </summary>
+internal sealed record MessageRowShape(
+    string At, long Time, string Author, string? Subject, int? Bytes, string? Text);
+
+/// <summary>
+/// A message with its headers, each as a name and a value. It has Text, or Base64 if it is binary.
+/// Shown is the number of bytes that these are limited to.
+/// </summary>
+internal sealed record MessageDetailShape(
+    string Id, long Time, string Author, int Bytes, int Shown, string[][] Headers,
+    int HeaderCount, string? Text, string? Base64);
