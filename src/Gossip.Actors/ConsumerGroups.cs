@@ -175,6 +175,11 @@ public sealed class ConsumerGroups
         var (id, name) = await UseAsync(topic, group, stop).ConfigureAwait(false);
         var worker = new LocalWorker(_context, _groups, id, name, options ?? new());
         await worker.JoinAsync().ConfigureAwait(false);
+        if (worker.Settings.Filter is { } filter)
+        {
+            _context.Logger.GroupHasFilter(group, name, filter);
+        }
+
         if (!_groups.Directory.IsDurable)
         {
             _context.Logger.GroupHasProblem(

@@ -33,12 +33,14 @@ public sealed partial class GossipNode : IGossipPublisher
         var named = TopicText.Parse(topic);
         PublishValidator.Check(named.Name);
         PublishValidator.Check(options);
-        var batch = MessageBatch.Of(messages, options, _node.Messages, _node.Options.Sizes);
+        var batch = MessageBatch.Of(
+            named.Name, messages, options, _node.Messages, _node.Options.Sizes);
         await UseAsync(named, cancellationToken).ConfigureAwait(false);
-        return await batch
-            .PublishAsync(
-                GetTopic(named.Name), _node.Publisher, _node.Outputs.ReplicationAcks,
-                cancellationToken)
+        var target = GetTopic(named.Name);
+        return await (batch.HasIds
+                ? batch.PublishAsync(target, _node.MessageIdPublisher, cancellationToken)
+                : batch.PublishAsync(
+                    target, _node.Publisher, _node.Outputs.ReplicationAcks, cancellationToken))
             .ConfigureAwait(false);
     }
 
@@ -89,10 +91,17 @@ public sealed partial class GossipNode : IGossipPublisher
         }
 
         PublishValidator.Check(topic);
-        PublishValidator.Check(payloads.AsSpan(), _node.Options.Sizes);
         PublishValidator.Check(options);
-        return _node.Publisher.PublishAsync(
-            new TopicRef(IdOf(topic), topic), payloads, options, stop);
+        if (options.MessageId is { } id)
+        {
+            payloads = MessageIdPublisher.Identify(payloads, id);
+        }
+
+        PublishValidator.Check(payloads.AsSpan(), _node.Options.Sizes);
+        var target = new TopicRef(IdOf(topic), topic);
+        return options.MessageId is null
+            ? _node.Publisher.PublishAsync(target, payloads, options, stop)
+            : _node.MessageIdPublisher.PublishAsync(target, payloads, options, stop);
     }
 
     /// <summary>Returns the name of a topic that an application uses, and joins it once.</summary>

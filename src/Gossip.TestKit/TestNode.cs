@@ -22,9 +22,12 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber
 
     internal TestNode(
         int index, TestNetwork network, Deadline deadline, MessageTypes messages,
-        TestClusterOptions options) =>
+        TestClusterOptions options)
+    {
         (Index, _network, _messages, _options, _deadline) =
             (index, network, messages, options, deadline);
+        network.Members.Add(_signer.Self);
+    }
 
     /// <summary>The index of this node in its cluster, from 0.</summary>
     public int Index { get; }
@@ -156,7 +159,7 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber
             throw new InvalidOperationException($"Node {Index} is running. Call StopAsync first.");
         }
 
-        var options = _options.ConfigureNode(Index, TestNetwork.OptionsOf(Index, _options));
+        var options = _options.ConfigureNode(Index, _network.OptionsOf(Index, _options));
         var dependencies = new GossipDependencies
         {
             Store = Store,

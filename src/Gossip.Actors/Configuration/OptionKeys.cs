@@ -119,6 +119,7 @@ internal static class OptionKeys
         new("mesh.backoff", Duration("1 s", "1 h")),
         new("retention.keep", Duration("0", "36500 d")),
         new("retention.keep-keys", Duration("0", "36500 d")),
+        new("retention.message-id-window", Duration("1 s", "36500 d")),
         new("retention.topic-bytes-max", Bytes(0, PiB)),
         new("retention.bytes-max", Bytes(0, PiB)),
         new("retention.grace", Duration("0", "365 d")),

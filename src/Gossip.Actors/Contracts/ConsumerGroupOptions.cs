@@ -32,6 +32,13 @@ public sealed record ConsumerGroupOptions
     /// </summary>
     public bool RunOnOneNode { get; init; }
 
+    /// <summary>
+    /// Selects the messages that the group handles. All others count as handled. All workers of a
+    /// group must have the same filter: while they differ, a worker waits at a message that it does
+    /// not select, so that no message is taken from a worker that wants it.
+    /// </summary>
+    public MessageSelector? Filter { get; init; }
+
     /// <summary>The name of this worker. The default is the node's DID.</summary>
     public string? WorkerName { get; init; }
 
@@ -94,6 +101,7 @@ public sealed record ConsumerGroupOptions
         {
             RunsOnOneNode = RunOnOneNode,
             Pinned = [.. PinnedWorkers],
+            Filter = Filter?.ToFilter(),
             Timeout = WorkerTimeout,
             JoinTimeout = JoinTimeout,
             AttemptsMax = MaxAttempts,

@@ -16,6 +16,16 @@ public sealed record PublishOptions
     public TimeSpan? AcksTimeout { get; init; }
 
     /// <summary>
+    /// Identifies the message in its topic, so that a retry on any node is safe: 1 to 256 bytes. A
+    /// node that already has the message writes nothing, waits for <see cref="Acks"/> and returns
+    /// the receipt of that message. Other content fails with message-id-conflict. The second
+    /// message of a batch gets the id <c>ID#1</c>, the third <c>ID#2</c>, and so on. The id is
+    /// stored in the header <c>message-id</c>, and is recognized for
+    /// <see cref="GossipRetentionOptions.MessageIdWindow"/>.
+    /// </summary>
+    public string? MessageId { get; init; }
+
+    /// <summary>
     /// Key that prevents double publishing in this topic at this node. A second publish with the
     /// same key writes nothing. It returns the first receipts if its payloads and headers are the
     /// same, apart from the trace context, and fails with key-conflict otherwise.
@@ -108,6 +118,6 @@ public sealed class AcknowledgementException(ImmutableArray<Receipt> receipts, i
             + "acknowledged "
             + $"it{(holders.IsEmpty ? "" : ": ")}{string.Join(", ", holders.Select(h => h.Tail))}. "
             + "Nodes that join the topic later still receive it. To retry without duplicates, "
-            + "publish with an idempotency key.";
+            + "publish with a message id or an idempotency key.";
     }
 }

@@ -24,6 +24,12 @@ public sealed record GossipRetentionOptions
     /// </summary>
     public TimeSpan KeepKeys { get; init; }
 
+    /// <summary>
+    /// Time after a publish in which its message id is recognized. The default of one day outlasts
+    /// the retries of clients and of consumer groups. Use the same value on all nodes.
+    /// </summary>
+    public TimeSpan MessageIdWindow { get; init; } = TimeSpan.FromDays(1);
+
     /// <summary>Bytes of entries of one topic; 0: no bound.</summary>
     public long TopicBytesMax { get; init; }
 
@@ -75,6 +81,10 @@ public sealed record GossipRetentionOptions
     internal bool Protects(TopicName topic) =>
         Protected.Any(kept => kept.Name == topic || kept.Name.Value == topic.Label);
 
+    /// <summary>Whether an id at two times, in Unix milliseconds, means one message.</summary>
+    internal bool AreInOneIdWindow(long one, long other) =>
+        Math.Abs(one - other) < MessageIdWindow.TotalMilliseconds;
+
     internal IEnumerable<string> Refusals()
     {
         var year = TimeSpan.FromDays(365);
@@ -82,6 +92,8 @@ public sealed record GossipRetentionOptions
             .OutOfRange(
                 ("keep", Keep, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
                 ("keep-keys", KeepKeys, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
+                ("message-id-window", MessageIdWindow, TimeSpan.FromSeconds(1), 100 * year,
+                    "1 s to 36500 days"),
                 ("grace", Grace, TimeSpan.Zero, year, "0 to 365 days"),
                 ("clock-grace", ClockGrace, TimeSpan.FromMinutes(1), year, "1 minute to 365 days"),
                 ("entity-settle", EntitySettle, TimeSpan.FromMilliseconds(100), year,

@@ -213,6 +213,9 @@ public abstract record Effect
     public sealed record ReportPeerHolds(
         TopicId Topic, LogId Log, Link Link, Did Holder, long Head) : Effect;
 
+    /// <summary>Completes a <see cref="Signal.ListHolders"/>.</summary>
+    internal sealed record ShowHolders(CallId Call, ImmutableArray<Did> Holders) : Effect;
+
     /// <summary>Completes a <see cref="Signal.ListLanes"/>.</summary>
     public sealed record ShowLanes(CallId Call, ImmutableArray<LaneView> Lanes) : Effect;
 

@@ -96,6 +96,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>Asks how a topic's entries travel.</summary>
     public sealed record ListLanes(TopicId Topic, CallId Call) : Called(Topic, Call);
 
+    /// <summary>Asks which connected peers hold an entry, whoever wrote it.</summary>
+    internal sealed record ListHolders(TopicId Topic, CallId Call, Dot Dot) : Called(Topic, Call);
+
     /// <summary>Changes a topic's policy.</summary>
     public sealed record Govern(TopicId Topic, CallId Call, PolicyCommand Wish)
         : Called(Topic, Call);

@@ -19,7 +19,7 @@ internal static class ErrorCodes
                 + "cursor-invalid entry-ambiguous entry-invalid "
                 + "message-invalid message-type-unknown message-unreadable "
                 + "method-unknown options-invalid payload-header-invalid payloads-none "
-                + "subject-invalid "
+                + "message-id-invalid subject-invalid "
                 + "policy-terms subscription-name topic-label topic-missing topic-reserved"),
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),
             (StatusCodes.Status404NotFound,
@@ -29,6 +29,7 @@ internal static class ErrorCodes
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
                 + "command-conflict cursor-other-node "
+                + "message-id-conflict "
                 + "entity-newer entity-topic group-joined groups-too-many "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "
                 + "position-ahead skip-refused store-named subscription-taken topic-exists "

@@ -15,6 +15,7 @@ internal static class PublishQuery
     public const string Key = "key";
     public const string PartitionKey = "partition-key";
     public const string Subject = "subject";
+    public const string MessageId = "message-id";
 
     /// <summary>Longest timeout: the same as for the node's own setting.</summary>
     private const double TimeoutMaxMilliseconds = 3_600_000;
@@ -30,6 +31,7 @@ internal static class PublishQuery
             Key = One(query, Key) is { } key ? ParseKey(key) : null,
             PartitionKey = One(query, PartitionKey),
             Subject = One(query, Subject),
+            MessageId = One(query, MessageId),
         };
         return options.AcksTimeout is null || options.Acks.PeerCount > 0
             ? options

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
@@ -30,6 +31,8 @@ internal sealed class GroupClient(
 
     public string Group => group;
 
+    public MessageSelector? Filter { get; init; }
+
     public static string Path(string topic, string group) => group is "" or "." or ".."
         ? throw CommandException.Usage($"The group '{group}' cannot be named in a URL.")
         : NodeClient.Path(topic, $"/groups/{Uri.EscapeDataString(group)}");
@@ -42,7 +45,8 @@ internal sealed class GroupClient(
         int max, TimeSpan wait, CancellationToken stop)
     {
         var request = new FetchRequestShape(max, wait.TotalSeconds, AckTimeout.TotalSeconds);
-        return (await RetryAsync<FetchedShape>(() => Post("fetch", request), stop)).Messages;
+        var verb = FilterQuery.AddTo("fetch", Filter);
+        return (await RetryAsync<FetchedShape>(() => Post(verb, request), stop)).Messages;
     }
 
     public Task<GroupShape> StatusAsync(CancellationToken stop) =>

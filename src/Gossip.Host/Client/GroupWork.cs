@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
@@ -71,6 +72,7 @@ internal sealed class GroupWork(GroupClient group, WorkProgram program, Terminal
                 {
                     ["MESSAGE_ID"] = message.Id,
                     ["MESSAGE_TOPIC"] = group.Topic,
+                    ["MESSAGE_SUBJECT"] = SubjectOf(message),
                     ["MESSAGE_GROUP"] = group.Group,
                     ["MESSAGE_ATTEMPT"] = message.Attempt.ToString(CultureInfo.InvariantCulture),
                 });
@@ -81,4 +83,12 @@ internal sealed class GroupWork(GroupClient group, WorkProgram program, Terminal
             throw;
         }
     }
+
+    /// <summary>An author can put anything into the header, also what no variable can hold.
+    /// </summary>
+    private static string SubjectOf(FetchedMessageShape message) =>
+        message.Headers?.GetValueOrDefault(Payload.SubjectHeader) is { } subject
+        && SubjectPattern.RefusalOf(subject, isPattern: false) is null
+            ? subject
+            : "";
 }

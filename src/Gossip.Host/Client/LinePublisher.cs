@@ -48,7 +48,7 @@ internal sealed class LinePublisher(
                 await AddAsync(line, stop);
             }
 
-            if (terms.Key is null || read.IsCompleted)
+            if (!terms.IsOneRequest || read.IsCompleted)
             {
                 await SendAsync(stop);
             }
@@ -134,7 +134,7 @@ internal sealed class LinePublisher(
     {
         if (line.Length > lineBytesMax)
         {
-            if (terms.Key is null)
+            if (!terms.IsOneRequest)
             {
                 await SendAsync(stop);
             }
@@ -145,12 +145,13 @@ internal sealed class LinePublisher(
         _line++;
         if (!_batch.TryAdd(line))
         {
-            if (terms.Key is not null)
+            if (terms.IsOneRequest)
             {
                 throw CommandException.Failed("payloads-too-many",
-                    $"With --key, the input is one publish of at most {LineBatch.LinesMax} lines "
-                    + $"and {LineBatch.BytesMax} bytes. Split the input, and use a different "
-                    + "idempotency key for each part.");
+                    $"With {(terms.Key is null ? "--message-id" : "--key")}, the input is one "
+                    + $"publish of at most {LineBatch.LinesMax} lines and {LineBatch.BytesMax} "
+                    + $"bytes. Split the input, and use a different {terms.RetryName} for each "
+                    + "part.");
             }
 
             await SendAsync(stop);

@@ -8,6 +8,17 @@ internal sealed record PublishQueryString(
 {
     public static readonly PublishQueryString None = new();
 
+    public string? MessageId { get; init; }
+
+    public string? Subject { get; init; }
+
+    /// <summary>Whether the whole input is one request, so that a retry is the same publish.
+    /// </summary>
+    public bool IsOneRequest => Key is not null || MessageId is not null;
+
+    /// <summary>What identifies a retry, for messages to the user.</summary>
+    public string RetryName => Key is null ? "message id" : "idempotency key";
+
     public override string ToString()
     {
         var pairs = new (string Name, string? Value)[]
@@ -16,6 +27,8 @@ internal sealed record PublishQueryString(
             (PublishQuery.AcksTimeout, AcksTimeout),
             (PublishQuery.Key, Key),
             (PublishQuery.PartitionKey, PartitionKey),
+            (PublishQuery.MessageId, MessageId),
+            (PublishQuery.Subject, Subject),
         };
         var query = string.Join('&', pairs
             .Where(pair => pair.Value is not null)

@@ -11,17 +11,22 @@ internal sealed class TestNetwork(int nodes)
     private readonly MemoryNetwork _memory = new();
     private ImmutableHashSet<(int From, int To)> _cuts = [];
 
+    /// <summary>All nodes are cluster members, which consumer groups and message ids need.
+    /// </summary>
+    public List<Did> Members { get; } = [];
+
     /// <summary>
     /// Each node dials those before it. The intervals are short so that a healed partition is
     /// repaired at once.
     /// </summary>
-    public static GossipOptions OptionsOf(int node, TestClusterOptions cluster) => new()
+    public GossipOptions OptionsOf(int node, TestClusterOptions cluster) => new()
     {
         Network = "test",
         Listen = AddressOf(node),
         Bootstrap = [.. Enumerable.Range(0, node).Select(AddressOf)],
         Topics = [.. cluster.Topics.Select(topic => TopicRef.Parse(topic))],
         Cluster = false,
+        Members = [.. Members],
         Discovery = new() { Exchange = false, Multicast = MulticastMode.Off },
         Times = new()
         {

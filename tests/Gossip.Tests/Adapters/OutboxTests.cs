@@ -111,6 +111,12 @@ public sealed class OutboxTests : IDisposable
             ["same", "old format", "again", "new format", "again"],
             await Cluster.ReadAllAsync(node));
 
+        var next = await cluster.StartAsync("b", null, node);
+        await Cluster.ConvergeAsync(5, node, next);
+        await new OutboxPublisher(next, Options(envelope => envelope.Event))
+            .PublishAsync([At(1, "same"), At(2, "newest format")], default);
+        Assert.Equal(["newest format"], (await Cluster.ReadAllAsync(next)).Skip(5));
+
         static (EventEnvelope, OutboxProgress) At(long number, string text, long timestamp = 1) => (
             new(Offset.Sequence(number), "a", number, text, timestamp, []),
             OutboxProgress.Start.Next(Offset.Sequence(number)));

@@ -11,6 +11,9 @@ public abstract class StoreTestBase
 {
     protected static readonly CancellationToken Go = CancellationToken.None;
     private static readonly CheckList Recovery = new(typeof(RecoveredKeyChecks));
+    private static readonly CheckList MessageIds = new(typeof(MessageIdChecks));
+
+    public static TheoryData<string> IdChecks => [.. MessageIds.Names];
 
     public static TheoryData<string> Checks => [.. StoreContract.Checks];
 
@@ -69,6 +72,11 @@ public abstract class StoreTestBase
             Assert.Equal(first - 1, (await replica.ReadAsync(start)).Start.Position);
         }
     }
+
+    [StoreTheory]
+    [MemberData(nameof(IdChecks))]
+    public Task The_store_indexes_message_ids(string check) =>
+        StoreChecks.RunAsync(MessageIds.Find(check), OpenAsync);
 
     /// <summary>Opens the store of this test, which is empty at first.</summary>
     protected abstract Task<IEntryStore> OpenAsync();

@@ -3,11 +3,11 @@ using Akka.Persistence.Query;
 
 namespace Gossip.Actors.Adapters;
 
-/// <summary>Publishes batches of events so that a retry on this node adds no duplicates.</summary>
+/// <summary>Publishes batches of events so that a retry on any node adds no duplicates.</summary>
 internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions options)
 {
     /// <summary>
-    /// Each event needs a call of its own for its idempotency key. Akka.Persistence orders only the
+    /// Each event needs a call of its own for its message id. Akka.Persistence orders only the
     /// events of one actor, so those of different actors are published at once and share commits.
     /// </summary>
     public Task PublishAsync(
@@ -29,12 +29,16 @@ internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions 
         }
 
         var offset = OutboxProgress.TextOf(place.Last);
+
+        // The timestamp differs if the journal was restored and has reused the offset.
+        var id = $"outbox/{options.Name}/{offset}/{place.Count}/{envelope.Timestamp}";
         var how = new PublishOptions
         {
             Acks = options.Acks,
+            MessageId = id,
 
-            // The timestamp differs if the journal was restored and has reused the offset.
-            Key = new($"outbox/{options.Name}/{offset}/{place.Count}/{envelope.Timestamp}"),
+            // On this node, the key also works after the window of the id, and in a custom store.
+            Key = new(id),
             Headers = new Dictionary<string, string>
             {
                 [GossipOutbox.PersistenceIdHeader] = envelope.PersistenceId,
@@ -46,12 +50,12 @@ internal sealed class OutboxPublisher(IGossipPublisher publisher, OutboxOptions 
         {
             await publisher.PublishAsync(options.Topic, message, how, stop).ConfigureAwait(false);
         }
-        catch (GossipException e) when (e.Code == "key-conflict")
+        catch (GossipException e) when (e.Code is "key-conflict" or "message-id-conflict")
         {
             // It may be the same event in a newer format, or another one. A duplicate is the lesser
             // harm.
-            await publisher.PublishAsync(options.Topic, message, how with { Key = null }, stop)
-                .ConfigureAwait(false);
+            how = how with { Key = null, MessageId = null };
+            await publisher.PublishAsync(options.Topic, message, how, stop).ConfigureAwait(false);
         }
     }
 }

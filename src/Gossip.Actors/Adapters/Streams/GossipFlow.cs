@@ -20,7 +20,7 @@ public static class GossipFlow
     /// <param name="publisher">The node, or the service of the same type.</param>
     /// <param name="topic">Name of the topic.</param>
     /// <param name="options">Acknowledgements and headers for every message.</param>
-    /// <exception cref="ArgumentException">The options have an idempotency key.</exception>
+    /// <exception cref="ArgumentException">The options have a key or a message id.</exception>
     public static Flow<T, PublishReceipt, NotUsed> Publish<T>(
         IGossipPublisher publisher, string topic, PublishOptions? options = null)
         where T : notnull =>
@@ -34,7 +34,7 @@ public static class GossipFlow
     /// <param name="topic">Name of the topic.</param>
     /// <param name="messageOf">Returns the message to publish for an element.</param>
     /// <param name="options">Acknowledgements and headers for every message.</param>
-    /// <exception cref="ArgumentException">The options have an idempotency key.</exception>
+    /// <exception cref="ArgumentException">The options have a key or a message id.</exception>
     public static Flow<T, T, NotUsed> PublishEach<T>(
         IGossipPublisher publisher, string topic, Func<T, object> messageOf,
         PublishOptions? options = null) =>
@@ -45,10 +45,11 @@ public static class GossipFlow
         Func<TIn, TMessage> messageOf, Func<TIn, PublishReceipt, TOut> resultOf)
         where TMessage : notnull
     {
-        if (options?.Key is not null)
+        if (options is { Key: not null } or { MessageId: not null })
         {
             throw new ArgumentException(
-                "An idempotency key identifies one publish, so a stream cannot have one.",
+                "An idempotency key or a message id identifies one publish, so a stream cannot "
+                + "have one.",
                 nameof(options));
         }
 

@@ -19,18 +19,11 @@ internal static class Buckets
     /// <summary>The payload header that holds the partition key.</summary>
     public const string KeyHeader = "partition-key";
 
-    public static int Of(EntryId entry, int index, Payload payload)
-    {
-        foreach (var (name, value) in payload.Headers)
-        {
-            if (name == KeyHeader)
-            {
-                return (int)(HashOf(value) % Count);
-            }
-        }
-
-        return (int)(Mix(entry.Hash.A + (ulong)index) % Count);
-    }
+    /// <summary>The copies of a message share a bucket, so that one worker sees them all.</summary>
+    public static int Of(EntryId entry, int index, Payload payload) =>
+        (payload.HeaderOf(KeyHeader) ?? payload.HeaderOf(Payload.MessageIdHeader)) is { } key
+            ? (int)(HashOf(key) % Count)
+            : (int)(Mix(entry.Hash.A + (ulong)index) % Count);
 
     /// <summary>
     /// Rendezvous hashing: the worker with the highest weight gets the bucket. So a worker that

@@ -25,6 +25,11 @@ internal sealed class FinishedRanges
         _ranges.Add((epoch, range));
     }
 
+    /// <summary>Whether a message of a bucket was finished in an epoch. It is a search.</summary>
+    public bool Contains(GroupEpoch epoch, LogKey log, MessageSlot slot, ulong bucket) =>
+        _ranges.Exists(r => r.Range.Buckets == bucket && r.Range.Log == log && r.Epoch.Is(epoch)
+            && r.Range.From <= slot && slot < r.Range.To);
+
     public GroupState MoveInto(GroupState state)
     {
         foreach (var ranges in _ranges.GroupBy(r => (r.Epoch.Number, r.Epoch.Id)))

@@ -49,6 +49,9 @@ internal sealed class GroupEntry
     /// </summary>
     public long Removals { get; set; }
 
+    /// <summary>The copies of each message, by its index; null if none has any.</summary>
+    public ILookup<int, MessageCopy>? Copies { get; init; }
+
     public int BucketOf(int index) => _buckets[index];
 
     public MessageSlot SlotOf(int index) => new(Entry.Header.Seq, index);

@@ -253,6 +253,7 @@ internal sealed class GroupReplica(
                 _missing.Declined(_state, _others.Workers, worker.Settings.RunsOnOneNode);
             claims.Assign(worker.Role == WorkerRole.Working, worker.Declined, _others.Workers);
             claims.Claim(_others.NextVersion, _others.Workers);
+            queue.Rules.DoWorkersDiffer = _others.Workers.Any(w => w.Rules != worker.Rules);
         }
 
         queue.Follow(claims.Granted, _state.Epoch);

@@ -8,6 +8,9 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long firstToken)
 {
+    /// <summary>How often a bucket that waits for the workers to agree looks again.</summary>
+    private static readonly TimeSpan AgreementInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly List<BucketQueue> _buckets = [];
     private readonly BucketReader _reader = new(group, firstToken);
     private readonly Dictionary<long, BucketQueue.Item> _leases = [];
@@ -15,6 +18,8 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
     private long _token = firstToken;
 
     public FinishedRanges Finished { get; } = new();
+
+    public DeliveryRules Rules => field ??= new(settings.Filter, Finished);
 
     public RecentMessages Handled { get; } = new();
 
@@ -167,9 +172,23 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
         while (deliveries.Count < fetch.MessagesMax && oldest.TryDequeue(out var item, out _)
             && item.Entry!.Position <= last)
         {
-            // After a partition, another worker may have handled what is queued here.
-            var slot = item.Entry.SlotOf(item.Index);
-            if (progress.Contains(item.Range.Log, slot, item.Range.Buckets))
+            var verdict = Rules.Decide(item, progress);
+            if (verdict == DeliveryRules.Verdict.Wait)
+            {
+                if (item == item.Bucket.First)
+                {
+                    item.Bucket.RetryAt = now + AgreementInterval;
+                }
+
+                if (settings.RunsOnOneNode)
+                {
+                    break;
+                }
+
+                continue;
+            }
+
+            if (verdict == DeliveryRules.Verdict.Pass)
             {
                 item.Bucket.Finish(item);
             }

@@ -14,6 +14,8 @@ internal sealed record WorkerSettings(string Name)
 
     public ImmutableArray<string> Pinned { get; init; } = [];
 
+    public PayloadFilter? Filter { get; init; }
+
     public required TimeSpan Timeout { get; init; }
 
     public required TimeSpan JoinTimeout { get; init; }
@@ -26,7 +28,9 @@ internal sealed record WorkerSettings(string Name)
 
     /// <summary>A hash of the settings on which all workers of a group must agree.</summary>
     public ulong Rules => Buckets.HashOf(string.Join(
-        '\n', Pinned.Distinct().Order(StringComparer.Ordinal).Prepend(RunsOnOneNode ? "1" : "")));
+        '\n',
+        Pinned.Distinct().Order(StringComparer.Ordinal)
+            .Prepend($"{(RunsOnOneNode ? "1" : "")}{Filter}")));
 
     /// <summary>The delay doubles with each attempt that has failed.</summary>
     public TimeSpan DelayAfter(int attempts) => TimeSpan.FromTicks((long)Math.Min(

@@ -121,6 +121,10 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
         return held;
     }
 
+    /// <summary>Whether the peer wrote an entry, or has stored it according to its claim.</summary>
+    public bool Holds(Dot dot) => dot.Log.Author.Equals(did)
+        || (_claims.TryGetValue(dot.Log, out var claim) && claim.Covered.Contains(dot.Seq));
+
     public bool Wrote(LogDigest digest) => digest.Log.Author.Equals(did);
 
     /// <summary>Whether the peer has neither written nor claimed what this digest shows.</summary>

@@ -186,6 +186,10 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
             _unreported.Count > 0);
     }
 
+    /// <summary>The other nodes that wrote an entry, or have claimed it.</summary>
+    public IEnumerable<Did> HoldersOf(Dot dot) =>
+        Peers.Values.Where(peer => peer.Did != self && peer.Holds(dot)).Select(peer => peer.Did);
+
     /// <summary>Returns the digests that show something new to this node.</summary>
     public ImmutableArray<LogDigest> Differing(ImmutableArray<LogDigest> rows) =>
         [.. rows.Where(r => Rows.GetValueOrDefault(r.Log) is not { } mine || IsNews(mine, r))];

@@ -73,6 +73,10 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 outbox.Tell(new Signal.SnapshotTaken(link, round,
                     [.. _topics.Values.Select(topic => topic.SnapshotFor(link, asked.IsKeyed))]));
                 break;
+            case Signal.ListHolders(var topic, var call, var dot):
+                outbox.Add(new Effect.ShowHolders(
+                    call, [.. _topics.GetValueOrDefault(topic)?.HoldersOf(dot) ?? []]));
+                break;
             case Signal.PeerCompared compared:
                 Learn(compared, now, outbox);
                 ScheduleHeads(outbox);

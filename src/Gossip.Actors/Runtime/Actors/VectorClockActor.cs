@@ -29,6 +29,10 @@ internal sealed class VectorClockActor(
         {
             acks.Claim(topic, log, link, holder, head);
         }
+        else if (effect is Effect.ShowHolders(var call, var holders))
+        {
+            Effects.Calls.Answer(call, holders);
+        }
         else
         {
             base.Perform(effect);

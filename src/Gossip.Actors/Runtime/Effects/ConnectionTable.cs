@@ -84,6 +84,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             return new(link, new RejectedSession(id, peer, dialedAddress, reason));
         }
 
+        facts.Members.Note(peer, connection.IsMember, node.Now.UnixMilliseconds);
         var nonce = new Nonce(
             BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16)));
         return new(link, new PeerSession(

@@ -60,14 +60,14 @@ internal sealed class GroupDeadLetters(
         {
             foreach (var letter in page.Entries.Where(e => !sentBack.Contains(e.Log, e.SlotOf(0))))
             {
-                if (messages.Count == SentBackMax)
+                if (messages.Count >= SentBackMax)
                 {
                     return Found(hasMore: true);
                 }
 
                 if (await MessageOfAsync(group, letter, stop).ConfigureAwait(false) is { } message)
                 {
-                    messages.Add(message);
+                    messages.AddRange(message);
                     letters.Add(MessageRange.Of(letter.Log, letter.SlotOf(0), 1));
                 }
                 else
@@ -84,7 +84,7 @@ internal sealed class GroupDeadLetters(
         (MessageFrontier, MessageFrontier, DeadLetterRetry) Found(bool hasMore) => (
             MessageFrontier.Of(messages),
             MessageFrontier.Of(letters),
-            new(messages.Count, unavailable, hasMore));
+            new(letters.Count, unavailable, hasMore));
     }
 
     private static Payload LetterOf(
@@ -105,13 +105,17 @@ internal sealed class GroupDeadLetters(
         ];
 
         // The copy must not look like an event of an entity, which would hold back retention.
+        // Without the message id, a second dead letter of a message is not hidden from readers.
         var letter = message with
         {
             Headers =
             [
                 .. message.Headers.Where(header => header.Key is not (Payload.EntityHeader
-                    or Payload.CheckpointHeader or Payload.CheckpointPartHeader)
+                    or Payload.CheckpointHeader or Payload.CheckpointPartHeader
+                    or Payload.MessageIdHeader)
                     && !header.Key.StartsWith(Prefix, StringComparison.Ordinal)),
+                .. message.Headers.Where(header => header.Key == Payload.MessageIdHeader)
+                    .Select(header => KeyValuePair.Create(Prefix + header.Key, header.Value)),
                 .. headers,
             ],
         };
@@ -151,8 +155,11 @@ internal sealed class GroupDeadLetters(
         }
     }
 
-    /// <summary>Returns null if this node does not hold the message, or it was erased.</summary>
-    private async Task<MessageRange?> MessageOfAsync(
+    /// <summary>
+    /// Returns the message of a dead letter with its copies, because a copy that counts as handled
+    /// would hide it. Returns null if this node does not hold the message, or it was erased.
+    /// </summary>
+    private async Task<List<MessageRange>?> MessageOfAsync(
         GroupId group, GroupEntry letter, CancellationToken stop) =>
         letter.Payloads.SelectMany(payload => payload.Headers)
             .FirstOrDefault(h => h.Key == IdHeader).Value?.Split(':') is [var id, var place]
@@ -161,7 +168,12 @@ internal sealed class GroupDeadLetters(
         && await storage.AskAsync(store => store.FindAsync(entryId, stop)).ConfigureAwait(false)
             is { } entry
         && entry.SignedHeader.Topic == group.Topic && index < entry.PayloadCount
-            ? MessageRange.Of(
-                LogKey.Of(entry.Header.Log), new(entry.Header.Seq, index), entry.PayloadCount)
+            ?
+            [
+                MessageRange.Of(
+                    LogKey.Of(entry.Header.Log), new(entry.Header.Seq, index), entry.PayloadCount),
+                .. (await reader.CopiesOfAsync(group.Topic, entry, index, stop)
+                    .ConfigureAwait(false)).Select(copy => copy.Range),
+            ]
             : null;
 }

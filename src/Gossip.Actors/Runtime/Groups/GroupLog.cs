@@ -40,6 +40,12 @@ internal static partial class GroupLog
         + "member has the progress, the group handles its messages again.")]
     public static partial void GroupStateDamaged(this ILogger logger, string group);
 
+    [LoggerMessage(422, LogLevel.Information,
+        "Consumer group '{group}' of topic '{topic}' has the filter {filter}. Other messages count "
+        + "as handled for the whole group.")]
+    public static partial void GroupHasFilter(
+        this ILogger logger, string group, TopicName topic, PayloadFilter filter);
+
     /// <summary>Says for each problem what it causes, and what to do.</summary>
     public static IEnumerable<string> Describe(GroupProblems problems) =>
         from problem in Enum.GetValues<GroupProblems>()
@@ -51,8 +57,8 @@ internal static partial class GroupLog
                 + "invited writer with support for consumer groups. If they run workers, each "
                 + "handles every message. Give all instances the same member-secret-file.",
             GroupProblems.RulesDiffer =>
-                "Another worker has other values for RunOnOneNode or PinnedWorkers. Some buckets "
-                + "wait until all workers have the same.",
+                "Another worker has other values for Filter, RunOnOneNode or PinnedWorkers. Some "
+                + "buckets wait until all workers have the same.",
             GroupProblems.MessagesMissing =>
                 "This node has deleted, or could not get, entries that the group has not handled. "
                 + "If another member still holds them, start a worker there.",

@@ -9,9 +9,10 @@ internal sealed class GroupParts
 
     public GroupParts(
         NodeContext node, StoreAccess storage, NodeOutputs outputs, CarriedTopics topics,
-        TopicAdministration administration, Publisher publisher, MachineCalls calls)
+        TopicAdministration administration, Publisher publisher, MachineCalls calls,
+        MessageIdIndex ids)
     {
-        Reader = new(storage, outputs.Watermarks, outputs.Facts);
+        Reader = new(storage, outputs.Watermarks, outputs.Facts, ids);
         DeadLetters = new(node, storage, topics, administration, publisher, Reader);
         Directory = new(node, storage.Store, topics, DeadLetters);
         _calls = calls;

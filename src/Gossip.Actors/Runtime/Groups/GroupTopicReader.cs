@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Wire;
 
@@ -5,7 +6,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Reads topics for consumer groups.</summary>
 internal sealed class GroupTopicReader(
-    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts)
+    StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts, MessageIdIndex ids)
 {
     /// <summary>A small part of what a bucket reads ahead.</summary>
     private const int PageBytes = 256 * 1024;
@@ -19,18 +20,28 @@ internal sealed class GroupTopicReader(
         var headers = new RepeatedHeaders();
         var keys = page.Entries.Select(delivered => delivered.Entry.Header.Log).Distinct()
             .ToDictionary(log => log, LogKey.Of);
-        return new(
-            after,
-            page.Through,
-            [
-                .. page.Entries.Select(delivered => new GroupEntry(
-                    delivered.Position, keys[delivered.Entry.Header.Log], delivered.Entry, headers)
-                {
-                    IsLate = delivered.IsLate,
-                    Removals = removals,
-                }),
-            ]);
+        var copies = ids.CopiesIn(topic);
+        var entries = ImmutableArray.CreateBuilder<GroupEntry>(page.Entries.Length);
+        foreach (var delivered in page.Entries)
+        {
+            var (position, entry) = delivered;
+            entries.Add(new(position, keys[entry.Header.Log], entry, headers)
+            {
+                IsLate = delivered.IsLate,
+                Removals = removals,
+                Copies = await copies.FindAsync(delivered, stop).ConfigureAwait(false),
+            });
+        }
+
+        return new(after, page.Through, entries.MoveToImmutable());
     }
+
+    /// <summary>Returns the copies of a message that this node can read.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<IEnumerable<MessageCopy>> CopiesOfAsync(
+        TopicId topic, Entry entry, int index, CancellationToken stop) =>
+        (await ids.CopiesIn(topic).FindAsync(new(0, entry), stop).ConfigureAwait(false))?[index]
+        ?? [];
 
     /// <summary>
     /// Whether an entry was erased or withdrawn since it was read, which may be long ago. The store

@@ -81,6 +81,8 @@ internal sealed class HandlerLoop<T>(
             // A message that this version cannot read fails like any other, so it is not lost.
             if (_reader.Read(delivery) is { } message)
             {
+                using var ids =
+                    new HandlerMessageIds(worker.Id, delivery.Entry.Entry.Id, delivery.Index);
                 await handler(message, worker.Aborted).ConfigureAwait(false);
             }
 

@@ -58,6 +58,10 @@ internal sealed class NodeCore : IAsyncDisposable
         // Publishing.
         _keyRecovery = new(node, Storage, Outputs, Topics, Calls);
         Publisher = new(_router, Outputs, _keyRecovery, options.Sizes.PublishesMax);
+        MessageIds = new(node, Storage, Outputs, Topics);
+        MessageIdPublisher = new(
+            node, MessageIds, Publisher, _keyRecovery,
+            new(node, Storage, Outputs.ReplicationAcks, Calls));
         TopicAdministration = new(node, Storage, Topics, Publisher, Signer, StartTopicAsync);
         Replacement = new(
             node, ground.PendingKey, Files, Topics, Publisher, Calls, effects.Reports,
@@ -75,7 +79,8 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Storage, Outputs, Topics, Publisher, TopicAdministration, setup.Parts.Trust);
         PeerAdministration = new(node, Storage, Outputs, _router, _system.Remove);
         _damaged = new(logger);
-        Groups = new(node, Storage, Outputs, Topics, TopicAdministration, Publisher, Calls);
+        Groups = new(
+            node, Storage, Outputs, Topics, TopicAdministration, Publisher, Calls, MessageIds);
 
         // Tracing and status.
         var tracer = new EntryTracer(
@@ -142,6 +147,10 @@ internal sealed class NodeCore : IAsyncDisposable
     public SupervisedMachines Machines { get; }
 
     public Publisher Publisher { get; }
+
+    public MessageIdIndex MessageIds { get; }
+
+    public MessageIdPublisher MessageIdPublisher { get; }
 
     public TopicAdministration TopicAdministration { get; }
 
@@ -221,6 +230,12 @@ internal sealed class NodeCore : IAsyncDisposable
         if (_ground.Listener is LateListener late)
         {
             _ = FollowAsync(late);
+        }
+
+        if (MessageIds.Store is { } ids)
+        {
+            await new MessageIdUpkeep(Context, ids, Outputs.Facts.Members, _connectionTable)
+                .BeginAsync(stop).ConfigureAwait(false);
         }
 
         await _actors.StartAsync(() => StartTopicsAsync(stop)).ConfigureAwait(false);

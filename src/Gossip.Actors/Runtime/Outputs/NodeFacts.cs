@@ -18,6 +18,9 @@ internal sealed class NodeFacts
     /// <summary>The policy of each topic that has an owner.</summary>
     public TrustGatePolicies Policies { get; } = new();
 
+    /// <summary>The nodes whose message ids count in public topics.</summary>
+    public MemberHistory Members { get; } = new();
+
     /// <summary>
     /// Addresses at which peers are connected: the cluster's members there are not given up.
     /// </summary>

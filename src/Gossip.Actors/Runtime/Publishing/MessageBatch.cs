@@ -4,17 +4,24 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The messages of one publish call: serialized, checked and split into entries.</summary>
-internal sealed class MessageBatch(List<ImmutableArray<Payload>> entries, PublishOptions options)
+internal sealed class MessageBatch(
+    List<ImmutableArray<Payload>> entries, PublishOptions options, HandlerMessageIds? handler)
 {
     /// <exception cref="GossipException">message-…, payload-…, payloads-too-many.</exception>
     public static MessageBatch Of<T>(
-        IEnumerable<T> messages, PublishOptions options, MessageTypes types,
+        TopicName topic, IEnumerable<T> messages, PublishOptions options, MessageTypes types,
         GossipLimitOptions sizes)
         where T : notnull
     {
         var headers = options.AllHeaders;
         ImmutableArray<Payload> payloads =
             [.. messages.Select(message => Serialize(message, headers, types))];
+
+        // A key may stand for the same message from another input, which would have another id.
+        var handler = options is { MessageId: null, Key: null } ? HandlerMessageIds.Current : null;
+        payloads = options.MessageId is { } id
+            ? MessageIdPublisher.Identify(payloads, id)
+            : handler?.Identify(topic, payloads) ?? payloads;
 
         // The node stores a key with one entry, so the messages of a keyed call must share it.
         var entries = options.Key is null || payloads.IsEmpty ? Split(payloads) : [payloads];
@@ -24,8 +31,12 @@ internal sealed class MessageBatch(List<ImmutableArray<Payload>> entries, Publis
             PublishValidator.CheckFit(entry.AsSpan());
         }
 
-        return new(entries, options);
+        return new(entries, options, handler);
     }
+
+    /// <summary>Whether the messages have ids, which are looked up before they are written.
+    /// </summary>
+    public bool HasIds => options.MessageId is not null || handler is not null;
 
     /// <summary>Serializes one message, with the headers of its call.</summary>
     /// <exception cref="GossipException">
@@ -119,6 +130,35 @@ internal sealed class MessageBatch(List<ImmutableArray<Payload>> entries, Publis
                 return e.Receipts;
             }
         }
+    }
+
+    /// <summary>Publishes the messages whose ids are new, and waits for the peers of all.
+    /// </summary>
+    public async Task<IReadOnlyList<PublishReceipt>> PublishAsync(
+        TopicRef topic, MessageIdPublisher publisher, CancellationToken stop)
+    {
+        ImmutableArray<Payload> payloads = [.. entries.SelectMany(entry => entry)];
+        try
+        {
+            return ReceiptsOf(
+                await publisher.PublishAsync(topic, payloads, options, stop).ConfigureAwait(false));
+        }
+        catch (Exception e)
+        {
+            handler?.KeepForRetry(topic.Name, payloads);
+            if (e is AcknowledgementException missing)
+            {
+                throw new AcknowledgementException(missing.Receipts, options.Acks.PeerCount)
+                {
+                    Published = ReceiptsOf(missing.Receipts),
+                };
+            }
+
+            throw;
+        }
+
+        PublishReceipt[] ReceiptsOf(ImmutableArray<Receipt> receipts) =>
+            [.. receipts.Select(receipt => ReceiptOf(topic, receipt))];
     }
 
     private static PublishReceipt ReceiptOf(TopicRef topic, Receipt receipt) => new(

@@ -78,10 +78,15 @@ internal sealed class PublishKeyRecovery(
         if (await storage.AskAsync(store => store.FindKeyAsync(topic, key, stop))
             .ConfigureAwait(false) is null)
         {
-            await _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id, throwIfClosed))).Value
-                .WaitAsync(stop).ConfigureAwait(false);
+            await WaitAsync(topic, throwIfClosed, stop).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Completes when no more entries are expected to come back.</summary>
+    /// <exception cref="GossipException">stopped.</exception>
+    public Task WaitAsync(TopicId topic, Action throwIfClosed, CancellationToken stop) =>
+        _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id, throwIfClosed))).Value
+            .WaitAsync(stop);
 
     /// <summary>
     /// A store reports a restore only when it is first opened. A mark keeps that knowledge through

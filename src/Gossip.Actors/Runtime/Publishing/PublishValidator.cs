@@ -70,9 +70,18 @@ internal static class PublishValidator
         }
     }
 
-    /// <exception cref="GossipException">acks-timeout-invalid, subject-invalid.</exception>
+    /// <exception cref="GossipException">
+    /// acks-timeout-invalid, message-id-invalid, subject-invalid.
+    /// </exception>
     public static void Check(PublishOptions options)
     {
+        if (options.MessageId is { } id && !PublishKey.IsValid(id))
+        {
+            throw new GossipException(
+                "message-id-invalid",
+                $"A message id must have 1 to {PublishKey.BytesMax} bytes of UTF-8.");
+        }
+
         if (options.Subject is { } subject
             && SubjectPattern.RefusalOf(subject, isPattern: false) is { } refusal)
         {

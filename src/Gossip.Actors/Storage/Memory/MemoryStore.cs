@@ -8,7 +8,7 @@ namespace Gossip.Actors.Storage;
 /// Store that keeps everything in memory; every task it returns has ended. Disposing it removes
 /// nothing, so a simulated restart loads from the same object.
 /// </summary>
-public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore
+public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore, IMessageIdStore
 {
     private readonly Lock _gate = new();
     private readonly string _id = RandomNumberGenerator.GetHexString(16);
@@ -16,6 +16,7 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore
     private readonly SortedDictionary<TopicId, MemoryTopic> _topics = [];
     private readonly SortedDictionary<(Did Did, DenylistKind Kind), DenylistEntry> _exclusions = [];
     private readonly Dictionary<GroupId, byte[]> _groups = [];
+    private readonly Dictionary<Did, long> _members = [];
 
     private long? _clock;
 
@@ -133,6 +134,32 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore
             return true;
         },
         stop);
+
+    Task<IdentifiedMessage[][]> IMessageIdStore.FindIdsAsync(
+        TopicId topic, UInt128[] hashes, Func<IdentifiedMessage, bool> counts,
+        CancellationToken stop) => Do(
+        () => Array.ConvertAll(hashes, hash => Held(topic)?.MessageIds.Find(hash, counts) ?? []),
+        stop);
+
+    Task<ILookup<MessageSlot, IdentifiedMessage>> IMessageIdStore.FindCopiesAsync(
+        TopicId topic, LogId log, SeqRange slots, Func<long, IdentifiedMessage, bool> counts,
+        CancellationToken stop) =>
+        Do(() => Topic(topic, topic).MessageIds.FindCopies(log, slots, counts), stop);
+
+    Task IMessageIdStore.ExpireIdsAsync(long before, CancellationToken stop) => Do(
+        () =>
+        {
+            _topics.Values.ToList().ForEach(topic => topic.MessageIds.Expire(before));
+            return true;
+        },
+        stop);
+
+    Task<KeyValuePair<Did, long>[]> IMessageIdStore.ReadMembersAsync(CancellationToken stop) =>
+        Do(() => _members.ToArray(), stop);
+
+    Task IMessageIdStore.WriteMembersAsync(
+        KeyValuePair<Did, long>[] members, CancellationToken stop) =>
+        Do(() => Array.ConvertAll(members, member => _members[member.Key] = member.Value), stop);
 
     public Task<ImmutableArray<ConsumerOffset>> ReadersAsync(
         TopicId topic, CancellationToken stop) => Do(

@@ -30,6 +30,8 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
 
     public MemoryPublishKeys Keys => field ??= new(log => _logs[log]);
 
+    public MemoryMessageIds MessageIds => field ??= new(log => _logs[log]);
+
     /// <summary>Sets the newest generation; commits of lower ones are refused.</summary>
     public void Advance(long newest) => _generation = newest >= _generation
         ? newest
@@ -98,6 +100,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         }
 
         Keys.Write(commit);
+        MessageIds.Write(commit);
         _policies.AddRange(commit.Policies.Except(_policies));
         _erasures.AddRange(commit.Erasures.IsEmpty ? [] : commit.Erasures.Except(_erasures));
         if (!commit.ErasuresDropped.IsEmpty)

@@ -135,10 +135,20 @@ internal static class PostgresSchema
             AND e.seq >= segments.number * 1024 AND e.seq < (segments.number + 1) * 1024);
         """;
 
+    /// <summary>See <see cref="IMessageIdStore"/>.</summary>
+    private const string MessageIds = """
+        CREATE TABLE message_ids(
+            log bigint NOT NULL, seq bigint NOT NULL, item bigint NOT NULL, hash bytea NOT NULL,
+            content bytea NOT NULL, id bytea NOT NULL, position bigint NOT NULL,
+            time bigint NOT NULL, PRIMARY KEY(log, seq, item));
+        CREATE INDEX message_ids_by_hash ON message_ids(hash);
+        CREATE TABLE cluster_members(did bytea PRIMARY KEY, seen bigint NOT NULL);
+        """;
+
     private static readonly string[] Migrations =
     [
         First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys, ConsumerGroups, SegmentTimes,
+        UnconfirmedKeys, ConsumerGroups, SegmentTimes, MessageIds,
     ];
 
     /// <summary>Migrates in one transaction, under the writer's lock.</summary>

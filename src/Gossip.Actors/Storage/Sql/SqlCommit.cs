@@ -45,6 +45,7 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
         }
 
         SqlPublishKeys.Write(session, topic.Number, commit, log => LogOf(topic, log).Number);
+        SqlMessageIds.Write(session, commit, log => LogOf(topic, log).Number);
 
         foreach (var policy in commit.Policies)
         {

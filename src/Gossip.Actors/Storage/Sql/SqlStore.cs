@@ -7,7 +7,7 @@ namespace Gossip.Actors.Storage;
 /// Store in the tables of a database: one connection writes, a few read. The same statements serve
 /// <see cref="SqliteStore"/> and <see cref="PostgresStore"/>.
 /// </summary>
-public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
+public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore, IMessageIdStore
 {
     private readonly SqlReaders _reads;
     private readonly DeliveredCache _cache = new();
@@ -155,6 +155,34 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore
                 .ConfigureAwait(false);
         }
     }
+
+    Task<IdentifiedMessage[][]> IMessageIdStore.FindIdsAsync(
+        TopicId topic, UInt128[] hashes, Func<IdentifiedMessage, bool> counts,
+        CancellationToken stop) =>
+        _reads.ReadBesideTailAsync(session => SqlMessageIds.Find(session, hashes, counts), stop);
+
+    Task<ILookup<MessageSlot, IdentifiedMessage>> IMessageIdStore.FindCopiesAsync(
+        TopicId topic, LogId log, SeqRange slots, Func<long, IdentifiedMessage, bool> counts,
+        CancellationToken stop) => _reads.ReadBesideTailAsync(
+        session => SqlMessageIds.FindCopies(session, topic, log, slots, counts), stop);
+
+    async Task IMessageIdStore.ExpireIdsAsync(long before, CancellationToken stop)
+    {
+        var hasMore = true;
+        while (hasMore)
+        {
+            hasMore = await Writer
+                .WithAsync((session, _) => SqlMessageIds.Expire(session, before), stop)
+                .ConfigureAwait(false);
+        }
+    }
+
+    Task<KeyValuePair<Did, long>[]> IMessageIdStore.ReadMembersAsync(CancellationToken stop) =>
+        _reads.ReadBesideTailAsync(SqlMessageIds.ReadMembers, stop);
+
+    Task IMessageIdStore.WriteMembersAsync(
+        KeyValuePair<Did, long>[] members, CancellationToken stop) => Writer.WriteBesideTailAsync(
+        (session, _) => SqlMessageIds.WriteMembers(session, members), stop);
 
     internal Task<bool> IsRecoveringKeysAsync() =>
         QueryAsync(session => session.GetMeta(SqlPublishKeys.RecoveryMark) is not null);

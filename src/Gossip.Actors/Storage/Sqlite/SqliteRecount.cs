@@ -90,6 +90,11 @@ internal sealed class SqliteRecount(SqliteSession session)
             .Select(row => (Number: row.GetInt64(0), Record: SqlRowMapper.Record(row, 1)))
             .ToList().Sum(log => Lower(log.Number, log.Record));
         session.Execute(Tallies);
+
+        // A retry must not get the receipt of a message that is lost.
+        session.Execute(
+            "DELETE FROM message_ids AS m WHERE NOT EXISTS (SELECT 1 FROM entries e "
+            + "WHERE e.log = m.log AND e.seq = m.seq AND e.id = m.id)");
         return Math.Max(missing, dropped.Count);
     }
 

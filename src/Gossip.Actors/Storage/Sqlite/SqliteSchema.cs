@@ -219,11 +219,21 @@ internal static class SqliteSchema
             AND e.seq >= segments.number * 1024 AND e.seq < (segments.number + 1) * 1024);
         """;
 
+    /// <summary>See <see cref="IMessageIdStore"/>.</summary>
+    private const string MessageIds = """
+        CREATE TABLE message_ids(
+            log INTEGER NOT NULL, seq INTEGER NOT NULL, item INTEGER NOT NULL, hash BLOB NOT NULL,
+            content BLOB NOT NULL, id BLOB NOT NULL, position INTEGER NOT NULL,
+            time INTEGER NOT NULL, PRIMARY KEY(log, seq, item)) WITHOUT ROWID;
+        CREATE INDEX message_ids_by_hash ON message_ids(hash);
+        CREATE TABLE cluster_members(did BLOB PRIMARY KEY, seen INTEGER NOT NULL) WITHOUT ROWID;
+        """;
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys, ConsumerGroups, Tail, SegmentTimes,
+        UnconfirmedKeys, ConsumerGroups, Tail, SegmentTimes, MessageIds,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>

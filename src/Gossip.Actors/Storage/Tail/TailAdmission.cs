@@ -64,7 +64,8 @@ internal sealed class TailAdmission(SqlSession session, SqlTopicCache topics, Ta
         {
             RecoveredKeys: [], Policies: [], Erasures: [], ErasuresDropped: [], Tombstones: [],
             Erased: [], Restored: [], DeletedHeads: [], Unconfirmed: null, OwnIncarnation: null,
-        };
+        }
+        && !commit.Entries.Any(IdentifiedMessage.MayBeIn);
 
     /// <summary>Whether the entries follow the heads, and only the heads change.</summary>
     private bool ExtendsLogs(TopicCommit commit, SqlTopic topic, ImmutableArray<Entry> entries)

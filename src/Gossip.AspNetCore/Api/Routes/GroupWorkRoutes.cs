@@ -24,7 +24,10 @@ internal sealed class GroupWorkRoutes(
     public void Map(IEndpointRouteBuilder routes)
     {
         const string one = GroupRoutes.One;
-        routes.MapPost($"{one}/fetch", FetchAsync).ReadsBody().Needs(Scope.Read);
+        routes.MapPost($"{one}/fetch", FetchAsync)
+            .ReadsBody()
+            .ReadsQuery(FilterQuery.Subject, FilterQuery.Header)
+            .Needs(Scope.Read);
         routes.MapPost($"{one}/leave", Json(LeaveAsync)).Needs(Scope.Read);
         MapSettle("acknowledge", (worker, tokens, _) => worker.AcknowledgeAsync(tokens));
         MapSettle("reject", (worker, tokens, error) =>
@@ -80,14 +83,15 @@ internal sealed class GroupWorkRoutes(
     private async Task FetchAsync(HttpContext context)
     {
         var name = ConsumedBy(context);
+        var filter = FilterQuery.Read(context.Request.Query);
         var asked = await ReadFetchAsync(context);
         using var ended =
             CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         while (true)
         {
             ended.Token.ThrowIfCancellationRequested();
-            var worker = FindOrStart(name);
-            if (await worker.TryFetchAsync(asked, ended.Token) is { } messages)
+            var worker = FindOrStart(name, filter);
+            if (await worker.TryFetchAsync(asked, filter, ended.Token) is { } messages)
             {
                 await AnswerAsync(context, worker, messages);
                 return;
@@ -133,7 +137,8 @@ internal sealed class GroupWorkRoutes(
         }
     }
 
-    private SharedGroupWorker FindOrStart((string Topic, string Group) name)
+    private SharedGroupWorker FindOrStart(
+        (string Topic, string Group) name, MessageSelector? filter)
     {
         lock (_gate)
         {
@@ -147,7 +152,8 @@ internal sealed class GroupWorkRoutes(
                 _workers.Remove(gone);
             }
 
-            return _workers[name] = new(node.Groups, name.Topic, name.Group, time, stopping);
+            return _workers[name] =
+                new(node.Groups, name.Topic, name.Group, filter, time, stopping);
         }
     }
 }

@@ -29,18 +29,19 @@ internal sealed class SharedGroupWorker
     private readonly Dictionary<long, Lease> _leases = [];
     private readonly Task<ConsumerGroupWorker> _joined;
     private readonly TimeProvider _time;
+    private readonly string _filter;
     private readonly long _startedAt;
     private long _usedAt;
     private int _fetches;
     private bool _isClosed;
 
     public SharedGroupWorker(
-        ConsumerGroups groups, string topic, string group, TimeProvider time,
-        CancellationToken stopping)
+        ConsumerGroups groups, string topic, string group, MessageSelector? filter,
+        TimeProvider time, CancellationToken stopping)
     {
-        _time = time;
+        (_time, _filter) = (time, TextOf(filter));
         _startedAt = _usedAt = time.GetTimestamp();
-        _joined = groups.JoinAsync(topic, group, Options, stopping);
+        _joined = groups.JoinAsync(topic, group, Options with { Filter = filter }, stopping);
         Left = RunAsync(stopping);
     }
 
@@ -49,8 +50,9 @@ internal sealed class SharedGroupWorker
 
     /// <summary>Returns null if the worker is leaving.</summary>
     /// <exception cref="GossipException">The worker could not join.</exception>
+    /// <exception cref="ApiException">The worker has another filter.</exception>
     public async Task<FetchedMessage[]?> TryFetchAsync(
-        FetchRequestShape request, CancellationToken stop)
+        FetchRequestShape request, MessageSelector? filter, CancellationToken stop)
     {
         var worker = await _joined.WaitAsync(stop);
         lock (_gate)
@@ -58,6 +60,15 @@ internal sealed class SharedGroupWorker
             if (_isClosed)
             {
                 return null;
+            }
+
+            // Clients that took turns with their filters would acknowledge each other's messages.
+            if (TextOf(filter) != _filter)
+            {
+                throw new ApiException(StatusCodes.Status409Conflict, "group-filter-differs",
+                    $"This node's worker of the group has {_filter}, but the request has "
+                    + $"{TextOf(filter)}. Use another group for other messages. To change the "
+                    + $"filter, stop the group's clients and wait {IdleTimeout.Seconds} seconds.");
             }
 
             _fetches++;
@@ -124,6 +135,9 @@ internal sealed class SharedGroupWorker
                 (bytes += fetched.Message.Value.Length) <= AnswerBytesMax || index == 0),
         ];
     }
+
+    private static string TextOf(MessageSelector? selector) =>
+        selector?.ToFilter() is { } filter ? $"the filter {filter}" : "no filter";
 
     private async Task<FetchedMessage[]> LeaseAsync(
         IReadOnlyList<FetchedMessage> messages, TimeSpan timeout)

@@ -29,7 +29,7 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             .ReadsBody()
             .ReadsQuery(
                 PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.Key,
-                PublishQuery.PartitionKey, PublishQuery.Subject)
+                PublishQuery.PartitionKey, PublishQuery.Subject, PublishQuery.MessageId)
             .Needs(Scope.Publish);
         routes.MapGet("/topics/{name}/entries", Json(ReadAsync))
             .ReadsQuery("after", "limit")

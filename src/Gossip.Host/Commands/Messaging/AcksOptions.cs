@@ -8,7 +8,8 @@ using static Gossip.Host.Commands.Inputs;
 namespace Gossip.Host.Commands;
 
 /// <summary>
-/// Options --acks, --acks-timeout and --key: what a publish waits for, and the key of a retry.
+/// Options --acks, --acks-timeout, --message-id and --key: what a publish waits for, and how a
+/// retry is recognized.
 /// </summary>
 internal sealed class AcksOptions
 {
@@ -23,6 +24,14 @@ internal sealed class AcksOptions
         "How long to wait for --acks, such as 500ms, 5s or 2m. Default: the node's "
         + "times.acks-timeout.").Check(TimeoutRefusal);
 
+    private readonly Option<string?> _messageId = Option<string?>("--message-id", "ID",
+        "Makes a retry at any cluster member safe: with the same id and input, a node that has the "
+        + "messages writes nothing. With other input, it fails with message-id-conflict. The input "
+        + $"is one publish of at most {LineBatch.LinesMax} lines.")
+        .Check(id => PublishKey.IsValid(id!)
+            ? null
+            : $"--message-id must have 1 to {PublishKey.BytesMax} bytes.");
+
     private readonly Option<string?> _key = Option<string?>("--key", "K",
         "Makes a retry at this node safe: with the same key and input, it writes nothing and "
         + "returns the first receipts. With other input, it fails with key-conflict. The input is "
@@ -35,6 +44,7 @@ internal sealed class AcksOptions
     {
         command.Options.Add(_acks);
         command.Options.Add(_timeout);
+        command.Options.Add(_messageId);
         command.Options.Add(_key);
         command.Validators.Add(result =>
         {
@@ -48,7 +58,10 @@ internal sealed class AcksOptions
     }
 
     public PublishQueryString Of(ParseResult result) => new(
-        result.GetValue(_acks), result.GetValue(_timeout), result.GetValue(_key));
+        result.GetValue(_acks), result.GetValue(_timeout), result.GetValue(_key))
+    {
+        MessageId = result.GetValue(_messageId),
+    };
 
     private static string? TimeoutRefusal(string? text)
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
@@ -19,6 +20,9 @@ internal static class PublishCommand
         var partitionKey = Option<string?>("--partition-key", "KEY",
             "The partition key of all messages. A consumer group handles messages with the same "
             + "key one at a time and in order.");
+        var subject = Option<string?>("--subject", "SUBJECT",
+            "The subject of all messages, such as orders.eu.placed. Readers can select by it.")
+            .Check(text => SubjectPattern.RefusalOf(text!, isPattern: false));
         var terms = new AcksOptions();
         var command = new Command("publish",
             CommandHelp.Of(
@@ -30,6 +34,7 @@ internal static class PublishCommand
             topic,
         };
         inputs.AddTo(command);
+        command.Options.Add(subject);
         command.Options.Add(partitionKey);
         terms.AddTo(command);
         return command.Asks(async call =>
@@ -40,7 +45,11 @@ internal static class PublishCommand
             await using var source = input.Stream;
             var run = new PublishRun(
                 call.Node, result.GetValue(topic)!,
-                terms.Of(result) with { PartitionKey = result.GetValue(partitionKey) },
+                terms.Of(result) with
+                {
+                    PartitionKey = result.GetValue(partitionKey),
+                    Subject = result.GetValue(subject),
+                },
                 call.Terminal, time);
             return await run.RunAsync(input, call.Stop);
         });
@@ -71,7 +80,7 @@ internal static class PublishCommand
             var joined = await node.JoinIfMayAsync(topic, terminal, stop);
 
             // A retry gets the receipts of the first publish. Only their position shows that.
-            _positionBefore = terms.Key is null || terminal.IsJson
+            _positionBefore = !terms.IsOneRequest || terminal.IsJson
                 ? 0
                 : await node.PositionIfMayAsync(topic, stop);
             if (input.IsTyped && !terminal.IsJson)
@@ -152,8 +161,8 @@ internal static class PublishCommand
             _entries += receipts.Receipts.DistinctBy(receipt => receipt.Entry).Count();
             _holders = receipts.Receipts is [.., { Holders: { } holders }] ? holders : [];
             _entry = receipts.Receipts is [.., var last] ? last.Entry : _entry;
-            _isRetry = receipts.Receipts is [{ Position: > 0 } first, ..]
-                && first.Position <= _positionBefore;
+            _isRetry = receipts.Receipts.Length > 0
+                && receipts.Receipts.All(r => r.Position > 0 && r.Position <= _positionBefore);
             Print(receipts.Receipts);
             var elapsed = time.GetElapsedTime(_started);
             if (elapsed - _told >= ProgressInterval)
@@ -203,7 +212,7 @@ internal static class PublishCommand
                 var what = $"{Plural.Messages(_payloads)} in {Plural.Entries(_entries)}";
                 terminal.Print(
                     (_isRetry
-                        ? $"nothing was written: this idempotency key already published {what}"
+                        ? $"nothing was written: this {terms.RetryName} already published {what}"
                         : $"published {what}, {seconds:F3} s")
                     + (_entries == 1 ? $"; entry {_entry}" : "")
                     + (_holders.Length == 0 ? ""

@@ -20,23 +20,28 @@ internal static class WorkCommand
         group.Required = true;
         var count = Option<long?>("--count", "N", "Exit after this number of runs.")
             .Check(AtLeastOne);
+        var filter = new FilterOptions();
         return new Command("work",
             CommandHelp.Of(
                 "Runs a command for each message of a consumer group.",
                 "The command gets the message on standard input, and the variables MESSAGE_ID, "
-                + "MESSAGE_TOPIC, MESSAGE_GROUP and MESSAGE_ATTEMPT. It may run as long as it "
-                + "needs. Exit code 0 acknowledges the message. After any other, the message is "
-                + "retried, and finally becomes a dead letter with the end of standard error. "
-                + "Ctrl+C waits for the running command. With --json, each run prints its result, "
-                + "and the command's output goes to standard error.",
+                + "MESSAGE_TOPIC, MESSAGE_SUBJECT, MESSAGE_GROUP and MESSAGE_ATTEMPT. It may run "
+                + "as long as it needs. Exit code 0 acknowledges the message. After any other, the "
+                + "message is retried, and finally becomes a dead letter with the end of standard "
+                + "error. Ctrl+C waits for the running command. With --json, each run prints its "
+                + "result, and the command's output goes to standard error. All workers of a group "
+                + "must have the same --subject and --header.",
                 "gossip work orders --group invoicing -- ./write-invoice"))
         {
-            topic, program, group, count,
+            topic, program, group, filter.Subject, filter.Headers, count,
         }.Follows(async (result, connect, terminal, stop) =>
         {
             var command = new WorkProgram(result.GetValue(program)!, terminal.IsJson, time);
             await using var client = new GroupClient(
-                connect, result.GetValue(topic)!, result.GetValue(group)!, terminal, time);
+                connect, result.GetValue(topic)!, result.GetValue(group)!, terminal, time)
+            {
+                Filter = filter.Of(result),
+            };
             await new GroupWork(client, command, terminal)
                 .RunAsync(result.GetValue(count) ?? long.MaxValue, stop);
         });

@@ -17,6 +17,8 @@ internal static class RetentionRows
             Effects(s.Options).OfType<Effect.ExpirePublishKeys>()
                 .Select(e => $"keys of {(Now + 60_000 - e.Before) / 1000} s expire")
                 .SingleOrDefault("all are kept")),
+        new("retention.message-id-window", "100 s", "a new message", s =>
+            s.Options.Retention.AreInOneIdWindow(Now, Now + 100_000) ? "a retry" : "a new message"),
         new("retention.topic-bytes-max", "25 B", "from #1024 on", s => Sweep(s.Options)),
         new("retention.bytes-max", "15 B", "from #1024 on", s => Sweep(s.Options)),
         new("retention.grace", "2000 s", "all is kept", s => Sweep(s.Options with

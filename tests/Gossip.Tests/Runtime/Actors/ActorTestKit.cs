@@ -66,7 +66,9 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Queries = outside,
             Trust = new(Node, Storage, Outputs, Topics, Publisher, null!, null),
             Damaged = new(Warnings),
-            Groups = new(Node, Storage, Outputs, Topics, null!, Publisher, Calls),
+            Groups = new(
+                Node, Storage, Outputs, Topics, null!, Publisher, Calls,
+                new(Node, Storage, Outputs, Topics)),
             Discovered = () => [],
             BeforeTrim = _ => Task.CompletedTask,
         };

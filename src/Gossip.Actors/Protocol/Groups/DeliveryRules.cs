@@ -1,0 +1,63 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>Decides whether a queued message goes to a handler.</summary>
+internal sealed class DeliveryRules(PayloadFilter? filter, FinishedRanges finished)
+{
+    public enum Verdict
+    {
+        Deliver,
+
+        /// <summary>The message counts as handled.</summary>
+        Pass,
+
+        /// <summary>It cannot be decided yet, and later messages must not overtake it.</summary>
+        Wait,
+    }
+
+    /// <summary>Whether another live worker has other rules, and so maybe another filter.</summary>
+    public bool DoWorkersDiffer { get; set; }
+
+    public Verdict Decide(BucketQueue.Item item, MessageFrontier progress)
+    {
+        var entry = item.Entry!;
+
+        // After a partition, another worker may have handled what is queued here.
+        if (progress.Contains(entry.Log, entry.SlotOf(item.Index), item.Range.Buckets))
+        {
+            return Verdict.Pass;
+        }
+
+        // Progress is shared, so passing over a message would take it from the other worker too.
+        if (filter?.Matches(entry.Payloads[item.Index]) == false)
+        {
+            return DoWorkersDiffer ? Verdict.Wait : Verdict.Pass;
+        }
+
+        return entry.Copies is null ? Verdict.Deliver : DecideByCopies(item, progress);
+    }
+
+    /// <summary>
+    /// A message is passed only once its copy is finished. If it were passed earlier and the worker
+    /// crashed, the next worker would take it for the handled one, and pass the other too.
+    /// </summary>
+    private Verdict DecideByCopies(BucketQueue.Item item, MessageFrontier progress)
+    {
+        var (entry, epoch, bucket) = (item.Entry!, item.Bucket.Epoch, item.Range.Buckets);
+        var copies = entry.Copies![item.Index];
+        var isSentBack = epoch.Reopened.Contains(entry.Log, entry.SlotOf(item.Index), bucket);
+        foreach (var (log, slot, _, _) in copies.Select(copy => copy.Range))
+        {
+            // A copy that was not sent back with a dead letter had only been passed.
+            if ((!isSentBack || epoch.Reopened.Contains(log, slot, bucket))
+                && (progress.Contains(log, slot, bucket)
+                    || finished.Contains(epoch, log, slot, bucket)))
+            {
+                return Verdict.Pass;
+            }
+        }
+
+        return item != item.Bucket.First && copies.Any(copy => copy.Position <= entry.Position)
+            ? Verdict.Wait
+            : Verdict.Deliver;
+    }
+}

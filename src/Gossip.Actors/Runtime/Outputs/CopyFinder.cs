@@ -1,0 +1,89 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Finds the copies of the messages that one reader reads. It asks the store about many entries at
+/// once, and not at all about entries without message ids. Not thread-safe.
+/// </summary>
+internal sealed class CopyFinder(
+    MessageIdIndex index, StoreAccess storage, DeliveryWatermarks watermarks, TopicId topic)
+{
+    /// <summary>About so many messages share a query, which then takes milliseconds.</summary>
+    private const int MessagesAhead = 512;
+
+    /// <summary>A topic can have a million logs, of which few are read at the same time.</summary>
+    private const int LogsMax = 256;
+
+    private readonly Dictionary<LogId, Answer> _answers = [];
+
+    /// <summary>Returns the copies of each message of an entry; null if none has any.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public ValueTask<ILookup<int, MessageCopy>?> FindAsync(
+        DeliveredEntry entry, CancellationToken stop) =>
+        index.MayHaveIds(topic, entry.Entry) ? LookUpAsync(entry, stop) : default;
+
+    private async ValueTask<ILookup<int, MessageCopy>?> LookUpAsync(
+        DeliveredEntry entry, CancellationToken stop)
+    {
+        var (log, seq) = entry.Entry.Dot;
+        if (!_answers.TryGetValue(log, out var answer) || entry.Position > answer.Through
+            || seq < answer.Slots.First || seq > answer.Slots.Last)
+        {
+            if (_answers.Count == LogsMax)
+            {
+                _answers.Clear();
+            }
+
+            var last = Math.Min(Dot.SeqMax, seq + (MessagesAhead / entry.Entry.PayloadCount));
+            var (slots, through) = (new SeqRange(seq, last), watermarks.Of(topic));
+            _answers[log] = answer = new(
+                slots,
+                through,
+                await index.FindCopiesAsync(topic, log, slots, stop).ConfigureAwait(false));
+        }
+
+        if (answer.Copies.Count == 0)
+        {
+            return null;
+        }
+
+        List<(int Index, MessageCopy Copy)> copies = [];
+        Dictionary<EntryId, long> positions = [];
+        for (var i = 0; i < entry.Entry.PayloadCount; i++)
+        {
+            foreach (var other in answer.Copies[new(seq, i)].Select(copy => copy.Receipt))
+            {
+                if (!positions.TryGetValue(other.Entry, out var position))
+                {
+                    position = await PositionOfAsync(other.Entry, stop).ConfigureAwait(false);
+                    positions.Add(other.Entry, position);
+                }
+
+                if (position > 0)
+                {
+                    copies.Add((i, new(other.Dot, other.Index, position)));
+                }
+            }
+        }
+
+        return copies.Count == 0 ? null : copies.ToLookup(pair => pair.Index, pair => pair.Copy);
+    }
+
+    /// <summary>
+    /// Returns 0 for an entry that was deleted, erased or is not delivered. A reader may have gone
+    /// past such an entry without getting its messages.
+    /// </summary>
+    private async Task<long> PositionOfAsync(EntryId entry, CancellationToken stop) =>
+        await storage.AskAsync(store => store.LocateAsync(entry, entry, 1, stop))
+                .ConfigureAwait(false) is [{ Position: > 0 and var position }]
+        && await new TopicReader(storage, watermarks, topic).FindAsync(position, stop)
+            .ConfigureAwait(false) is { IsErased: false }
+            ? position
+            : 0;
+
+    /// <summary>The copies for some slots, as of the time when a position was the newest.</summary>
+    private sealed record Answer(
+        SeqRange Slots, long Through, ILookup<MessageSlot, IdentifiedMessage> Copies);
+}

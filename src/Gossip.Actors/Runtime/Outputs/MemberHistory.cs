@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Remembers which nodes were connected as cluster members. A member secret is proven only on a
+/// connection, but the author of a message is often down when its message is retried. Thread-safe.
+/// </summary>
+internal sealed class MemberHistory
+{
+    /// <summary>A time is renewed, and so stored, at most this often.</summary>
+    public static readonly TimeSpan RenewalInterval = TimeSpan.FromHours(1);
+
+    /// <summary>
+    /// A node still counts for what it publishes this long after its last connection. That covers
+    /// a partition, and it ends the influence of a node that was removed from the cluster.
+    /// </summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromDays(1);
+
+    /// <summary>In Unix milliseconds; 0 for a node that came back as a stranger.</summary>
+    private readonly ConcurrentDictionary<Did, long> _seen = new();
+    private readonly Pulse _changes = new();
+
+    /// <summary>Completes at the next change.</summary>
+    public Task NextChange => _changes.Next;
+
+    public KeyValuePair<Did, long>[] All => _seen.ToArray();
+
+    /// <summary>Whether a node was a member when it published something at a time.</summary>
+    public bool Includes(Did author, long time) => _seen.GetValueOrDefault(author) is > 0 and var at
+        && time <= at + Grace.TotalMilliseconds;
+
+    /// <summary>Adds a stored time, unless a connection has told more.</summary>
+    public void Restore(Did peer, long seen) => _seen.TryAdd(peer, seen);
+
+    /// <summary>Records what a new connection has proven.</summary>
+    public void Note(Did peer, bool isMember, long now)
+    {
+        var seen = _seen.GetValueOrDefault(peer);
+        if (isMember ? Math.Abs(now - seen) >= RenewalInterval.TotalMilliseconds : seen > 0)
+        {
+            _seen[peer] = isMember ? now : 0;
+            _changes.Beat();
+        }
+    }
+
+    /// <summary>Records that a peer is still connected.</summary>
+    public void Renew(Did peer, long now) => Note(peer, _seen.GetValueOrDefault(peer) > 0, now);
+}

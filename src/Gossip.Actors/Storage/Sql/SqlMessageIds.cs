@@ -1,0 +1,101 @@
+using System.Buffers.Binary;
+using System.Data.Common;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>Reads and writes the tables of <see cref="IMessageIdStore"/>.</summary>
+internal static class SqlMessageIds
+{
+    /// <summary>Rows that one statement deletes, so that commits wait only briefly.</summary>
+    private const int ExpiredMax = 10_000;
+
+    private const string Columns =
+        $"{SqlRowMapper.LogColumns}, m.seq, m.item, m.id, m.position, m.time, m.hash, m.content";
+
+    private const string IsUndisputed = "(closed_at IS NULL OR m.seq < closed_at)";
+
+    public static void Write(SqlSession session, TopicCommit commit, Func<LogId, long> numberOf)
+    {
+        foreach (var (hash, content, receipt, time) in IdentifiedMessage.In(commit))
+        {
+            session.Run(
+                "INSERT INTO message_ids(log, seq, item, hash, content, id, position, time) "
+                + "VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT DO NOTHING",
+                numberOf(receipt.Dot.Log), receipt.Dot.Seq, receipt.Index, BytesOf(hash),
+                BytesOf(content), receipt.Entry.Hash.ToArray(), receipt.Position, time);
+        }
+    }
+
+    /// <summary>The hash of an id includes its topic.</summary>
+    public static IdentifiedMessage[][] Find(
+        SqlSession session, UInt128[] hashes, Func<IdentifiedMessage, bool> counts) =>
+        Array.ConvertAll(hashes, hash => session
+            .Rows(
+                $"SELECT {Columns} FROM message_ids m JOIN logs ON logs.number = m.log "
+                + $"WHERE m.hash = ?1 AND {IsUndisputed}",
+                BytesOf(hash))
+            .Select(MessageOf).Where(counts).Take(IMessageIdStore.CopiesMax).ToArray());
+
+    public static ILookup<MessageSlot, IdentifiedMessage> FindCopies(
+        SqlSession session, TopicId topic, LogId log, SeqRange slots,
+        Func<long, IdentifiedMessage, bool> counts)
+    {
+        Dictionary<MessageSlot, int> found = [];
+
+        // A cross join keeps SQLite from choosing another order of the tables.
+        return session
+            .Rows(
+                $"SELECT {Columns}, own.seq, own.item, own.time "
+                + "FROM message_ids own CROSS JOIN message_ids m CROSS JOIN logs "
+                + $"WHERE own.log = (SELECT number FROM logs WHERE topic = {SqlQueries.TopicNumber}"
+                + " AND author = ?2 AND incarnation = ?3 AND admission_seq = ?4 "
+                + "AND admission_id = ?5) AND own.seq BETWEEN ?6 AND ?7 "
+                + "AND m.hash = own.hash AND m.content = own.content "
+                + "AND (m.log <> own.log OR m.seq <> own.seq OR m.item <> own.item) "
+                + $"AND logs.number = m.log AND {IsUndisputed}",
+                [topic.Hash.ToArray(), .. SqlRowMapper.Key(log), slots.First, slots.Last])
+            .Select(row => (
+                Slot: new MessageSlot(row.GetInt64(11), row.GetInt32(12)),
+                Time: row.GetInt64(13),
+                Copy: MessageOf(row)))
+            .Where(pair => counts(pair.Time, pair.Copy)
+                && (found[pair.Slot] = found.GetValueOrDefault(pair.Slot) + 1)
+                    <= IMessageIdStore.CopiesMax)
+            .ToLookup(pair => pair.Slot, pair => pair.Copy);
+    }
+
+    /// <summary>Deletes some expired rows; returns whether more may be left.</summary>
+    public static bool Expire(SqlSession session, long before) => ExpiredMax <= session.Change(
+        "DELETE FROM message_ids WHERE (log, seq, item) IN (SELECT m.log, m.seq, m.item "
+        + "FROM logs CROSS JOIN message_ids m WHERE m.log = logs.number AND m.seq < floor_max "
+        + $"AND m.time < ?1 LIMIT {ExpiredMax})",
+        before);
+
+    public static KeyValuePair<Did, long>[] ReadMembers(SqlSession session) =>
+    [
+        .. session.Rows("SELECT did, seen FROM cluster_members").Select(row =>
+            KeyValuePair.Create(Did.FromKey(SqlRowMapper.Bytes(row, 0)), row.GetInt64(1))),
+    ];
+
+    public static void WriteMembers(SqlSession session, KeyValuePair<Did, long>[] members) =>
+        session.Transact(() => Array.ForEach(members, member => session.Run(
+            "INSERT INTO cluster_members(did, seen) VALUES(?1, ?2) "
+            + "ON CONFLICT(did) DO UPDATE SET seen = excluded.seen",
+            member.Key.Key.ToArray(), member.Value)));
+
+    private static IdentifiedMessage MessageOf(DbDataReader row) => new(
+        BinaryPrimitives.ReadUInt128BigEndian(SqlRowMapper.Bytes(row, 9)),
+        BinaryPrimitives.ReadUInt128BigEndian(SqlRowMapper.Bytes(row, 10)),
+        new(
+            SqlRowMapper.Id(row, 6), new(SqlRowMapper.Log(row, 0), row.GetInt64(4)),
+            row.GetInt32(5), row.GetInt64(7)),
+        row.GetInt64(8));
+
+    private static byte[] BytesOf(UInt128 hash)
+    {
+        var bytes = new byte[16];
+        BinaryPrimitives.WriteUInt128BigEndian(bytes, hash);
+        return bytes;
+    }
+}
