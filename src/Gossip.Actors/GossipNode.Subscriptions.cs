@@ -45,6 +45,11 @@ public sealed partial class GossipNode
             this, _node.Storage, _node.Outputs, IdOf(topic), topic, name, Subscription.NewReader(),
             () => OffsetOfAsync(topic, start, stop), stop);
 
+    /// <summary>Applies a filter for one reader, and hides the copies that it has seen.</summary>
+    internal MessageSelection SelectionOf(
+        TopicName topic, PayloadFilter? filter, CursorReader cursor) =>
+        new(filter, _node.MessageIds.CopiesIn(IdOf(topic)), cursor);
+
     /// <summary>The named subscriptions of a topic, and how far each is behind.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public async Task<ImmutableArray<SubscriptionStatus>> SubscriptionsAsync(

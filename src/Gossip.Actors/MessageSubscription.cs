@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -14,14 +15,16 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
     private readonly SubscribeOptions _options;
     private readonly MessageReader<T> _reader;
     private readonly UnreadableMessages _unreadable;
+    private readonly PayloadFilter? _filter;
     private readonly CancellationToken _stop;
     private Subscription? _durable;
     private MessageAcknowledgements? _acknowledgements;
     private IAsyncEnumerator<DeliveredEntry>? _entries;
     private CursorReader? _cursor;
+    private MessageSelection? _selection;
+    private ImmutableArray<Payload> _payloads = [];
     private DeliveredEntry? _entry;
     private int _index;
-    private int _count;
     private MessagePosition _lastDelivered;
     private UnreadableMessageException? _error;
 
@@ -29,6 +32,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         GossipNode node, TopicText topic, SubscribeOptions options, CancellationToken stop)
     {
         (_node, _topic, _options, _stop) = (node, topic, options, stop);
+        _filter = options.Filter?.ToFilter();
         _unreadable = new(options, node.Messages, node.Time, node.Logger, node.Stopping);
         _reader = new(node.Messages)
         {
@@ -57,11 +61,13 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
     /// <summary>Returns null at the end of the entry, and at an unreadable message.</summary>
     private Message<T>? ReadFromEntry()
     {
-        while (_index < _count && _error is null)
+        while (_index < _payloads.Length && _error is null)
         {
             _stop.ThrowIfCancellationRequested();
             _durable?.ThrowIfTakenOver();
-            if (_reader.Read(Topic, _entry!, _index++, out _error) is { } message)
+            var index = _index++;
+            if (_selection!.Includes(_payloads[index], index)
+                && _reader.Read(Topic, _entry!, index, out _error) is { } message)
             {
                 _lastDelivered = message.Position;
                 return message;
@@ -118,7 +124,9 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
             || _options.Start is StartAt.AfterCursor;
         _entry = _entries.Current;
         _index = _cursor.FirstIndexOf(_entry);
-        _count = _reader.PayloadsOf(Topic, _entry).Length;
+        _payloads = _reader.PayloadsOf(Topic, _entry);
+        _selection ??= _node.SelectionOf(Topic, _filter, _cursor);
+        await _selection.BeginAsync(_entry, _stop).ConfigureAwait(false);
         if (_entry.Missed is { } missed && expectsAll)
         {
             _node.Logger.EntriesMissed(
@@ -155,7 +163,8 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         else if (outcome == UnreadableMessages.Outcome.Moved)
         {
             await DisposeAsync().ConfigureAwait(false);
-            (_entries, _cursor, _entry, _count, _lastDelivered) = (null, null, null, 0, default);
+            (_entries, _cursor, _selection, _entry) = (null, null, null, null);
+            (_payloads, _lastDelivered) = ([], default);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
 
@@ -36,6 +37,21 @@ public sealed class Message<T>
     public string Id
     {
         get => field ??= _origin.Entry is { } entry ? MessageOrigin.IdOf(entry, _index) : "";
+        init;
+    }
+
+    /// <summary>The id that its publisher gave it; see <see cref="PublishOptions.MessageId"/>.
+    /// </summary>
+    public string? MessageId
+    {
+        get => field ?? Headers.GetValueOrDefault(Payload.MessageIdHeader);
+        init;
+    }
+
+    /// <summary>The subject, or null; see <see cref="PublishOptions.Subject"/>.</summary>
+    public string? Subject
+    {
+        get => field ?? Headers.GetValueOrDefault(Payload.SubjectHeader);
         init;
     }
 

@@ -16,6 +16,12 @@ public sealed record SubscribeOptions
     public StartAt Start { get; init; } = StartAt.Beginning;
 
     /// <summary>
+    /// Selects messages by subject and headers. A durable subscription passes over the others for
+    /// good, so a wider filter later does not bring them back. If null, all are selected.
+    /// </summary>
+    public MessageSelector? Filter { get; init; }
+
+    /// <summary>
     /// What the reader does at a message that it cannot read. If null, a durable subscription
     /// waits, so that it never passes a type that only the next version knows, and a reader without
     /// a name skips. Choose <see cref="UnreadableAction.Wait"/> if you store positions yourself.

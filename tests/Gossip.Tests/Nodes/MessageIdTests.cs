@@ -69,7 +69,7 @@ public sealed class MessageIdTests
         Assert.Equal(
             ["a order-17", "b order-17#1", "c order-17#2"],
             await node.SubscribeAsync<string>("news").Take(3)
-                .Select(m => $"{m.Value} {m.Headers["message-id"]}").ToListAsync());
+                .Select(m => $"{m.Value} {m.MessageId}").ToListAsync());
 
         // A program that sets the header itself is never refused.
         var header = new Dictionary<string, string> { ["message-id"] = "order-17" };
