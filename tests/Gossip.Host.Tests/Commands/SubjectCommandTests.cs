@@ -1,0 +1,74 @@
+using Gossip.Actors;
+using Gossip.Host.Contracts;
+using Gossip.Host.Tests.Api;
+using Gossip.Tests;
+
+namespace Gossip.Host.Tests.Commands;
+
+/// <summary>Checks message ids, subjects and filters in the commands and over HTTP.</summary>
+public sealed class SubjectCommandTests : IDisposable
+{
+    private readonly string _file = Path.GetTempFileName();
+
+    public void Dispose() => File.Delete(_file);
+
+    [Fact]
+    public async Task A_retry_with_a_message_id_writes_nothing_and_other_content_is_a_conflict()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        await File.WriteAllTextAsync(_file, "a\nb\n");
+        string[] publish = ["publish", "news", _file, "--message-id", "x/1", "--subject", "a.b"];
+
+        Assert.StartsWith("published 2 messages", await RunAsync(rig, publish));
+        Assert.StartsWith("nothing was written: this message id", await RunAsync(rig, publish));
+        var second = await rig.Node.SubscribeAsync<string>("news").Skip(1).FirstAsync();
+        Assert.Equal(("x/1#1", "a.b"), (second.MessageId, second.Subject));
+        Assert.Equal((409, "message-id-conflict"), await PostAsync(rig, "entries?message-id=x/1"));
+        Assert.Equal((400, "message-id-invalid"), await PostAsync(rig, "entries?message-id="));
+        Assert.Equal((400, "subject-invalid"), await PostAsync(rig, "entries?subject=a.*"));
+    }
+
+    [ShellFact("true")]
+    public async Task A_worker_gets_what_it_selects_and_another_filter_is_refused()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        await PublishAsync(rig);
+
+        await RunAsync(
+            rig, "work", "news", "--group", "g", "--count", "1", "--subject", "orders.>",
+            "--header", "tier=a&b=c", "--", "sh", "-c", "echo $MESSAGE_SUBJECT $(cat) >$0", _file);
+
+        Assert.Equal("orders.us three\n", await File.ReadAllTextAsync(_file));
+        Assert.Equal((400, "header-invalid"), await PostAsync(rig, "groups/g/fetch?header=x"));
+
+        // The message that is not acknowledged keeps the worker running.
+        using var held = await rig.Client().PostAsync("/topics/news/groups/h/fetch", null);
+        Assert.Equal(
+            (409, "group-filter-differs"), await PostAsync(rig, "groups/h/fetch?subject=refunds"));
+    }
+
+    private static async Task PublishAsync(ApiRig rig)
+    {
+        var tier = new Dictionary<string, string> { ["tier"] = "a&b=c" };
+        await rig.Node.PublishAsync("news", "one", new PublishOptions { Subject = "orders.eu" });
+        await rig.Node.PublishAsync("news", "two", new PublishOptions { Headers = tier });
+        await rig.Node.PublishAsync(
+            "news", "three", new PublishOptions { Subject = "orders.us", Headers = tier });
+        await rig.Node.PublishAsync("news", "four");
+    }
+
+    private static async Task<(int, string)> PostAsync(ApiRig rig, string route)
+    {
+        using var content = new StringContent("");
+        using var response = await rig.Client().PostAsync($"/topics/news/{route}", content);
+        return await ApiRig.ReadAsync(response);
+    }
+
+    private static async Task<string> RunAsync(ApiRig rig, params string[] command)
+    {
+        var (code, output, error) =
+            await InProcess.RunAsync([command[0], "--api", rig.Server.Address, .. command[1..]]);
+        Assert.True(code == ExitCode.Done, error);
+        return output.ReplaceLineEndings("\n");
+    }
+}
