@@ -44,8 +44,13 @@ internal sealed record EntryShape(
 
 internal sealed record ErasedShape(string Entry, bool Erased);
 
-/// <summary>A page of entries. Next is the position after which the next page starts.</summary>
-internal sealed record PageShape(EntryShape[] Entries, long Next);
+/// <summary>
+/// A page of entries. Next is the position after which the next page starts, and Cursor, if it was
+/// asked for, says the same for every node.
+/// </summary>
+internal sealed record PageShape(
+    EntryShape[] Entries, long Next,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Cursor = null);
 
 /// <summary>
 /// One payload of a stream, with its index in the entry and their number (0: a log's end, which has
@@ -57,7 +62,12 @@ internal sealed record StreamShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
     [property: JsonIgnore(Condition = WhenWritingNull)] SortedDictionary<string, string>? Headers,
     [property: JsonIgnore(Condition = WhenWritingNull)] bool? Late = null,
-    [property: JsonIgnore(Condition = WhenWritingNull)] MissedEntries? Missed = null);
+    [property: JsonIgnore(Condition = WhenWritingNull)] MissedEntries? Missed = null)
+{
+    /// <summary>The id of the event. Only <c>gossip tail</c> adds it to the data.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? Cursor { get; init; }
+}
 
 internal sealed record RowShape(
     string Log, string Author, long Floor, long Head, string Islands, long Delivered,

@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
-using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
@@ -101,9 +100,7 @@ internal sealed class GroupClient(
     }
 
     private static bool IsTemporary(Exception e) => e is OperationCanceledException
-        or CommandException { ExitCode: ExitCode.Unreachable }
-        or CommandException { Code: "stopped" or "not-started" or "topic-busy" or "rate-exceeded" }
-        or CommandException { Code: "store-closed" or "store-locked" };
+        || (e is CommandException failure && StreamRetry.IsTemporary(failure));
 
     private static SettleRequestShape TokensOf(FetchedMessageShape[] messages, string? error) =>
         new([.. messages.Select(message => message.Token)], error);

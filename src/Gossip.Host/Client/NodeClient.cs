@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
@@ -14,25 +15,26 @@ namespace Gossip.Host.Client;
 /// <summary>Asks a running node through its HTTP API.</summary>
 internal sealed class NodeClient : IDisposable
 {
-    private readonly HttpClient _http;
+    /// <summary>Three keep-alive comments of a stream in a row have not arrived.</summary>
+    public static readonly TimeSpan SilenceMax = 3 * ServerSentEventWriter.KeepAlive;
 
-    /// <summary>The API's URL with its path prefix, and without a trailing slash.</summary>
-    private readonly string _root;
+    private readonly HttpClient _http;
+    private readonly ApiFailover _nodes;
+
+    /// <summary>The URL that the last request was sent to.</summary>
+    private string _root;
 
     public NodeClient(string address)
         : this(new ApiEndpoint(address))
     {
     }
 
-    public NodeClient(ApiEndpoint door)
+    /// <param name="door">The credentials, and the address unless there are several.</param>
+    /// <param name="nodes">Several addresses, which take the same credentials.</param>
+    public NodeClient(ApiEndpoint door, ApiFailover? nodes = null)
     {
-        Address = door.Uri;
-
-        // People also copy the address of the dashboard from their browser.
-        var prefix = Address.AbsolutePath.EndsWith(DashboardPage.Path, StringComparison.Ordinal)
-            ? Address.AbsolutePath[..^DashboardPage.Path.Length]
-            : Address.AbsolutePath.TrimEnd('/');
-        _root = Address.GetLeftPart(UriPartial.Authority) + prefix;
+        _nodes = nodes ?? new([door.Uri]);
+        _root = _nodes.InTurn[0];
 
         // No overall timeout: a stream lasts, and a publish waits for room. Connecting has its own.
         _http = new(door.Handler()) { Timeout = Timeout.InfiniteTimeSpan };
@@ -43,7 +45,10 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
-    public Uri Address { get; }
+    /// <summary>Whether requests may go to different nodes.</summary>
+    public bool FailsOver => _nodes.Roots.Count > 1;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Receives the warnings that come with the node's responses.</summary>
     public Action<string>? Warn { get; init; }
@@ -100,7 +105,8 @@ internal sealed class NodeClient : IDisposable
                 terminal.Note($"joined topic '{topic}', which this node did not replicate before"
                     + (topic.Contains('@', StringComparison.Ordinal)
                         ? ""
-                        : "; it is public, so any node can read it"));
+                        : "; it is public, so any node can read it")
+                    + $" (to undo: {ShellCommand.Format("gossip topics leave", [topic])})");
             }
 
             return joined;
@@ -143,42 +149,107 @@ internal sealed class NodeClient : IDisposable
             new(HttpMethod.Post, Path(topic, $"/entries{terms}")) { Content = content }, stop);
     }
 
-    /// <summary>Sends a request; returns any status. The caller disposes the response.</summary>
+    /// <summary>
+    /// Sends a request; returns any status. The caller disposes the response. With several
+    /// addresses it tries each once, but never repeats a change that may have been made.
+    /// </summary>
     public async Task<HttpResponseMessage> OpenAsync(
         HttpRequestMessage request, CancellationToken stop)
     {
-        request.RequestUri = new(_root + request.RequestUri!.OriginalString);
-        try
+        var roots = _nodes.InTurn;
+        var isRead = request.Method == HttpMethod.Get;
+        for (var i = 0; ; i++)
         {
-            var response = await _http.SendAsync(
-                request, HttpCompletionOption.ResponseHeadersRead, stop);
-            if (response.Headers.TryGetValues(ApiNames.WarningHeader, out var warnings))
+            var (root, hasNext) = (_root = roots[i], i + 1 < roots.Count);
+            try
             {
-                Warn?.Invoke(string.Join(' ', warnings));
-            }
+                var response = await SendToAsync(root, request, isRead && FailsOver, stop);
+                if (!FailsOver || await UnavailableAsync(response, stop) is not { } code)
+                {
+                    _nodes.Keep(root);
+                    return response;
+                }
 
-            return response;
-        }
-        catch (Exception e) when (e is HttpRequestException or SocketException)
-        {
-            // A connection that is reset as soon as it is made comes as a bare SocketException.
-            throw Unreachable(e);
+                _nodes.Leave(root);
+                if (!hasNext || !(isRead || code == "not-started"))
+                {
+                    return response;
+                }
+
+                response.Dispose();
+            }
+            catch (Exception e) when (e is HttpRequestException or SocketException or IOException
+                || (e is OperationCanceledException && !stop.IsCancellationRequested))
+            {
+                // A connection that is reset as soon as it is made comes as a bare SocketException.
+                var failure = Unreachable(e);
+                if (!hasNext || failure.ExitCode != ExitCode.Unreachable
+                    || !(isRead || WasNotSent(e)))
+                {
+                    throw failure;
+                }
+            }
         }
     }
 
     public void Dispose() => _http.Dispose();
 
-    public CommandException Unreachable(Exception e) =>
-        e.InnerException is AuthenticationException doubt ? Doubtful(doubt) : new(
-        ExitCode.Unreachable, "unreachable",
-        $"No node is reachable at {_root} ({e.Message}). Start one with gossip seed, or specify "
-        + "its API with --api, --data or GOSSIP_API.",
-        e);
+    /// <summary>Describes a failed connection. The next request tries the next address.</summary>
+    public CommandException Unreachable(Exception e)
+    {
+        _nodes.Leave(_root);
+        return e.InnerException is AuthenticationException doubt ? Doubtful(doubt) : new(
+            ExitCode.Unreachable, "unreachable",
+            $"No node is reachable at {_root} ({e.Message}). Start one with gossip seed, or "
+            + "specify its API with --api, --data or GOSSIP_API.",
+            e);
+    }
+
+    private static bool WasNotSent(Exception e) => e is HttpRequestException
+    {
+        HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError,
+    }
+        or OperationCanceledException { InnerException: TimeoutException };
+
+    /// <summary>Returns the error code if the node or its proxy is unavailable for now.</summary>
+    private static async Task<string?> UnavailableAsync(
+        HttpResponseMessage response, CancellationToken stop) =>
+        (int)response.StatusCode is >= 502 and <= 504 and var status
+        && Refused(status, await response.Content.ReadAsByteArrayAsync(stop))
+            is NodeUnavailableException refusal
+            ? refusal.Code
+            : null;
+
+    /// <summary>Sends a copy, because a request can be sent only once.</summary>
+    private async Task<HttpResponseMessage> SendToAsync(
+        string root, HttpRequestMessage request, bool limitsSilence, CancellationToken stop)
+    {
+        var copy = new HttpRequestMessage(request.Method, root + request.RequestUri!.OriginalString)
+        {
+            Content = request.Content,
+        };
+        foreach (var (name, values) in request.Headers)
+        {
+            copy.Headers.TryAddWithoutValidation(name, values);
+        }
+
+        using var late = new CancellationTokenSource(
+            limitsSilence ? SilenceMax : Timeout.InfiniteTimeSpan, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
+        var response = await _http.SendAsync(
+            copy, HttpCompletionOption.ResponseHeadersRead, either.Token);
+        if (response.Headers.TryGetValues(ApiNames.WarningHeader, out var warnings))
+        {
+            Warn?.Invoke(string.Join(' ', warnings));
+        }
+
+        return response;
+    }
 
     /// <summary>Error for a failed TLS handshake, before the token was sent.</summary>
     private CommandException Doubtful(AuthenticationException e) => new(
         ExitCode.Refused, "certificate-refused",
-        $"The certificate of {Address.GetLeftPart(UriPartial.Authority)} could not be verified "
+        $"The certificate of {_root} could not be verified "
         + $"({e.Message}) Get the certificate of the node or of its issuer from the node's "
         + "operator, and pass it with --ca FILE.",
         e);
@@ -193,6 +264,8 @@ internal sealed class NodeClient : IDisposable
                 return error.Error == AcksMissingException.MissingCode
                     ? new AcksMissingException(
                         JsonSerializer.Deserialize(body, ApiJson.Shared.AcksMissingShape)!)
+                    : ErrorCodes.StatusOf(error.Error) == StatusCodes.Status503ServiceUnavailable
+                    ? new NodeUnavailableException(error.Error, error.Message)
                     : new CommandException(
                         ExitCode.OfStatus(status), error.Error, error.Message);
             }
@@ -200,6 +273,14 @@ internal sealed class NodeClient : IDisposable
         catch (JsonException)
         {
             // Not the answer of a gossip node: only its status can be reported.
+        }
+
+        if (status is >= 502 and <= 504)
+        {
+            return new NodeUnavailableException(
+                "refused",
+                $"The server answered with HTTP status {status}, but not as a Gossip node. If it "
+                + "is a proxy, check that the node behind it is running.");
         }
 
         // An application that embeds a node answers these itself, often with a sign-in redirect.

@@ -2,6 +2,7 @@ using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Client;
@@ -15,7 +16,17 @@ internal static class ServerSentEventReader
     /// <exception cref="CommandException">Refused, or the connection was lost.</exception>
     public static IAsyncEnumerable<T> ReadAsync<T>(
         this NodeClient node, string path, string? after, JsonTypeInfo<T> type,
-        CancellationToken stop)
+        CancellationToken stop) => node.ReadAsync(Request(path, after), type, stop);
+
+    /// <summary>Reads the items that answer a request, until the node ends the stream.</summary>
+    /// <exception cref="CommandException">Refused, or the connection was lost.</exception>
+    public static IAsyncEnumerable<T> ReadAsync<T>(
+        this NodeClient node, HttpRequestMessage request, JsonTypeInfo<T> type,
+        CancellationToken stop) =>
+        node.ReadEventsAsync(request, type, stop).Select(item => item.Data);
+
+    /// <summary>The request for a stream, which resumes after an event if one is given.</summary>
+    public static HttpRequestMessage Request(string path, string? after)
     {
         var request = new HttpRequestMessage(HttpMethod.Get, path);
         if (after is not null)
@@ -23,12 +34,12 @@ internal static class ServerSentEventReader
             request.Headers.Add("Last-Event-ID", after);
         }
 
-        return node.ReadAsync(request, type, stop);
+        return request;
     }
 
-    /// <summary>Reads the items that answer a request, until the node ends the stream.</summary>
+    /// <summary>Reads the items with the names and ids of their events.</summary>
     /// <exception cref="CommandException">Refused, or the connection was lost.</exception>
-    public static async IAsyncEnumerable<T> ReadAsync<T>(
+    public static async IAsyncEnumerable<SseItem<T>> ReadEventsAsync<T>(
         this NodeClient node, HttpRequestMessage request, JsonTypeInfo<T> type,
         [EnumeratorCancellation] CancellationToken stop)
     {
@@ -41,13 +52,15 @@ internal static class ServerSentEventReader
         }
 
         await using var body = await response.Content.ReadAsStreamAsync(stop);
-        var parser = SseParser.Create(body, (kind, data) => kind == "error"
+        await using var watched = new SilenceLimitedStream(body, NodeClient.SilenceMax, node.Time);
+        var parser = SseParser.Create(watched, (kind, data) => kind == "error"
             ? throw NodeClient.Refused(StatusCodes.Status409Conflict, data)
-            : JsonSerializer.Deserialize(data, type));
+            : kind is StreamEvents.Start or StreamEvents.CaughtUp ? default!
+            : JsonSerializer.Deserialize(data, type)!);
         await using var items = parser.EnumerateAsync(stop).GetAsyncEnumerator(stop);
         while (await MoveNextAsync(node, items))
         {
-            yield return items.Current.Data!;
+            yield return items.Current;
         }
     }
 

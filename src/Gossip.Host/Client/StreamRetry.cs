@@ -11,6 +11,36 @@ internal sealed class StreamRetry(Terminal terminal, TimeProvider time)
     private static readonly TimeSpan RetryMin = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>Whether the same request may succeed soon.</summary>
+    public static bool IsTemporary(CommandException e) =>
+        e is NodeUnavailableException or { ExitCode: ExitCode.Unreachable }
+            or { Code: "rate-exceeded" };
+
+    /// <summary>
+    /// Makes the first request of a command. It waits for a node that is starting, but fails if
+    /// there is none, because the address is then probably wrong.
+    /// </summary>
+    public async Task BeginAsync(Func<Task> request, CancellationToken stop)
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            try
+            {
+                await request();
+                return;
+            }
+            catch (CommandException e) when (e.Code == "not-started")
+            {
+                if (isFirst)
+                {
+                    terminal.Note("the node is starting; waiting for it");
+                }
+            }
+
+            await Task.Delay(RetryMin, time, stop);
+        }
+    }
+
     /// <summary>
     /// Repeats <paramref name="read"/> until it returns true; <paramref name="seen"/> counts the
     /// items read, <paramref name="resumption"/> describes where reading continues.
@@ -19,7 +49,7 @@ internal sealed class StreamRetry(Terminal terminal, TimeProvider time)
         Func<CancellationToken, Task<bool>> read, Func<long> seen, Func<string> resumption,
         CancellationToken stop)
     {
-        var retry = RetryMin;
+        var (retry, isNoted) = (RetryMin, false);
         while (true)
         {
             var before = seen();
@@ -30,14 +60,17 @@ internal sealed class StreamRetry(Terminal terminal, TimeProvider time)
                     return;
                 }
 
+                isNoted = false;
                 terminal.Note($"the node closed the stream; {resumption()}");
             }
-            catch (CommandException e) when (e.ExitCode == ExitCode.Unreachable
-                || e.Code is "stopped")
+            catch (CommandException e) when (IsTemporary(e))
             {
-                if (retry == RetryMin)
+                if (!isNoted || seen() > before)
                 {
-                    terminal.Note($"the node is unreachable; {resumption()}");
+                    isNoted = true;
+                    terminal.Note(e.ExitCode == ExitCode.Unreachable
+                        ? $"the node is unreachable; {resumption()}"
+                        : $"the node is not available ({e.Code}); {resumption()}");
                 }
             }
 

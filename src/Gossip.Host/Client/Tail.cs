@@ -7,9 +7,9 @@ namespace Gossip.Host.Client;
 internal sealed record TailStart(Cursor? After);
 
 /// <summary>
-/// Prints a topic's payloads once each, in the node's order; a broken stream resumes after the last
-/// one printed. With a subscription the node stores how far the reader of the output has got, and
-/// a count ends the tail only between two entries.
+/// Prints a topic's payloads by their positions on one node: for a named subscription, and for a
+/// node without cursors. With a subscription the node stores how far the reader of the output has
+/// got, and a count ends the tail only between two entries.
 /// </summary>
 internal sealed class Tail(
     Func<NodeClient> connect, string topic, SubscriptionCursor? cursor, Terminal terminal,
@@ -59,7 +59,6 @@ internal sealed class Tail(
     {
         using (var node = connect())
         {
-            await node.JoinIfMayAsync(topic, terminal, stop);
             _last = await StartAsync(node, start, stop);
             if (!follows && cursor is null)
             {
@@ -209,18 +208,9 @@ internal sealed class Tail(
 
     private void Take(StreamShape item)
     {
-        if (item.Missed is { } missed)
-        {
-            terminal.Note(
-                $"missed {Plural.Entries(missed.Count)} that retention deleted before this reader "
-                + $"got there; the oldest remaining entry is at position {missed.Oldest}");
-        }
-
         _isInsideEntry = item.Index + 1 < item.Of;
         _last = _isInsideEntry ? new(item.Position, item.Index) : Cursor.AfterEntry(item.Position);
-        var line = item.Of == 0 ? null
-            : terminal.IsJson ? ApiJson.Text(item)
-            : item.Data ?? item.Base64;
+        var line = TailOutput.LineOf(item, terminal);
         _output.Write(line, _last.Value);
         _printed += line is null ? 0 : 1;
     }

@@ -26,6 +26,21 @@ internal sealed class TailOutput(Terminal terminal, CountedPipe? pipe)
     /// <summary>Whether lines that count as taken may be lost, as in a closed socket.</summary>
     public bool IsInDoubt => pipe is null && OutputPipe.IsClosed;
 
+    /// <summary>Notes missed entries, and returns the line of an item if it has one.</summary>
+    public static string? LineOf(StreamShape item, Terminal terminal)
+    {
+        if (item.Missed is { } missed)
+        {
+            terminal.Note(
+                $"missed {Plural.Entries(missed.Count)} that retention deleted before this reader "
+                + $"got there; the oldest remaining entry is at position {missed.Oldest}");
+        }
+
+        return item.Of == 0 ? null
+            : terminal.IsJson ? ApiJson.Text(item)
+            : item.Data ?? item.Base64;
+    }
+
     /// <summary>Prints the line of an item; the end of a log has none.</summary>
     public void Write(string? line, Cursor cursor)
     {

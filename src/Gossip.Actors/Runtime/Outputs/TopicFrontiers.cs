@@ -65,8 +65,11 @@ internal sealed class TopicFrontiers(
 
         return offset.Messages > 0
             && await new TopicReader(storage, watermarks, topic)
-                .FindAsync(offset.Position + 1, stop).ConfigureAwait(false) is { Dot: var dot }
-            ? before.Add(new(LogKey.Of(dot.Log), new(dot.Seq, 0), new(dot.Seq, offset.Messages)))
+                .FindAsync(offset.Position + 1, stop).ConfigureAwait(false) is { Dot: var dot } next
+            ? before.Add(new(
+                LogKey.Of(dot.Log),
+                new(dot.Seq, 0),
+                new MessageSlot(dot.Seq, offset.Messages - 1).Next(next.PayloadCount)))
             : before;
     }
 

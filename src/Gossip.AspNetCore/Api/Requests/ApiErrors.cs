@@ -46,7 +46,10 @@ internal static partial class ApiErrors
     }
 
     private static Task Write(HttpContext context, int status, string code, string message) =>
-        JsonAnswer.WriteAsync(context, status, new ErrorShape(code, message));
+        status == StatusCodes.Status503ServiceUnavailable
+            && ServerSentEventWriter.IsWanted(context.Request)
+            ? ServerSentEventWriter.RefuseForNowAsync(context, new(code, message))
+            : JsonAnswer.WriteAsync(context, status, new ErrorShape(code, message));
 
     /// <summary>Describes an expected failure; null for any other, which is a bug.</summary>
     private static ApiException? Describe(Exception failure) => failure switch

@@ -11,33 +11,46 @@ namespace Gossip.AspNetCore.Api;
 /// </summary>
 internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken stopping)
 {
-    // Proxies and clients give a silent connection up after 30 s or more.
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+    private const string MediaType = "text/event-stream";
+
+    /// <summary>Proxies and clients give a silent connection up after 30 s or more.</summary>
+    public static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+
+    /// <summary>Whether a request is that of a browser's <c>EventSource</c>, or like it.</summary>
+    public static bool IsWanted(HttpRequest request) =>
+        HttpMethods.IsGet(request.Method) && request.Headers.Accept == MediaType;
+
+    /// <summary>
+    /// Refuses a request for now, with an error event. An <c>EventSource</c> tries again after a
+    /// stream that ends, but never after a status other than 200.
+    /// </summary>
+    public static Task RefuseForNowAsync(HttpContext context, ErrorShape error)
+    {
+        Begin(context);
+        return WriteAsync(context, $"retry: 1000\n{ErrorEvent(error)}", context.RequestAborted);
+    }
 
     /// <summary>
     /// Runs until the source ends, the reader disconnects or the node stops. The first comment is
-    /// written once the source has been started: no event after it is missed.
+    /// written once the source has been started: no event after it is missed. The opening, if
+    /// there is one, is written together with it.
     /// </summary>
     public async Task RunAsync<T>(
         HttpContext context, string comment, Func<CancellationToken, IAsyncEnumerable<T>> source,
-        Func<T, string> write)
+        Func<T, string> write, string opening = "")
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(
             context.RequestAborted, stopping);
-        context.Response.ContentType = "text/event-stream; charset=utf-8";
-        context.Response.Headers.CacheControl = "no-store";
-        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+        Begin(context);
         try
         {
-            await PumpAsync(context, comment, source(ended.Token), write, ended.Token);
+            await PumpAsync(
+                context, $": {comment}\n\n{opening}", source(ended.Token), write, ended.Token);
         }
         catch (GossipException e) when (context.Response.HasStarted)
         {
             // The HTTP status is sent already: report the error as an event.
-            var error = JsonSerializer.Serialize(
-                new ErrorShape(e.Code, e.Message), ApiJson.Shared.ErrorShape);
-            await WriteAsync(
-                context, $"event: error\ndata: {error}\n\n", context.RequestAborted);
+            await WriteAsync(context, ErrorEvent(new(e.Code, e.Message)), context.RequestAborted);
         }
         catch (OperationCanceledException) when (ended.IsCancellationRequested)
         {
@@ -45,15 +58,28 @@ internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken
         }
     }
 
+    private static void Begin(HttpContext context)
+    {
+        context.Response.ContentType = $"{MediaType}; charset=utf-8";
+        context.Response.Headers.CacheControl = "no-store";
+
+        // nginx otherwise holds events back until it has filled a buffer.
+        context.Response.Headers["X-Accel-Buffering"] = "no";
+        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
+    }
+
+    private static string ErrorEvent(ErrorShape error) =>
+        $"event: error\ndata: {JsonSerializer.Serialize(error, ApiJson.Shared.ErrorShape)}\n\n";
+
     private async Task PumpAsync<T>(
-        HttpContext context, string comment, IAsyncEnumerable<T> items, Func<T, string> write,
+        HttpContext context, string first, IAsyncEnumerable<T> items, Func<T, string> write,
         CancellationToken stop)
     {
         await using var source = items.GetAsyncEnumerator(stop);
         var next = source.MoveNextAsync().AsTask();
         try
         {
-            await WriteAsync(context, $": {comment}\n\n", stop);
+            await WriteAsync(context, first, stop);
             while (true)
             {
                 using var waited = CancellationTokenSource.CreateLinkedTokenSource(stop);

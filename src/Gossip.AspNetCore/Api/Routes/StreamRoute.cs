@@ -1,53 +1,109 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;
 
 /// <summary>
-/// Streams a topic as server-sent events: every payload after a cursor, then new ones, each once,
-/// and an event <c>end</c> where an author ended its log. The id of an event is its cursor, so a
-/// broken stream resumes without loss and without a duplicate.
+/// Streams a topic as server-sent events: every payload after a start, then new ones, each once,
+/// and an event <c>end</c> where an author ended its log. The id of an event is its position or its
+/// cursor, so a broken stream resumes without loss and without a duplicate.
 /// </summary>
 internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, TimeProvider time)
 {
+    private const int PageEntries = 1024;
+
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/topics/{name}/stream", StreamAsync)
-            .ReadsQuery("after", "name", "reader")
+            .ReadsQuery([.. StartQuery.Names, "follow", "name", "reader"])
             .Needs(Scope.Read);
 
     private async Task StreamAsync(HttpContext context)
     {
-        var name = RequestParameters.Topic(context);
-        var topic = await TopicRoutes.TopicAsync(node, name, context.RequestAborted);
-        string? asked = context.Request.Headers["Last-Event-ID"];
-        asked ??= context.Request.Query["after"];
-        var after =
-            asked == "now" ? Cursor.AfterEntry(topic.Position) : RequestParameters.After(asked);
-
-        // Fails early: once a stream has begun, no HTTP status can report a refusal.
-        await node.ReadAsync(name, after?.After ?? 0, 0, context.RequestAborted);
+        var (topic, stop) = (RequestParameters.Topic(context), context.RequestAborted);
+        var query = new StartQuery(context.Request.Query);
+        var follows = !context.Request.Query.ContainsKey("follow")
+            || RequestParameters.Flag(context, "follow");
+        string? lastId = context.Request.Headers["Last-Event-ID"];
         if (context.Request.Query["name"] is [{ } subscription])
         {
-            await StreamAsync(context, name, subscription, after);
+            if (!query.IsPlain || !follows)
+            {
+                throw ApiException.Invalid("query-invalid",
+                    "A named subscription cannot be combined with cursor, since, last or follow.");
+            }
+
+            await StreamAsync(
+                context, topic, subscription, lastId ?? context.Request.Query["after"]);
             return;
         }
 
-        var start = after ?? Cursor.Start;
-        await pump.RunAsync(context, $"from {start}",
-            stop => node.SubscribeAsync(name, start.After, stop), entry => Events(entry, start));
+        var start = string.IsNullOrEmpty(lastId) ? query.Start(time)
+            : query.UsesCursors ? StartAt.After(lastId)
+            : lastId == "now" ? StartAt.Now
+            : StartQuery.After(RequestParameters.After(lastId)!.Value);
+        var reader = await node.OpenReaderAsync(topic, start, stop);
+
+        // Fails early: once a stream has begun, no HTTP status can report a refusal.
+        await node.CheckAsync(topic, reader.Start.Position, stop);
+
+        // A client sends Last-Event-ID only once it has got an id. Without this one, a stream from
+        // "now" that breaks before its first payload would resume at a later "now".
+        var position = Cursor.Of(reader.Start.Position, reader.Start.Messages);
+        var opening = query.UsesCursors
+            ? $"retry: 1000\nid: {reader.Cursor}\nevent: {StreamEvents.Start}\ndata: {{}}\n\n"
+            : $"id: {position}\n\n";
+        await pump.RunAsync(
+            context, $"from {position}",
+            ended => EventsAsync(topic, reader, query.UsesCursors, follows, ended),
+            events => events, opening);
+    }
+
+    private async IAsyncEnumerable<string> EventsAsync(
+        TopicName topic, CursorReader reader, bool usesCursors, bool follows,
+        [EnumeratorCancellation] CancellationToken stop)
+    {
+        var entries = follows ? reader.FollowAsync(stop) : StoredAsync(topic, reader, stop);
+        await foreach (var entry in entries)
+        {
+            var mark = reader.Begin(entry);
+            yield return Events(
+                entry, Cursor.Of(entry.Position - 1, reader.FirstIndexOf(entry)),
+                usesCursors ? mark : null);
+        }
+
+        yield return $"event: {StreamEvents.CaughtUp}\ndata: {{}}\n\n";
+    }
+
+    /// <summary>Reads at least what the topic holds now, and ends however fast it grows.</summary>
+    private async IAsyncEnumerable<DeliveredEntry> StoredAsync(
+        TopicName topic, CursorReader reader, [EnumeratorCancellation] CancellationToken stop)
+    {
+        var end = node.NewestOf(topic);
+        while (reader.Position < end && await reader.ReadAsync(PageEntries, stop) is [_, ..] page)
+        {
+            foreach (var entry in page)
+            {
+                yield return entry;
+            }
+        }
     }
 
     /// <summary>
     /// Streams a named subscription: what it has not acknowledged, without payloads that its reader
     /// has already.
     /// </summary>
-    private async Task StreamAsync(
-        HttpContext context, TopicName topic, string name, Cursor? after)
+    private async Task StreamAsync(HttpContext context, TopicName topic, string name, string? asked)
     {
+        var after = asked == "now"
+            ? Cursor.AfterEntry(node.NewestOf(topic))
+            : RequestParameters.After(asked);
+        await node.CheckAsync(topic, after?.After ?? 0, context.RequestAborted);
         Caller.CheckConsumer(context);
         RequestOrigin.RefuseEmbedded(context.Request);
         var reader = (string?)context.Request.Query["reader"]
@@ -68,18 +124,23 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
             : Stored();
     }
 
-    internal static string Events(DeliveredEntry entry, Cursor after)
+    /// <summary>Writes the events of an entry, with cursors as ids if it has a mark.</summary>
+    internal static string Events(DeliveredEntry entry, Cursor after, ReadMark? mark = null)
     {
         var events = new StringBuilder();
         foreach (var item in ResponseMapper.Stream(ResponseMapper.Shape(entry)))
         {
             if (!after.Covers(item.Position, item.Index))
             {
+                // The first event reports what was missed, also in the middle of an entry.
+                var shown = events.Length == 0 ? item with { Missed = entry.Missed } : item;
                 events
-                    .Append("id: ").Append(new Cursor(item.Position, item.Index))
+                    .Append("id: ")
+                    .Append(mark?.CursorAfter(item.Index)
+                        ?? new Cursor(item.Position, item.Index).ToString())
                     .Append("\nevent: ").Append(item.Of == 0 ? "end" : "payload")
                     .Append("\ndata: ")
-                    .Append(JsonSerializer.Serialize(item, ApiJson.Shared.StreamShape))
+                    .Append(JsonSerializer.Serialize(shown, ApiJson.Shared.StreamShape))
                     .Append("\n\n");
             }
         }

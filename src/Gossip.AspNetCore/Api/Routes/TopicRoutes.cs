@@ -8,11 +8,6 @@ namespace Gossip.AspNetCore.Api;
 /// <summary>Routes for topics and entries: join, publish, read, find, end and erase.</summary>
 internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<bool> isStopping)
 {
-    private const int PageDefault = 100;
-
-    // Entries may be large: a page stays well below what a caller must buffer.
-    private const int PageMax = 1000;
-
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/topics", Json(ListAsync)).Needs(Scope.Read);
@@ -31,9 +26,7 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
                 PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.Key,
                 PublishQuery.PartitionKey, PublishQuery.Subject, PublishQuery.MessageId)
             .Needs(Scope.Publish);
-        routes.MapGet("/topics/{name}/entries", Json(ReadAsync))
-            .ReadsQuery("after", "limit")
-            .Needs(Scope.Read);
+        new EntryPageRoute(node).Map(routes);
         routes.MapPost("/topics/{name}/end", Json(EndAsync)).Needs(Scope.Admin);
         routes.MapPost("/topics/{name}/skip", Json(SkipAsync))
             .ReadsQuery("slot")
@@ -96,17 +89,6 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
                 context, StatusCodes.Status504GatewayTimeout,
                 ResponseMapper.Shape(missing, how.Acks));
         }
-    }
-
-    private async Task<PageShape> ReadAsync(HttpContext context)
-    {
-        var after = RequestParameters.After(context.Request.Query["after"]) ?? Cursor.Start;
-        var limit = RequestParameters.Limit(context, PageDefault, PageMax);
-        var entries = await node.ReadAsync(
-            RequestParameters.Topic(context), after.After, limit, context.RequestAborted);
-        return new(
-            [.. entries.Select(ResponseMapper.Shape)],
-            entries.IsEmpty ? after.After : entries[^1].Position);
     }
 
     private async Task<EndShape> EndAsync(HttpContext context)

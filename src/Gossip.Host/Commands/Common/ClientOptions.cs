@@ -14,9 +14,10 @@ namespace Gossip.Host.Commands;
 /// </summary>
 internal sealed class ClientOptions
 {
-    private readonly Option<string?> _api = Option<string?>("--api", "URL",
-        $"The URL of the node's HTTP API. Default: {EnvironmentNames.Api}, or else the seed "
-        + $"({NodeRole.Seed.Api}) or the member that runs on this machine.");
+    private readonly Option<string[]> _api = Option<string[]>("--api", "URL",
+        "The URL of the node's HTTP API. With several, repeated or separated by commas, the "
+        + $"command uses the next when one is unavailable. Default: {EnvironmentNames.Api}, or "
+        + $"else the seed ({NodeRole.Seed.Api}) or the member that runs on this machine.");
 
     private readonly Option<DirectoryInfo?> _data = Option<DirectoryInfo?>(
         "--data", "DIR", "Use the node that runs on this data directory.");
@@ -33,6 +34,8 @@ internal sealed class ClientOptions
     /// <summary>Found once, so that a command that reconnects stays with its node.</summary>
     private string? _local;
 
+    private ApiFailover? _several;
+
     public void AddTo(Command command)
     {
         command.Options.Add(_api);
@@ -43,7 +46,7 @@ internal sealed class ClientOptions
 
     /// <summary>Flags that a suggested command needs in order to ask the same node.</summary>
     public string Again(ParseResult result) =>
-        (result.GetValue(_api) is { } api ? ShellCommand.Option(_api.Name, api)
+        (Given(result) is { } api ? ShellCommand.Option(_api.Name, api)
             : result.GetValue(_data) is { } data ? ShellCommand.Option(_data.Name, $"{data}")
             : "")
         + (result.GetValue(_token) is { } token ? ShellCommand.Option(_token.Name, token) : "")
@@ -53,33 +56,45 @@ internal sealed class ClientOptions
     {
         var file = result.GetValue(_token);
         var token = file is null ? ApiEndpoint.TokenOfEnvironment() : ApiEndpoint.ReadToken(file);
-        return new(new ApiEndpoint(
-            Address(result, api ?? result.GetValue(_api))
-                ?? (_local ??= LocalNode.OfThisMachine.Find(token is not null, terminal.Note)),
-            token,
-            result.GetValue(_authority) ?? EnvironmentNames.Read(EnvironmentNames.Authority)))
-        {
-            Warn = terminal.Warn,
-        };
+        var authority =
+            result.GetValue(_authority) ?? EnvironmentNames.Read(EnvironmentNames.Authority);
+        var addresses = Addresses(result, api ?? Given(result))
+            ?? [_local ??= LocalNode.OfThisMachine.Find(token is not null, terminal.Note)];
+        ApiEndpoint[] doors =
+            [.. addresses.Select(each => new ApiEndpoint(each, token, authority))];
+        var several = doors.Length == 1 ? null
+            : api is null ? _several ??= Failover()
+            : Failover();
+        return new(doors[0], several) { Warn = terminal.Warn };
+
+        ApiFailover Failover() => new([.. doors.Select(door => door.Uri)], terminal.Note);
     }
 
-    private string? Address(ParseResult result, string? api)
+    /// <summary>The node's own flag takes host:port; here both spellings are understood.</summary>
+    private static string[] Split(string addresses) =>
+    [
+        .. addresses.Split(',', StringSplitOptions.TrimEntries).Select(
+            api => api.Contains("://", StringComparison.Ordinal) ? api : $"http://{api}"),
+    ];
+
+    private string? Given(ParseResult result) =>
+        result.GetValue(_api) is [_, ..] all ? string.Join(',', all) : null;
+
+    private string[]? Addresses(ParseResult result, string? api)
     {
         if (api is not null)
         {
-            // The node's own flag takes host:port; here both spellings are understood.
-            return api.Contains("://", StringComparison.Ordinal) ? api : $"http://{api}";
+            return Split(api);
         }
 
         if (result.GetValue(_data) is not { } data)
         {
-            return EnvironmentNames.Read(EnvironmentNames.Api);
+            return EnvironmentNames.Read(EnvironmentNames.Api) is { } named ? Split(named) : null;
         }
 
         try
         {
-            return File.ReadAllText(
-                Path.Combine(data.FullName, Settings.ApiAddressFile)).Trim();
+            return [File.ReadAllText(Path.Combine(data.FullName, Settings.ApiAddressFile)).Trim()];
         }
         catch (IOException)
         {

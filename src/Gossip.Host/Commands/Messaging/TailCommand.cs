@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
@@ -12,9 +11,7 @@ internal static class TailCommand
     public static Command Create(TimeProvider time)
     {
         var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
-        var from = Option<string?>("--from", "N|start|now",
-            "Start after position N of this node, at the first message, or with new messages only. "
-            + "Default: start, or with --name the stored position.");
+        var from = new TailStartOptions();
         var name = Option<string?>("--name", "NAME",
             "Read as a named subscription, which has one reader at a time. The node remembers what "
             + "was printed or, for a pipe on Linux, what was read from it. --from moves the "
@@ -32,26 +29,28 @@ internal static class TailCommand
             "Exit after this number of messages, or with --name after the entry that contains the "
             + "last of them.")
             .Check(AtLeastOne);
-        return new Command("tail",
+        var command = new Command("tail",
             CommandHelp.Of(
                 "Prints the messages of a topic.",
                 "Prints text unchanged and other bytes as base64 (with --json, in the field base64 "
                 + "instead of data). The node joins the topic if it does not replicate it yet.",
-                "gossip tail news --from now"))
+                "gossip tail news -n 5"))
         {
-            topic, from, name, takeOver, group, follow, noFollow, count,
-        }.Follows(async (result, connect, terminal, stop) =>
+            topic, name, takeOver, group, follow, noFollow, count,
+        };
+        from.AddTo(command);
+        return command.Follows(async (result, connect, terminal, stop) =>
         {
             var carried = result.GetValue(topic)!;
             var follows = result.GetValue(follow) && !result.GetValue(noFollow);
+            var (start, named) = (from.Read(result, time), result.GetValue(name));
             if (result.GetValue(group) is { } shared)
             {
-                if (result.GetValue(takeOver)
-                    || (result.GetValue(from) ?? result.GetValue(name)) is not null)
+                if (result.GetValue(takeOver) || start.IsGiven || named is not null)
                 {
                     throw CommandException.Usage(
-                        "--group cannot be combined with --from, --name or --take-over. To move a "
-                        + "group, use gossip group reset.");
+                        "--group cannot be combined with --from, --last, --since, --name or "
+                        + "--take-over. To move a group, use gossip group reset.");
                 }
 
                 await using var client = new GroupClient(connect, carried, shared, terminal, time);
@@ -60,23 +59,42 @@ internal static class TailCommand
                 return;
             }
 
-            var tail = new Tail(
-                connect, carried,
-                result.GetValue(name) is { } named
-                    ? new SubscriptionCursor(carried, named, result.GetValue(takeOver))
-                    : null,
-                terminal, result.GetValue(count) ?? long.MaxValue, time);
-            await tail.RunAsync(Start(result.GetValue(from)), follows, stop);
+            if (named is not null && start.NeedsCursors)
+            {
+                throw CommandException.Usage(
+                    "--name cannot be combined with --last, --since or a cursor. To move a "
+                    + "subscription, give --from a position.");
+            }
+
+            var subscription = named is null
+                ? null
+                : new SubscriptionCursor(carried, named, result.GetValue(takeOver));
+            using var node = connect();
+            if (node.FailsOver && (named is not null || start.IsOfOneNode))
+            {
+                throw CommandException.Usage(
+                    "A position or a named subscription belongs to one node. Specify one address, "
+                    + "or use a cursor or --group.");
+            }
+
+            await new StreamRetry(terminal, time)
+                .BeginAsync(() => node.JoinIfMayAsync(carried, terminal, stop), stop);
+            var max = result.GetValue(count) ?? long.MaxValue;
+            if (named is null && await new CursorTail(connect, carried, terminal, max, time)
+                .TryRunAsync(start.Query, follows, stop))
+            {
+                return;
+            }
+
+            if (start.NeedsCursors || node.FailsOver)
+            {
+                throw CommandException.Usage(
+                    "The node's version has no cursors. Upgrade it to use --last, --since, a "
+                    + "cursor or several addresses.");
+            }
+
+            await new Tail(connect, carried, subscription, terminal, max, time)
+                .RunAsync(start.Position, follows, stop);
         });
     }
-
-    private static TailStart? Start(string? from) => from switch
-    {
-        null => null,
-        "now" => new(null),
-        "start" => new(Cursor.Start),
-        _ when Cursor.TryParse(from, out var cursor) => new(cursor),
-        _ => throw CommandException.Usage(
-            $"--from must be a position, start or now, not '{from}'."),
-    };
 }

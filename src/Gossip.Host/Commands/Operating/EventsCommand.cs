@@ -36,7 +36,8 @@ internal static class EventsCommand
         using (var first = connect())
         {
             // An unreachable node is an error at the start only; later the connection is retried.
-            await first.GetAsync("/version", stop);
+            await new StreamRetry(terminal, time)
+                .BeginAsync(() => first.GetAsync("/version", stop), stop);
         }
 
         await new StreamRetry(terminal, time).RunAsync(

@@ -43,6 +43,28 @@ public static class SeveralInstancesPage
         await export.WriteAsync(batch.Select(fetched => fetched.Message.Value), token);
         await worker.AcknowledgeAsync(batch.Select(fetched => fetched.Token), token);
     }
+
+    public static async Task ProjectAsync(
+        IGossipSubscriber subscriber, IOrderView view, CancellationToken token)
+    {
+        var options = new SubscribeOptions
+        {
+            Start = StartAt.After(await view.LoadCursorAsync(token)),
+            OnUnreadable = UnreadableAction.Wait,
+        };
+        await foreach (var message in
+            subscriber.SubscribeAsync<OrderPlaced>("orders", options, token))
+        {
+            await view.SaveAsync(message.Value, message.Cursor, token);
+        }
+    }
+}
+
+public interface IOrderView
+{
+    Task<string?> LoadCursorAsync(CancellationToken cancellationToken);
+
+    Task SaveAsync(OrderPlaced order, string cursor, CancellationToken cancellationToken);
 }
 
 public sealed record OrderPlaced(string Id, string Customer);

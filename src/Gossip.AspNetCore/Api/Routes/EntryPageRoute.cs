@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.AspNetCore.Contracts;
+
+namespace Gossip.AspNetCore.Api;
+
+/// <summary>Reads a page of a topic's entries, forward from a start or back from the end.</summary>
+internal sealed class EntryPageRoute(GossipNode node)
+{
+    private const int PageDefault = 100;
+
+    // Entries may be large: a page stays well below what a caller must buffer.
+    private const int PageMax = 1000;
+
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes.MapGet("/topics/{name}/entries", JsonAnswer.Json(ReadAsync))
+            .ReadsQuery([.. StartQuery.Names, "before", "limit"])
+            .Needs(Scope.Read);
+
+    private static PageShape Shape(ImmutableArray<DeliveredEntry> entries, long after) => new(
+        [.. entries.Select(ResponseMapper.Shape)], entries.IsEmpty ? after : entries[^1].Position);
+
+    private async Task<PageShape> ReadAsync(HttpContext context)
+    {
+        var (query, stop) = (context.Request.Query, context.RequestAborted);
+        var (topic, start) = (RequestParameters.Topic(context), new StartQuery(query));
+        var limit = RequestParameters.Limit(context, PageDefault, PageMax);
+        var before = RequestParameters.After(query["before"]);
+        if (start.Last(PageMax) is { } last)
+        {
+            return await ReadBackAsync(
+                topic, before?.Position, query.ContainsKey("limit") ? Math.Min(last, limit) : last,
+                start.UsesCursors, stop);
+        }
+
+        if (before is not null)
+        {
+            throw ApiException.Invalid(
+                "query-invalid", "The parameter before needs last, the number of entries.");
+        }
+
+        if (start.IsPlain)
+        {
+            var after = (RequestParameters.After(query["after"]) ?? Cursor.Start).After;
+            return Shape(await node.ReadAsync(topic, after, limit, stop), after);
+        }
+
+        var reader = await node.OpenReaderAsync(topic, start.Start(node.Time), stop);
+        var entries = await reader.ReadAsync(limit, stop);
+        foreach (var entry in entries)
+        {
+            reader.Begin(entry);
+        }
+
+        return Shape(entries, reader.Position) with
+        {
+            Cursor = start.UsesCursors ? reader.Cursor : null,
+        };
+    }
+
+    private async Task<PageShape> ReadBackAsync(
+        TopicName topic, long? before, int count, bool usesCursors, CancellationToken stop)
+    {
+        var end = Math.Clamp((before ?? long.MaxValue) - 1, 0, node.NewestOf(topic));
+        var page = Shape(await node.ReaderOf(topic).ReadBeforeAsync(end + 1, count, stop), end);
+        var next = StartQuery.After(Cursor.AfterEntry(page.Next));
+        return usesCursors
+            ? page with { Cursor = (await node.OpenReaderAsync(topic, next, stop)).Cursor }
+            : page;
+    }
+}
