@@ -62,7 +62,7 @@ public sealed class TailTests : SqliteTestBase
             TopicCommit[] commits = [Next(random.Next(2), step), Next(2, step)];
             await BothAsync(s => Task.WhenAll(commits.Select(c => s.CommitAsync(c, 1, Go))));
 
-            // In the second half, reads are too recent to flush, so the tail fills up.
+            // In the second half, reads are too recent to merge, so the tail fills up.
             var (at, back) = (random.Next(logs.Length), random.Next(step < 200 ? 6 : 1));
             var (log, seq) = (logs[at], Math.Max(1, heads[at] - back));
             var (slots, max) = (new SeqRange(seq, seq + random.Next(4)), random.Next(1, 4));
@@ -143,7 +143,7 @@ public sealed class TailTests : SqliteTestBase
 
         async Task RefusedAsync(TopicCommit commit)
         {
-            // Empty commits end the pause after a short flush, so that the tail is asked.
+            // Empty commits end the pause after a short merge, so that the tail is asked.
             for (var i = 0; i < 9; i++)
             {
                 await store.CommitAsync(Log.Batch(), 1, Go);
@@ -207,7 +207,7 @@ public sealed class TailTests : SqliteTestBase
     }
 
     [Fact]
-    public async Task The_tail_can_be_read_while_it_cannot_be_flushed()
+    public async Task The_tail_can_be_read_while_it_cannot_be_merged()
     {
         await using var store = await FilledAsync(5);
         File.Move(InDirectory("gossip.epoch"), InDirectory("moved"));

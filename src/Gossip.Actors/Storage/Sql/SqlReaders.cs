@@ -36,25 +36,25 @@ internal sealed class SqlReaders(
         _room.Release(ConnectionsMax);
     }
 
-    /// <summary>Reads tables that contain every commit, so the tail is flushed first.</summary>
+    /// <summary>Reads tables that contain every commit, so the tail is merged first.</summary>
     public Task<T> ReadAsync<T>(Func<SqlSession, T> read, CancellationToken stop) =>
-        ReadAsync(read, needsFlush: writer.Tail.MayHold(topic: null), stop);
+        ReadAsync(read, needsMerge: writer.Tail.MayHold(topic: null), stop);
 
     /// <summary>As above, for a read that concerns one topic only.</summary>
     public Task<T> ReadAsync<T>(TopicId topic, Func<SqlSession, T> read, CancellationToken stop) =>
-        ReadAsync(read, needsFlush: writer.Tail.MayHold(topic), stop);
+        ReadAsync(read, needsMerge: writer.Tail.MayHold(topic), stop);
 
     /// <summary>Reads something that no commit in the tail changes.</summary>
     public Task<T> ReadBesideTailAsync<T>(Func<SqlSession, T> read, CancellationToken stop) =>
-        ReadAsync(read, needsFlush: false, stop);
+        ReadAsync(read, needsMerge: false, stop);
 
     /// <summary>Reads on another thread than the caller's, since the disk may block it.</summary>
     public async Task<T> ReadAsync<T>(
-        Func<SqlSession, T> read, bool needsFlush, CancellationToken stop)
+        Func<SqlSession, T> read, bool needsMerge, CancellationToken stop)
     {
         T result = default!;
-        if (needsFlush && await writer
-            .FlushOrPreviewAsync(session => result = Read(read, session), stop)
+        if (needsMerge && await writer
+            .MergeOrPreviewAsync(session => result = Read(read, session), stop)
             .ConfigureAwait(false))
         {
             return result;

@@ -134,7 +134,7 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore, I
         TopicId topic, PublishKey key, UInt128 hash, CancellationToken stop) =>
         FindKeyAsync(topic, key, session => SqlPublishKeys.Find(session, topic, key, hash), stop);
 
-    /// <summary>Asks the tail first: a flush in between moves the key to the tables.</summary>
+    /// <summary>Asks the tail first: a merge in between moves the key to the tables.</summary>
     private Task<StoredPublish?> FindKeyAsync(
         TopicId topic, PublishKey key, Func<SqlSession, StoredPublish?> find,
         CancellationToken stop) =>

@@ -74,7 +74,7 @@ internal sealed class SqlWriter
         DoAsync(new Job(continuesInline) { Commit = commit, Generation = generation }, stop);
 
     /// <summary>
-    /// Does work after all waiting jobs, on the writer's thread and connection. The tail is flushed
+    /// Does work after all waiting jobs, on the writer's thread and connection. The tail is merged
     /// first, so the tables contain every commit.
     /// </summary>
     public Task DoAsync(Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
@@ -87,22 +87,22 @@ internal sealed class SqlWriter
     /// <summary>As above, for a write that is independent of the commits in the tail.</summary>
     public Task WriteBesideTailAsync(
         Action<SqlSession, SqlTopicCache> work, CancellationToken stop) =>
-        DoAsync(new Job { Work = WithFileChecks(work), NeedsFlush = _ => false }, stop);
+        DoAsync(new Job { Work = WithFileChecks(work), NeedsMerge = _ => false }, stop);
 
     /// <summary>Does work like <c>DoAsync</c>, and returns its result.</summary>
     public Task<T> WithAsync<T>(Func<SqlSession, SqlTopicCache, T> work, CancellationToken stop) =>
-        WithAsync(work, needsFlush: _ => true, stop);
+        WithAsync(work, needsMerge: _ => true, stop);
 
     /// <summary>As above, for work that depends on the tail only under a condition.</summary>
     public async Task<T> WithAsync<T>(
-        Func<SqlSession, SqlTopicCache, T> work, Predicate<SqlSession> needsFlush,
+        Func<SqlSession, SqlTopicCache, T> work, Predicate<SqlSession> needsMerge,
         CancellationToken stop)
     {
         T result = default!;
         var job = new Job
         {
             Work = (session, topics) => result = work(session, topics),
-            NeedsFlush = needsFlush,
+            NeedsMerge = needsMerge,
         };
         await DoAsync(job, stop).ConfigureAwait(false);
         return result;
@@ -117,7 +117,7 @@ internal sealed class SqlWriter
         {
             Work = (_, _) => Load(),
             Preview = Load,
-            NeedsFlush = _ => Tail.MayHold(topic.Id),
+            NeedsMerge = _ => Tail.MayHold(topic.Id),
         };
         await DoAsync(job, stop).ConfigureAwait(false);
         return record;
@@ -126,10 +126,10 @@ internal sealed class SqlWriter
     }
 
     /// <summary>
-    /// Flushes the tail for a read. If that fails, runs the read in a
+    /// Merges the tail for a read. If that fails, runs the read in a
     /// <see cref="SqliteTail.Preview"/> and returns true.
     /// </summary>
-    public async Task<bool> FlushOrPreviewAsync(Action<SqlSession> read, CancellationToken stop)
+    public async Task<bool> MergeOrPreviewAsync(Action<SqlSession> read, CancellationToken stop)
     {
         var hasRead = false;
         var job = new Job
@@ -146,7 +146,7 @@ internal sealed class SqlWriter
 
     /// <summary>Writes a random value, since SQLite writes only what changes.</summary>
     public Task TryWriteAsync(CancellationToken stop) =>
-        DoAsync(new Job { Work = (_, _) => TryWrite(), NeedsFlush = _ => false }, stop);
+        DoAsync(new Job { Work = (_, _) => TryWrite(), NeedsMerge = _ => false }, stop);
 
     /// <summary>Writes a topic and its first batch together, or neither.</summary>
     public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) => WriteAsync(
@@ -186,7 +186,7 @@ internal sealed class SqlWriter
             if (_lost is null)
             {
                 // If it fails, the next opening repeats it.
-                Flush();
+                Merge();
             }
 
             if (_watch.Close() is null && _lost is null)
@@ -304,8 +304,8 @@ internal sealed class SqlWriter
     {
         try
         {
-            if (!Tail.MayHold(topic: null) || job.NeedsFlush?.Invoke(_session) == false
-                || Flush() is not { } failure)
+            if (!Tail.MayHold(topic: null) || job.NeedsMerge?.Invoke(_session) == false
+                || Merge() is not { } failure)
             {
                 job.Work?.Invoke(_session, _topics);
             }
@@ -338,8 +338,8 @@ internal sealed class SqlWriter
 
     /// <summary>Moves the tail to the tables. Returns why that failed; null if it did not.
     /// </summary>
-    private Exception? Flush() =>
-        Tail.MayHold(topic: null) ? Write(() => _tail!.Flush(), commit => commit()) : null;
+    private Exception? Merge() =>
+        Tail.MayHold(topic: null) ? Write(() => _tail!.Merge(), commit => commit()) : null;
 
     /// <summary>
     /// Writes in one transaction. Returns why none of it is durable; null when all is, except for
@@ -397,7 +397,7 @@ internal sealed class SqlWriter
             return;
         }
 
-        var isAlone = _tail?.Flush() != true && group.Count == 1;
+        var isAlone = _tail?.Merge() != true && group.Count == 1;
         foreach (var job in group.Skip(taken))
         {
             Apply(job, isAlone);
@@ -494,10 +494,10 @@ internal sealed class SqlWriter
 
         public Action<SqlSession, SqlTopicCache>? Work { get; init; }
 
-        /// <summary>Whether the tail is flushed before the work; null means always.</summary>
-        public Predicate<SqlSession>? NeedsFlush { get; init; }
+        /// <summary>Whether the tail is merged before the work; null means always.</summary>
+        public Predicate<SqlSession>? NeedsMerge { get; init; }
 
-        /// <summary>A read that takes the place of the work if the flush fails.</summary>
+        /// <summary>A read that takes the place of the work if the merge fails.</summary>
         public Action? Preview { get; init; }
 
         public Exception? Failure { get; set; }

@@ -41,7 +41,7 @@ internal sealed class CloneDetector(SqlSession session, string file)
         FileIdentity.ChangeOf(file));
 
     /// <summary>
-    /// Records this opening, and flushes the tail in the same transaction. Returns why the store
+    /// Records this opening, and merges the tail in the same transaction. Returns why the store
     /// moved; null when it did not.
     /// </summary>
     public string? Enter(Traces found)

@@ -5,15 +5,15 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// Keeps the newest small commits in one table, and later moves them to the other tables together,
-/// which is called a flush. A commit to the tables changes at least seven pages; one to the tail
+/// which is called a merge. A commit to the tables changes at least seven pages; one to the tail
 /// changes one. Both are ordinary SQLite transactions, so both are equally durable. Only the
 /// writer's thread uses this class, inside its transactions.
 /// </summary>
 internal sealed class SqliteTail
 {
     /// <summary>
-    /// Commits that bypass the tail after a flush of a single commit. Where reads or other commits
-    /// force a flush after every commit, the tail would only add to the writes.
+    /// Commits that bypass the tail after a merge of a single commit. Where reads or other commits
+    /// force a merge after every commit, the tail would only add to the writes.
     /// </summary>
     private const int PauseCommits = 8;
 
@@ -28,7 +28,7 @@ internal sealed class SqliteTail
     private readonly List<ImmutableArray<LogRecord>> _addedLogs = [];
 
     private long _addedBytes;
-    private bool _isFlushing;
+    private bool _isMerging;
     private int _pause;
 
     public SqliteTail(SqliteSession session, SqlTopicCache topics, TailView view)
@@ -39,7 +39,7 @@ internal sealed class SqliteTail
 
     public TailView View { get; }
 
-    /// <summary>Takes a commit if it can. Otherwise, flush and write it to the tables.</summary>
+    /// <summary>Takes a commit if it can. If not, merge the tail and write the tables.</summary>
     public bool TryAdd(TopicCommit commit)
     {
         if (_pause > 0)
@@ -67,10 +67,10 @@ internal sealed class SqliteTail
         return true;
     }
 
-    /// <summary>Writes the commits that were taken, unless they were flushed.</summary>
+    /// <summary>Writes the commits that were taken, unless they were merged.</summary>
     public void Write()
     {
-        if (!_isFlushing && _added.Count > 0)
+        if (!_isMerging && _added.Count > 0)
         {
             _table.Append(_added);
         }
@@ -78,14 +78,14 @@ internal sealed class SqliteTail
 
     /// <summary>Moves all commits to the tables. Returns false if there was nothing to do.
     /// </summary>
-    public bool Flush()
+    public bool Merge()
     {
         if (_added.Count == 0 && !View.MayHold(topic: null))
         {
             return false;
         }
 
-        _isFlushing = true;
+        _isMerging = true;
         TailReplay.Apply(
             _session, _topics, [.. View.Commits ?? TailReplay.ReadIntact(_session), .. _added]);
         _table.Clear();
@@ -95,7 +95,7 @@ internal sealed class SqliteTail
     /// <summary>Shows readers what the transaction has made durable.</summary>
     public void OnCommitted()
     {
-        if (_isFlushing)
+        if (_isMerging)
         {
             _pause = View.Commits?.Count == 1 ? PauseCommits : 0;
             View.Reset(isUnknown: false);
@@ -112,7 +112,7 @@ internal sealed class SqliteTail
         EndTransaction();
     }
 
-    /// <summary>Forgets a transaction that failed. The next commit flushes the tail.</summary>
+    /// <summary>Forgets a transaction that failed. The next commit merges the tail.</summary>
     public void OnFailed(bool isOutcomeUnknown)
     {
         if (isOutcomeUnknown)
@@ -133,7 +133,7 @@ internal sealed class SqliteTail
     }
 
     /// <summary>
-    /// Lets a read see the tables as they will be after a flush, without writing to the disk. This
+    /// Lets a read see the tables as they will be after a merge, without writing to the disk. This
     /// keeps the store readable while its disk is full or fails.
     /// </summary>
     public void Preview(Action read)
@@ -157,6 +157,6 @@ internal sealed class SqliteTail
     {
         _added.Clear();
         _addedLogs.Clear();
-        (_addedBytes, _isFlushing) = (0, false);
+        (_addedBytes, _isMerging) = (0, false);
     }
 }

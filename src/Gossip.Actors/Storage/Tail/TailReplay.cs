@@ -7,7 +7,7 @@ namespace Gossip.Actors.Storage;
 /// <summary>Writes commits of the tail to the tables. Call it in a transaction.</summary>
 internal static class TailReplay
 {
-    /// <summary>Flushes the commits that a crash or a backup has left in the tail.</summary>
+    /// <summary>Merges the commits that a crash or a backup has left in the tail.</summary>
     /// <exception cref="FormatException">The tail is damaged.</exception>
     public static void Recover(SqlSession session)
     {
@@ -19,7 +19,7 @@ internal static class TailReplay
     }
 
     /// <summary>
-    /// Flushes the intact commits of a damaged store. The caller must then recount its logs.
+    /// Merges the intact commits of a damaged store. The caller must then recount its logs.
     /// </summary>
     public static void Salvage(SqlSession session)
     {
@@ -35,7 +35,7 @@ internal static class TailReplay
             catch (Exception e) when (e is InvariantException
                 or SqliteException { SqliteErrorCode: raw.SQLITE_CONSTRAINT })
             {
-                // Its topic is lost, or damage has brought back a commit that was flushed.
+                // Its topic is lost, or damage has brought back a commit that was merged.
                 session.Run("ROLLBACK TO salvage");
                 topics.ForgetAll();
             }

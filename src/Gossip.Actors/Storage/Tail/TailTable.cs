@@ -19,7 +19,7 @@ internal sealed class TailTable(SqlSession session)
 
     /// <summary>
     /// Holds about 900 entries of 256 bytes. A longer tail would save a few more page writes, but
-    /// the commit that meets a full tail waits for its flush.
+    /// the commit that meets a full tail waits for its merge.
     /// </summary>
     private const int RowsMax = 128;
 

@@ -6,7 +6,7 @@ namespace Gossip.Actors.Storage;
 
 /// <summary>
 /// A copy of the committed tail in memory. It answers the reads that come with every entry, and
-/// tells which other reads can use the tables without a flush. Any thread may read it; only the
+/// tells which other reads can use the tables without a merge. Any thread may read it; only the
 /// writer changes it. For a store without a tail it stays empty.
 /// </summary>
 internal sealed class TailView
@@ -46,7 +46,7 @@ internal sealed class TailView
         }
     }
 
-    /// <summary>Forgets all commits: they are flushed, or else nobody knows which exist.</summary>
+    /// <summary>Forgets all commits: they are merged, or else nobody knows which exist.</summary>
     public void Reset(bool isUnknown)
     {
         lock (_gate)
