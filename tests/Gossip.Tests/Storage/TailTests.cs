@@ -153,6 +153,44 @@ public sealed class TailTests : SqliteTestBase
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task New_message_ids_use_the_tail_and_copies_are_found(bool isFirstMerged)
+    {
+        await using var store = await FilledAsync(5);
+        IMessageIdStore ids = store;
+        await PublishAsync(6, "a");
+        await PublishAsync(7, "b");
+        Assert.Empty(await FindAsync("c"));
+        Assert.Empty(await CopiesAsync());
+        Assert.Equal(1L, CountRows());
+        if (isFirstMerged)
+        {
+            Assert.Equal(7, Assert.Single(await FindAsync("b")).Receipt.Position);
+        }
+
+        await PublishAsync(8, "a");
+        Assert.Equal([6, 8], (await CopiesAsync()).Select(copies => copies.Key.Seq).Order());
+        await PublishAsync(9, "c", "c");
+        Assert.Equal(4, (await CopiesAsync()).Count);
+
+        Task PublishAsync(long seq, params string[] messageIds)
+        {
+            Log.Add(
+                [.. messageIds.Select(id => new Payload(
+                    new byte[1], [new(Payload.MessageIdHeader, id)]))],
+                2000);
+            return store.CommitAsync(Log.Append(seq, seq, seq), 1, Go);
+        }
+
+        async Task<IdentifiedMessage[]> FindAsync(string id) => Assert.Single(await ids
+            .FindIdsAsync(Log.Topic, [IdentifiedMessage.HashOf(Log.Topic, id)], _ => true, Go));
+
+        Task<ILookup<MessageSlot, IdentifiedMessage>> CopiesAsync() =>
+            ids.FindCopiesAsync(Log.Topic, Log.Id, new(1, 9), (_, _) => true, Go);
+    }
+
     /// <summary>The tail would drop a property that <c>TailAdmission</c> does not know.</summary>
     [Fact]
     public void The_tail_knows_every_property_of_a_commit() => Assert.Equal(

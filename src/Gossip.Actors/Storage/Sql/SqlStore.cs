@@ -158,8 +158,8 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore, I
 
     Task<IdentifiedMessage[][]> IMessageIdStore.FindIdsAsync(
         TopicId topic, UInt128[] hashes, Func<IdentifiedMessage, bool> counts,
-        CancellationToken stop) =>
-        _reads.ReadBesideTailAsync(session => SqlMessageIds.Find(session, hashes, counts), stop);
+        CancellationToken stop) => _reads.ReadAsync(
+        session => SqlMessageIds.Find(session, hashes, counts), Writer.Tail.MayHold(hashes), stop);
 
     Task<ILookup<MessageSlot, IdentifiedMessage>> IMessageIdStore.FindCopiesAsync(
         TopicId topic, LogId log, SeqRange slots, Func<long, IdentifiedMessage, bool> counts,
@@ -172,7 +172,7 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore, I
         while (hasMore)
         {
             hasMore = await Writer
-                .WithAsync((session, _) => SqlMessageIds.Expire(session, before), stop)
+                .WithAsync((session, _) => SqlMessageIds.Expire(session, before), _ => false, stop)
                 .ConfigureAwait(false);
         }
     }

@@ -22,10 +22,10 @@ internal sealed class SqliteTail
     private readonly TailTable _table;
     private readonly TailAdmission _admission;
 
-    /// <summary>The commits that the open transaction adds, and the records of their logs.
+    /// <summary>The commits that the open transaction adds, and what the view needs of them.
     /// </summary>
     private readonly List<TailCommit> _added = [];
-    private readonly List<ImmutableArray<LogRecord>> _addedLogs = [];
+    private readonly List<(ImmutableArray<LogRecord> Logs, UInt128[] MessageIds)> _details = [];
 
     private long _addedBytes;
     private bool _isMerging;
@@ -52,7 +52,8 @@ internal sealed class SqliteTail
         var bytes = _addedBytes + TailAdmission.SizeOf(commit);
         if (View.Commits is null || _table.IsFull || bytes > TailAdmission.BytesMax
             || _added.Exists(added => added.Topic == commit.Topic)
-            || _admission.Admit(commit) is not { } entries)
+            || _admission.Admit(commit) is not { } entries
+            || _admission.AdmitIds(commit) is not { } messageIds)
         {
             return false;
         }
@@ -60,7 +61,7 @@ internal sealed class SqliteTail
         if (!entries.IsEmpty)
         {
             _added.Add(new(commit.Placements[0].Position, commit.Arrived, entries, commit.Keys));
-            _addedLogs.Add(commit.Logs);
+            _details.Add((commit.Logs, messageIds));
             _addedBytes = bytes;
         }
 
@@ -105,7 +106,7 @@ internal sealed class SqliteTail
         {
             for (var i = 0; i < _added.Count; i++)
             {
-                View.Add(_added[i], _addedLogs[i]);
+                View.Add(_added[i], _details[i].Logs, _details[i].MessageIds);
             }
         }
 
@@ -156,7 +157,7 @@ internal sealed class SqliteTail
     private void EndTransaction()
     {
         _added.Clear();
-        _addedLogs.Clear();
+        _details.Clear();
         (_addedBytes, _isMerging) = (0, false);
     }
 }

@@ -42,6 +42,24 @@ internal sealed class TailAdmission(SqlSession session, SqlTopicCache topics, Ta
             : null;
     }
 
+    /// <summary>
+    /// Returns the hashes of the commit's message ids; null if one of them is used twice. So no
+    /// message in the tail has a copy, and readers can look for copies in the tables alone.
+    /// </summary>
+    public UInt128[]? AdmitIds(TopicCommit commit)
+    {
+        if (IdentifiedMessage.In(commit) is not { Count: > 0 } messages)
+        {
+            return [];
+        }
+
+        UInt128[] hashes = [.. messages.Select(message => message.IdHash).Distinct()];
+        return hashes.Length < messages.Count || view.MayHold(hashes)
+            || SqlMessageIds.Find(session, hashes, _ => true).Any(found => found.Length > 0)
+            ? null
+            : hashes;
+    }
+
     public static long SizeOf(TopicCommit commit)
     {
         var bytes = 0L;
@@ -64,8 +82,7 @@ internal sealed class TailAdmission(SqlSession session, SqlTopicCache topics, Ta
         {
             RecoveredKeys: [], Policies: [], Erasures: [], ErasuresDropped: [], Tombstones: [],
             Erased: [], Restored: [], DeletedHeads: [], Unconfirmed: null, OwnIncarnation: null,
-        }
-        && !commit.Entries.Any(IdentifiedMessage.MayBeIn);
+        };
 
     /// <summary>Whether the entries follow the heads, and only the heads change.</summary>
     private bool ExtendsLogs(TopicCommit commit, SqlTopic topic, ImmutableArray<Entry> entries)

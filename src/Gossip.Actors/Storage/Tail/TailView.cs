@@ -14,17 +14,19 @@ internal sealed class TailView
     private readonly Lock _gate = new();
     private readonly Dictionary<TopicId, Topic> _topics = [];
     private readonly List<TailCommit> _commits = [];
+    private readonly HashSet<UInt128> _messageIds = [];
     private bool _isUnknown;
 
     /// <summary>The commits in their order, for the writer; null if only the table can tell.
     /// </summary>
     public IReadOnlyList<TailCommit>? Commits => _isUnknown ? null : _commits;
 
-    public void Add(TailCommit commit, ImmutableArray<LogRecord> records)
+    public void Add(TailCommit commit, ImmutableArray<LogRecord> records, UInt128[] messageIds)
     {
         lock (_gate)
         {
             _commits.Add(commit);
+            _messageIds.UnionWith(messageIds);
             var topic = CollectionsMarshal.GetValueRefOrAddDefault(_topics, commit.Topic, out _)
                 ??= new(commit.Position);
             foreach (var entry in commit.Entries)
@@ -53,6 +55,7 @@ internal sealed class TailView
         {
             _topics.Clear();
             _commits.Clear();
+            _messageIds.Clear();
             _isUnknown = isUnknown;
         }
     }
@@ -82,6 +85,15 @@ internal sealed class TailView
         lock (_gate)
         {
             return _isUnknown || Find(topic, key) is not null;
+        }
+    }
+
+    /// <summary>Whether the tables may lack a message with one of these hashes of ids.</summary>
+    public bool MayHold(UInt128[] messageIds)
+    {
+        lock (_gate)
+        {
+            return _isUnknown || _messageIds.Overlaps(messageIds);
         }
     }
 
