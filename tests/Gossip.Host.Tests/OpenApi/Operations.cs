@@ -1,0 +1,203 @@
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Tests.Compatibility;
+
+namespace Gossip.Host.Tests.OpenApi;
+
+/// <summary>Describes every route for the OpenAPI document. A new route needs a row here.</summary>
+internal static class Operations
+{
+    private const string Topic = "/topics/{name}";
+    private const string Group = Topic + "/groups/{group}";
+    private const string NodeEvent = "node event ";
+
+    public static IEnumerable<Operation> All =>
+        from tag in new (string Name, Operation[] Operations)[]
+        {
+            ("Messages", Messages), ("Topics", Topics), ("Subscriptions", Subscriptions),
+            ("Groups", Groups), ("Entities", Entities), ("Policies", Policies), ("Peers", Peers),
+            ("Node", Node),
+        }
+        from operation in tag.Operations
+        select operation with { Tag = tag.Name };
+
+    private static Operation[] Messages =>
+    [
+        new($"POST {Topic}/entries", "publish", "Publishes one message, or a batch.")
+        {
+            Details = "The body is one message, byte for byte, and its Content-Type is kept as a "
+                + $"header. With {ApiNames.BatchType}, each line is one message in the schema "
+                + "Payload. The node must have joined the topic.",
+            Accepts = ["application/octet-stream", ApiNames.BatchType],
+            Answer = typeof(ReceiptsShape),
+            Failure = (504, typeof(AcksMissingShape),
+                "The messages are published, but too few peers stored them in time."),
+        },
+        new($"GET {Topic}/entries", "readEntries", "Reads a page of entries."),
+        new($"GET {Topic}/stream", "streamMessages", "Streams stored messages, then new ones.")
+        {
+            Details = "An end event stands for an entry without messages.",
+            Events = [("payload", typeof(StreamShape)), ("end", typeof(StreamShape))],
+        },
+        new("GET /entries/{id}", "getEntry", "Reads one entry."),
+        new("POST /entries/{id}/erase", "eraseEntry", "Erases an entry's messages on all nodes."),
+    ];
+
+    private static Operation[] Topics =>
+    [
+        new("GET /topics", "listTopics", "Lists the topics that this node replicates."),
+        new($"GET {Topic}", "getTopic", "Shows a topic's counts, logs and lag."),
+        new($"GET {Topic}/lanes", "getLanes", "Shows which peers push a topic's entries."),
+        new($"POST {Topic}/join", "joinTopic", "Starts to replicate a topic."),
+        new($"POST {Topic}/end", "endLog", "Ends this node's log in a topic permanently."),
+        new($"POST {Topic}/skip", "skipEntries", "Skips missing entries up to a slot."),
+        new("GET /closures", "listClosures", "Lists logs that forked, ended or were revoked."),
+        new("GET /actors", "listActors", "Lists the topic actors of this node."),
+        new($"POST {Topic}/actors/{{actor}}/resume", "resumeActor", "Resumes a parked actor."),
+    ];
+
+    private static Operation[] Subscriptions =>
+    [
+        new("GET /subscriptions", "listSubscriptions", "Lists all named subscriptions."),
+        new($"GET {Topic}/subscriptions", "listTopicSubscriptions",
+            "Lists the named subscriptions of a topic."),
+        new($"PUT {Topic}/subscriptions/{{subscription}}", "putSubscription",
+            "Creates a subscription, or acknowledges everything up to a position.")
+        {
+            Body = typeof(SubscriptionRequestShape),
+            IsBodyOptional = true,
+        },
+        new($"DELETE {Topic}/subscriptions/{{subscription}}", "removeSubscription",
+            "Removes a named subscription."),
+    ];
+
+    private static Operation[] Groups =>
+    [
+        new("GET /groups", "listGroups", "Lists all consumer groups."),
+        new($"GET {Topic}/groups", "listTopicGroups", "Lists the consumer groups of a topic."),
+        new($"GET {Group}", "getGroup", "Shows a group's workers, lag and problems."),
+        With<FetchRequestShape>($"POST {Group}/fetch", "fetchMessages",
+            "Takes messages, and creates the group if it is new.", isOptional: true) with
+        {
+            Answer = typeof(FetchedShape),
+        },
+        With<SettleRequestShape>($"POST {Group}/acknowledge", "acknowledgeMessages",
+            "Finishes fetched messages."),
+        With<SettleRequestShape>($"POST {Group}/reject", "rejectMessages",
+            "Has fetched messages retried."),
+        With<SettleRequestShape>($"POST {Group}/release", "releaseMessages",
+            "Gives fetched messages back without counting an attempt."),
+        With<SettleRequestShape>($"POST {Group}/extend", "extendMessages",
+            "Restarts the timeout of fetched messages."),
+        new($"POST {Group}/leave", "leaveGroup", "Hands this node's work to other workers."),
+        new($"GET {Group}/dead-letters", "readDeadLetters", "Reads a page of dead letters."),
+        new($"POST {Group}/retry", "retryDeadLetters", "Sends dead letters back to the group."),
+        With<GroupResetShape>($"POST {Group}/reset", "resetGroup", "Moves a group's position."),
+    ];
+
+    private static Operation[] Entities =>
+    [
+        new($"GET {Topic}/keys/{{key}}", "getValue", "Reads the value under a key."),
+        new($"PUT {Topic}/keys/{{key}}", "putValue", "Writes a UTF-8 text under a key.")
+        {
+            Accepts = ["text/plain"],
+        },
+        new($"DELETE {Topic}/keys/{{key}}", "deleteValue", "Deletes the value under a key."),
+        new($"GET {Topic}/watch/{{key}}", "watchValue", "Streams a value, then each new one.")
+        {
+            Events = [("value", typeof(KeyShape))],
+        },
+        new($"GET {Topic}/counters/{{key}}", "getCounter", "Reads a counter."),
+        With<CounterChangeShape>(
+            $"POST {Topic}/counters/{{key}}", "addToCounter", "Adds to a counter."),
+        new($"GET {Topic}/sets/{{key}}", "getSet", "Reads a set."),
+        With<SetChangeShape>(
+            $"POST {Topic}/sets/{{key}}", "changeSet", "Adds and removes elements of a set."),
+        new($"GET {Topic}/entities/{{type}}/{{id}}", "inspectEntity",
+            "Shows the state and the newest events of an entity."),
+        new("GET /checkpoints", "listCheckpoints", "Lists the checkpoints of entities."),
+        With<AcceptCheckpointsShape>($"POST {Topic}/accept-checkpoints", "acceptCheckpoints",
+            "Accepts the checkpoints that are offered.", isOptional: true),
+    ];
+
+    private static Operation[] Policies =>
+    [
+        With<CreateShape>("POST /topics", "createTopic", "Creates a topic that this node owns."),
+        With<CreateShape>($"PUT {Topic}/terms", "setTerms", "Replaces an owned topic's terms."),
+        new($"GET {Topic}/policy", "getPolicy", "Shows an owned topic's terms and members."),
+        With<InviteShape>($"POST {Topic}/invite", "inviteMember", "Invites a node to a topic."),
+        With<RevokeShape>($"POST {Topic}/revoke", "revokeMember", "Revokes an invitation."),
+        With<RevokeShape>(
+            $"POST {Topic}/confirm", "confirmMember", "Confirms an unconfirmed member."),
+        With<AppointShape>(
+            $"POST {Topic}/appoint", "appointMember", "Appoints a delegate or a successor."),
+        new($"POST {Topic}/take-over", "takeOverTopic", "Takes a topic over as its successor."),
+        new("GET /trust", "listTrust", "Lists trusted identities, highest score first."),
+        new("GET /trust/{did}", "getTrust", "Explains the trust in an identity."),
+        With<AttestShape>("POST /trust", "attest", "Attests trust in an identity."),
+        new("DELETE /trust/{did}", "withdrawAttestation", "Withdraws this node's attestation."),
+    ];
+
+    private static Operation[] Peers =>
+    [
+        new("GET /peers", "listPeers", "Lists peers with their state and reputation."),
+        With<BlockRequestShape>("POST /peers/{did}/block", "blockPeer",
+            "Disconnects a peer and refuses it.", isOptional: true),
+        new("POST /peers/{did}/unblock", "unblockPeer", "Lifts a block."),
+        new("POST /peers/{did}/pardon", "pardonPeer", "Clears a peer's penalties and its ban."),
+        new("POST /peers/{did}/mend", "mendPeer", "Connects to a peer and synchronizes with it."),
+        new("POST /peers/{address}/remove", "removePeer", "Removes a node that is gone for good."),
+        With<SyncRequestShape>("POST /sync", "sync",
+            "Runs an anti-entropy round with one peer or with all.", isOptional: true),
+    ];
+
+    private static Operation[] Node =>
+    [
+        new("GET /healthz", "getLiveness", "Tells whether the node is alive.")
+        {
+            Details = "HEAD works too.",
+            Answer = typeof(HealthShape),
+        },
+        new("GET /readyz", "getReadiness", "Tells whether a publish would succeed.")
+        {
+            Details = "HEAD works too.",
+            Answer = typeof(HealthShape),
+            Failure = (503, typeof(HealthShape), "The node is not ready."),
+        },
+        new("GET /status", "getStatus", "Shows the node's status and counters."),
+        new("GET /status/actors", "getActorTree", "Lists the node's own actors."),
+        new("GET /limits", "listLimits", "Lists the node's limits and their use."),
+        new("GET /version", "getVersion", "Shows the versions of the node and its protocol."),
+        new("GET /metrics", "getMetrics", "Returns metrics for Prometheus.")
+        {
+            Produces = "text/plain",
+        },
+        new("GET /events", "streamEvents", "Streams what happens in the node from now on.")
+        {
+            Events =
+            [
+                .. EventSurface.List()
+                    .Where(name => name.StartsWith(NodeEvent, StringComparison.Ordinal))
+                    .Distinct().Order(StringComparer.Ordinal)
+                    .Select(name => (name[NodeEvent.Length..], typeof(EventShape))),
+            ],
+        },
+        With<VerifyRequestShape>("POST /verify", "verify",
+            "Checks the stored entries of one topic or of all.", isOptional: true) with
+        {
+            Events =
+                [("progress", typeof(VerificationShape)), ("topic", typeof(VerificationShape))],
+        },
+        new("GET /trace", "traceEntry", "Shows how an entry has spread."),
+        new("GET /diagnosis", "diagnoseEntry", "Explains why a node lacks an entry."),
+        new("GET /missing", "diagnoseMissing", "Explains all entries that a node lacks."),
+        new("POST /key/rotate", "rotateKey", "Replaces the node's key. Restart the node then."),
+        new("GET /openapi.json", "getOpenApi", "Returns this document.")
+        {
+            Produces = "application/json",
+        },
+    ];
+
+    private static Operation With<TBody>(
+        string route, string id, string summary, bool isOptional = false) =>
+        new(route, id, summary) { Body = typeof(TBody), IsBodyOptional = isOptional };
+}

@@ -1,0 +1,71 @@
+using Microsoft.OpenApi;
+
+namespace Gossip.Host.Tests.OpenApi;
+
+/// <summary>
+/// Describes every parameter for the OpenAPI document. A new one needs a row here. Names in the
+/// path have braces. A name that follows an operation's id or tag applies only there.
+/// </summary>
+internal static class Parameters
+{
+    private static readonly Dictionary<string, string> Descriptions = new()
+    {
+        ["{topic}"] = "The topic: a public name, or label@owner. Encode a slash as %2F.",
+        ["{subscription}"] = "The name of the subscription.",
+        ["{group}"] = "The name of the consumer group.",
+        ["{actor}"] = "The name of the topic actor.",
+        ["{key}"] = "The key.",
+        ["{type}"] = "The entity's type, such as kv.",
+        ["{id}"] = "The entry's id: 64 hexadecimal digits.",
+        ["inspectEntity {id}"] = "The entity's id.",
+        ["{did}"] = "A node's identity: did:key:z….",
+        ["{address}"] = "The peer's DID or HOST:PORT.",
+        ["acks"] = "local, or peers(k) to wait until k peers have stored the messages too.",
+        ["acks-timeout"] = "How long to wait for peers, such as 500ms, 5s or 2m.",
+        ["key"] = "An idempotency key. A retry at this node returns the first receipts.",
+        ["partition-key"] = "The partition key of messages that have none of their own.",
+        ["publish subject"] = "The subject of messages that have none of their own.",
+        ["message-id"] = "Makes a retry of one message safe on any member of the cluster.",
+        ["subject"] = "Only messages whose subject matches this pattern, such as orders.*.placed.",
+        ["header"] = "Only messages with all of these headers, each as NAME=VALUE.",
+        ["after"] = "Start after this position of this node: a number, or position.index.",
+        ["streamMessages after"] = "Start after this position of this node, or now.",
+        ["Entities after"] = "Wait for the position that another node has returned.",
+        ["limit"] = "The most items to return.",
+        ["name"] = "Read this named subscription, from its stored position.",
+        ["reader"] = "Identifies the reader of a named subscription.",
+        ["Last-Event-ID"] = "Resume after the event with this id.",
+        ["public"] = "Join the public topic, although an owned topic has this label.",
+        ["slot"] = "The last slot to skip: LOG#SEQ.",
+        ["skip"] = "Skip the message at which the actor is parked.",
+        ["entry"] = "An entry's id, the beginning of one, or a slot: LOG#SEQ.",
+        ["topic"] = "Look only in this topic.",
+        ["to"] = "The DID of the node that lacks entries. Default: this node.",
+        ["from"] = "The DID from whose viewpoint trust is computed. Default: this node.",
+    };
+
+    private static readonly string[] Integers = ["limit"];
+    private static readonly string[] Flags = ["public", "skip"];
+    private static readonly string[] Lists = ["header"];
+    private static readonly string[] Required = ["entry", "slot"];
+
+    /// <summary>Returns a parameter without a description if it has no row.</summary>
+    public static OpenApiParameter Of(Operation operation, string name, ParameterLocation place)
+    {
+        var key = place == ParameterLocation.Path ? $"{{{name}}}" : name;
+        var text = new OpenApiSchema { Type = JsonSchemaType.String };
+        return new()
+        {
+            Name = name,
+            In = place,
+            Required = place == ParameterLocation.Path || Required.Contains(key),
+            Description = Descriptions.GetValueOrDefault($"{operation.Id} {key}")
+                ?? Descriptions.GetValueOrDefault($"{operation.Tag} {key}")
+                ?? Descriptions.GetValueOrDefault(key),
+            Schema = Integers.Contains(key) ? new() { Type = JsonSchemaType.Integer }
+                : Flags.Contains(key) ? new() { Type = JsonSchemaType.Boolean }
+                : Lists.Contains(key) ? new() { Type = JsonSchemaType.Array, Items = text }
+                : text,
+        };
+    }
+}
