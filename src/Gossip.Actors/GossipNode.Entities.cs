@@ -19,6 +19,20 @@ public sealed partial class GossipNode
     internal Task JoinByNameAsync(TopicName topic, CancellationToken stop) =>
         JoinAsync(topic.IsPublic ? topic : new TopicRef(IdOf(topic), topic), stop);
 
+    /// <inheritdoc cref="Runtime.OnDemandActors.Add"/>
+    internal void NoteOnDemand(TopicName topic, string name, Action stopped) =>
+        _node.Removal.OnDemand.Add(topic, name, stopped);
+
+    /// <inheritdoc cref="Runtime.GrowthWarnings"/>
+    internal Task<List<(TopicName? Topic, string Text)>> GrowthWarningsAsync(
+        CancellationToken stop) => Runtime.GrowthWarnings.ReadAsync(
+        Options.Retention, _node.Storage, _node.Outputs, _node.Topics, stop);
+
+    /// <summary>The one owned topic that a name can mean; null if it is public or unclear.
+    /// </summary>
+    internal TopicName? ResolveLabel(TopicName label) =>
+        _node.Topics.IsOnlyLabel(label) ? _node.Topics.Labels.OnlyTopicWith(label) : null;
+
     /// <inheritdoc cref="Runtime.TopicActors.ThrowIfStarting"/>
     internal void ThrowIfActorsAreStarting(TopicName topic) => _node.Actors.ThrowIfStarting(topic);
 

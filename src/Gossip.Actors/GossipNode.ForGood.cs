@@ -7,6 +7,52 @@ namespace Gossip.Actors;
 public sealed partial class GossipNode
 {
     /// <summary>
+    /// Stops replicating a topic on this node, also after a restart, and deletes its messages,
+    /// publish keys, durable subscriptions, consumer groups and dead letters here. Other nodes keep
+    /// theirs. Readers end with the error topic-unknown. Publishing or subscribing by name joins a
+    /// public topic again, and its messages then come back from peers with new positions.
+    /// </summary>
+    /// <param name="topic">The name of a joined topic.</param>
+    /// <param name="force">
+    /// Leaves even if no connected peer holds some of its entries, a durable subscription has not
+    /// acknowledged all of them, or this node owns the topic.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the checks; not the deletion.</param>
+    /// <exception cref="GossipException">
+    /// force-required; topic-in-use: a topic actor or a worker runs here; removal-refused: the
+    /// options name or protect the topic; topic-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<TopicRemoval> LeaveTopicAsync(
+        string topic, bool force = false, CancellationToken cancellationToken = default)
+    {
+        var joined = JoinedTopic(topic);
+        var removal = await _node.Removal.Leaving.LeaveAsync(joined, force, cancellationToken)
+            .ConfigureAwait(false);
+        Checkpoints.Forget(joined.Name);
+        return removal;
+    }
+
+    /// <summary>
+    /// Deletes the messages that a topic has so far, on this node only. They do not come back from
+    /// peers, and the node goes on replicating new ones. In a topic with an owner, the last entry
+    /// of each log stays.
+    /// </summary>
+    /// <param name="topic">The name of a joined topic.</param>
+    /// <param name="force">
+    /// Purges even if no connected peer holds some of the entries, a durable subscription has not
+    /// acknowledged all of them, or a topic actor reads the topic.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the purge. Deleted messages stay deleted.</param>
+    /// <exception cref="GossipException">
+    /// force-required; removal-refused: the topic is protected or has replicated entities;
+    /// topic-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<TopicRemoval> PurgeTopicAsync(
+        string topic, bool force = false, CancellationToken cancellationToken = default) =>
+        await _node.Removal.Purge.PurgeAsync(JoinedTopic(topic), force, cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>
     /// Permanently ends the log that this node writes in a topic, with a last signed entry; peers
     /// expect no more entries of it. A later publish begins a new log.
     /// </summary>
@@ -105,4 +151,15 @@ public sealed partial class GossipNode
     /// </exception>
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
         _node.Replacement.RunAsync(stop);
+
+    /// <summary>Finds a topic by its name or its reference, without joining it.</summary>
+    private TopicRef JoinedTopic(string topic)
+    {
+        var named = TopicText.Parse(topic);
+        var joined = GetTopic(named.Name);
+        return named.Id is { } id && id != joined.Id
+            ? throw new GossipException(
+                "topic-unknown", $"This node has joined another topic named '{named.Name}'.")
+            : joined;
+    }
 }

@@ -100,9 +100,7 @@ public static class ReplicatedEntities
     /// </summary>
     private static void Check(GossipRetentionOptions retention, TopicName topic)
     {
-        var removes = retention.Keep > TimeSpan.Zero
-            || retention.TopicBytesMax > 0 || retention.BytesMax > 0;
-        if (topic.IsPublic && removes && !retention.Protects(topic))
+        if (topic.IsPublic && retention.DeletesFrom(topic))
         {
             throw new GossipException(
                 "entity-topic",

@@ -106,4 +106,8 @@ public sealed record GossipRetentionOptions
     }
 
     private const long BytesMost = 1L << 50;
+
+    /// <summary>Whether these settings may delete entries of a topic.</summary>
+    internal bool DeletesFrom(TopicName topic) =>
+        (Keep > TimeSpan.Zero || TopicBytesMax > 0 || BytesMax > 0) && !Protects(topic);
 }

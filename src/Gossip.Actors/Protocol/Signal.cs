@@ -90,6 +90,10 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>Gives up the missing entries of a log, up to this slot.</summary>
     internal sealed record Skip(TopicId Topic, CallId Call, Dot Dot) : Called(Topic, Call);
 
+    /// <summary>Deletes the delivered entries below these slots, for an operator.</summary>
+    internal sealed record Purge(TopicId Topic, CallId Call, ImmutableArray<Dot> Floors)
+        : Called(Topic, Call);
+
     /// <summary>Asks what became of the entry in a slot.</summary>
     public sealed record Trace(TopicId Topic, CallId Call, Dot Dot) : Called(Topic, Call);
 
@@ -314,6 +318,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
         /// <summary>Whether keys wait for <see cref="FoundEqual"/>.</summary>
         internal bool HasUnconfirmed { get; init; }
+
+        /// <summary>Whether the node has left the topic, which nobody may read then.</summary>
+        internal bool IsLeft { get; init; }
     }
 
     /// <summary>To a topic: a round found that a peer holds all that these digests show.</summary>

@@ -97,6 +97,9 @@ public abstract record StatusView
     {
         /// <summary>Reason why no entry expires by age at present; null when entries do.</summary>
         public string? Suspended { get; init; }
+
+        /// <summary>The quotas that cannot be kept.</summary>
+        internal ImmutableArray<QuotaOverrun> Overruns { get; init; } = [];
     }
 
     /// <summary>From a topic with an owner: what its policy says, as it is held here.</summary>

@@ -137,7 +137,9 @@ internal sealed class NodeSupervisor : ReceiveActor
     /// <summary>The parent of the topics' actors, <c>/user/gossip/topics</c>.</summary>
     private sealed class TopicSupervisor : ReceiveActor
     {
-        public TopicSupervisor() => Receive<Child>(child => Start(child));
+        // The actor of a topic that was just left may still have its name.
+        public TopicSupervisor() => Receive<Child>(child =>
+            Context.ActorOf(child.Props, Context.Child(child.Name).IsNobody() ? child.Name : null));
 
         protected override SupervisorStrategy SupervisorStrategy() => Restart;
     }

@@ -54,12 +54,19 @@ internal sealed class DeliveredCache
 
             if (!commit.Erased.IsEmpty || !commit.Restored.IsEmpty)
             {
-                _topics.Remove(topic);
-                var kept = _all.Where(d => d.Entry.SignedHeader.Topic != topic).ToList();
-                _all.Clear();
-                kept.ForEach(_all.Enqueue);
-                _bytes = kept.Sum(d => (long)d.Entry.Size);
+                Drop(topic);
             }
+        }
+    }
+
+    /// <summary>Drops all that is known of a topic that was left.</summary>
+    public void Forget(TopicId topic)
+    {
+        lock (_gate)
+        {
+            Drop(topic);
+            _floors.Keys.Where(key => key.Topic == topic).ToList()
+                .ForEach(key => _floors.Remove(key));
         }
     }
 
@@ -120,6 +127,15 @@ internal sealed class DeliveredCache
         {
             yield return delivered;
         }
+    }
+
+    private void Drop(TopicId topic)
+    {
+        _topics.Remove(topic);
+        var kept = _all.Where(d => d.Entry.SignedHeader.Topic != topic).ToList();
+        _all.Clear();
+        kept.ForEach(_all.Enqueue);
+        _bytes = kept.Sum(d => (long)d.Entry.Size);
     }
 
     private void Add(TopicId topic, DeliveredEntry delivered)

@@ -55,6 +55,7 @@ internal sealed class NodeApi(
             () => entities.KeepResumingAsync(options, entitiesAfter, time, stopping), stopping);
         var app = new ApplicationBuilder(_services);
         app.UseRouting();
+        app.Use(new LabelResolver(node).Guard);
         Guard?[] guards = [authorize, RouteInput.Guard, reserve, new TopicWarning(node).Guard];
         foreach (var guard in guards.OfType<Guard>())
         {
@@ -64,6 +65,7 @@ internal sealed class NodeApi(
         app.UseEndpoints(routes =>
         {
             new TopicRoutes(node, options, IsStopping).Map(routes);
+            new RemovalRoutes(node).Map(routes);
             new PolicyRoutes(node).Map(routes);
             new CheckpointRoutes(node).Map(routes);
             new StreamRoute(node, pump, time).Map(routes);

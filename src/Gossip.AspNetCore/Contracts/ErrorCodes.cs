@@ -30,6 +30,7 @@ internal static class ErrorCodes
                 + "already-invited command-known command-refused entity-checkpoint "
                 + "command-conflict cursor-other-node "
                 + "message-id-conflict "
+                + "force-required removal-refused topic-in-use "
                 + "entity-newer entity-topic group-joined groups-too-many "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "
                 + "position-ahead skip-refused store-named subscription-taken topic-exists "

@@ -11,6 +11,9 @@ namespace Gossip.AspNetCore.Contracts;
 internal sealed record KeyShape(
     string Topic, string Key, string? Value, string[] Concurrent, string? Position = null);
 
+/// <summary>Keys in the order of their bytes. <c>Next</c> is null on the last page.</summary>
+internal sealed record KeysShape(string Topic, string[] Keys, string? Next);
+
 internal sealed record CounterShape(string Topic, string Key, Int128 Value, string? Position);
 
 /// <summary>A number to add; a retry with the same command id counts once.</summary>

@@ -16,10 +16,32 @@ public sealed class TopicLabelTests
     private static readonly TopicName Plans = new("plans");
 
     [Fact]
-    public async Task Commands_refuse_the_label_and_print_the_full_name()
+    public async Task Commands_resolve_a_label_that_only_one_topic_has()
     {
         await using var rig = await ApiRig.StartAsync(new());
         var owned = await rig.Node.Policies.CreateAsync("plans", new(), default);
+
+        var published = await RunAsync(rig, "publish", "plans", "--message", "secret");
+
+        Assert.Equal(ExitCode.Done, published.Code);
+        Assert.Single(await rig.Node.ReadAsync(owned.Name, 0, 9, default));
+        Assert.Equal("secret\n", (await RunAsync(rig, "tail", "plans", "--no-follow")).Output);
+        Assert.Equal(
+            $"already joined topic '{owned.Name}'\n",
+            (await RunAsync(rig, "topics", "join", "plans")).Output);
+        Assert.Null(rig.Node.Find(Plans));
+    }
+
+    [Fact]
+    public async Task Commands_refuse_a_label_of_two_topics_and_print_the_full_names()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        string[] names =
+        [
+            (await rig.Node.Policies.CreateAsync("plans", new(), default)).Name.Value,
+            (await JoinForeignAsync(rig.Node, "plans")).Name.Value,
+        ];
+        var both = string.Join(" or ", names.Order(StringComparer.Ordinal));
         string[][] commands =
         [
             ["publish", "plans", Path.Combine(AppContext.BaseDirectory, "gossip.deps.json")],
@@ -39,7 +61,7 @@ public sealed class TopicLabelTests
             var (code, _, error) = await RunAsync(rig, command);
 
             Assert.Equal(ExitCode.Refused, code);
-            Assert.Contains($"Use the full name: {owned.Name}.", error, StringComparison.Ordinal);
+            Assert.Contains($"Use the full name: {both}.", error, StringComparison.Ordinal);
         }
 
         Assert.Null(rig.Node.Find(Plans));

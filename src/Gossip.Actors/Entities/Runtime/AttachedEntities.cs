@@ -26,6 +26,18 @@ internal sealed class AttachedEntities : IExtension
         _byTopic[(host.Topic, typeof(T))] = entities;
     }
 
+    /// <summary>Forgets a class whose actor has stopped in a topic.</summary>
+    public void Remove<T>(TopicName topic, string type)
+        where T : ReplicatedEntity
+    {
+        _actors.TryRemove((topic, type), out _);
+        WithKeys.TryRemove(topic, out _);
+        if (_byTopic.TryRemove((topic, typeof(T)), out var entities))
+        {
+            _classes.TryRemove(new(typeof(T), entities));
+        }
+    }
+
     /// <summary>The entities of a class in a topic; null when they were not attached.</summary>
     public IReplicatedEntities<T>? Find<T>(TopicName topic)
         where T : ReplicatedEntity =>

@@ -23,17 +23,15 @@ internal sealed class CheckpointKeeper(GossipNode node)
         {
             await Task.Delay(node.Options.Retention.SweepInterval, node.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            ReportHolds();
-
-            // A node that was rolled back would fork its policy log if it signed before it has
-            // compared the topic with a peer.
-            foreach (var topic in node.OwnedTopics.Where(topic => !stop.IsCancellationRequested
-                && node.EntityTopicOf(topic).PositionIfCompared != null))
+            foreach (var topic in node.OwnedTopics.Where(_ => !stop.IsCancellationRequested))
             {
                 await TryKeepAsync(topic, stop).ConfigureAwait(false);
             }
         }
     }
+
+    /// <summary>Forgets what was read of a topic that the node has left.</summary>
+    public void Forget(TopicName topic) => _topics.TryRemove(topic, out _);
 
     public Task<ImmutableArray<CheckpointStatus>> StatusAsync(
         TopicName topic, CancellationToken stop) =>
@@ -77,19 +75,16 @@ internal sealed class CheckpointKeeper(GossipNode node)
         }, stop);
 
     /// <summary>Warns once of each hold that nothing here will release.</summary>
-    private void ReportHolds()
+    private void ReportHolds(TopicName topic)
     {
-        foreach (var topic in node.OwnedTopics)
+        foreach (var hold in node.EntityTopicOf(topic).HoldsWithoutClass
+            .Where(hold => _reportedHolds.Add((topic, hold))))
         {
-            foreach (var hold in node.EntityTopicOf(topic).HoldsWithoutClass
-                .Where(hold => _reportedHolds.Add((topic, hold))))
-            {
-                node.System.Log.Warning(
-                    "Retention removes nothing from '{0}', because it has events of an entity "
-                    + "class that does not run on this node. Run the class. If it is not used, "
-                    + "remove the subscription '{1}' with gossip subscription remove.",
-                    topic, hold);
-            }
+            node.System.Log.Warning(
+                "Retention removes nothing from '{0}', because it has events of an entity "
+                + "class that does not run on this node. Run the class. If it is not used, "
+                + "remove the subscription '{1}' with gossip subscription remove.",
+                topic, hold);
         }
     }
 
@@ -115,6 +110,15 @@ internal sealed class CheckpointKeeper(GossipNode node)
         string? fault = null;
         try
         {
+            ReportHolds(topic);
+
+            // A node that was rolled back would fork its policy log if it signed before it has
+            // compared the topic with a peer.
+            if (node.EntityTopicOf(topic).PositionIfCompared is null)
+            {
+                return;
+            }
+
             await UseAsync(topic, (catalog, view) => KeepAsync(topic, catalog, view, stop), stop)
                 .ConfigureAwait(false);
         }
@@ -122,7 +126,8 @@ internal sealed class CheckpointKeeper(GossipNode node)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            fault = e is OperationCanceledException or GossipException { Code: "stopped" }
+            fault = e is OperationCanceledException
+                or GossipException { Code: "stopped" or "topic-unknown" }
                 ? null
                 : e.Message;
         }

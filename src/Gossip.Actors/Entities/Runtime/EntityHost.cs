@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Entities.Runtime;
 
@@ -21,8 +22,6 @@ internal sealed record EntityHost(GossipNode Node, TopicName Topic, string Type,
 
     /// <summary>File of the index; in memory when the node stores nothing on disk.</summary>
     public string IndexFile => Node.Options.DataDirectory is { } directory
-        ? Path.Combine(
-            Path.GetFullPath(directory),
-            $"entities-{Node.Find(Topic)!.Value.Id.Hash.ToString()[..16]}-{Type}.db")
+        ? EntityIndexFiles.PathOf(directory, Node.GetTopic(Topic).Id, Type)
         : ":memory:";
 }

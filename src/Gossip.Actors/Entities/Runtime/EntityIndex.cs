@@ -193,6 +193,19 @@ internal sealed class EntityIndex : IDisposable
             entity, Checkpoints.Current.Id, count).Select(row => row.GetString(0)),
     ];
 
+    /// <summary>As <see cref="EntitiesAfter"/>, of the ids that begin with a prefix.</summary>
+    public string[] EntitiesWith(string prefix, string after, int count) =>
+    [
+        .. _session
+            .Rows(
+                "SELECT entity FROM change WHERE entity >= max(?1, ?4) AND entity <> ?1 UNION "
+                + "SELECT entity FROM part WHERE checkpoint = ?2 AND entity >= max(?1, ?4) "
+                + "AND entity <> ?1 ORDER BY 1 LIMIT ?3",
+                after, Checkpoints.Current.Id, count, prefix)
+            .Select(row => row.GetString(0))
+            .TakeWhile(id => id.StartsWith(prefix, StringComparison.Ordinal)),
+    ];
+
     /// <summary>Removes the changes that retention may remove from the topic.</summary>
     public void Trim(Frontier released)
     {

@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Collections.Immutable;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
@@ -20,6 +22,22 @@ internal static class EntityJson
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
+
+    /// <summary>
+    /// For what is published. The default escapes every letter outside ASCII and every character of
+    /// HTML in six bytes, so that a text far below the limit of a message would not fit.
+    /// </summary>
+    public static JsonWriterOptions Compact { get; } =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <inheritdoc cref="Compact"/>
+    public static byte[] WriteCompact<T>(T value)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var json = new Utf8JsonWriter(buffer, Compact);
+        JsonSerializer.Serialize(json, value, Options);
+        return buffer.WrittenSpan.ToArray();
+    }
 
     public static byte[] Write<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Options);
 

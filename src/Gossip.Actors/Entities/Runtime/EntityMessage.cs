@@ -17,6 +17,16 @@ internal abstract record EntityMessage
     /// <summary>Answer with an <see cref="EntityReport"/>.</summary>
     public sealed record Inspect(string Id) : EntityMessage;
 
+    /// <summary>
+    /// Answer with an <see cref="IdPage"/>: look at so many entities whose ids begin with a prefix
+    /// and follow an id, and name those whose state is to be listed.
+    /// </summary>
+    public sealed record ListIds(string Prefix, string After, int Count, Func<object, bool> Lists)
+        : EntityMessage;
+
+    /// <summary>Ids in order, and the id after which to continue; null at the end.</summary>
+    public sealed record IdPage(string[] Ids, string? Next) : EntityMessage;
+
     /// <summary>A batch was stored, with its first receipt; null: it was not, or it is unknown.
     /// </summary>
     public sealed record Stored(string Id, Receipt? Receipt, Exception? Fault) : EntityMessage;

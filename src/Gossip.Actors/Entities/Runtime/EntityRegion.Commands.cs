@@ -32,6 +32,12 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
             return;
         }
 
+        if (command is EntityMessage.ListIds list)
+        {
+            List(list, asked);
+            return;
+        }
+
         if (!EntityPayload.IsId(id)
             || asked.Command.CommandId is { } commandId && !EntityPayload.IsId(commandId))
         {
@@ -86,6 +92,35 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState>
         live.Watchers.Add(watch.Reader);
         watch.Reader.TryWrite(Now(live).State);
         asked.Sender.Tell(watch);
+    }
+
+    /// <summary>Reads states without waking their entities, which would displace others.</summary>
+    private void List(EntityMessage.ListIds list, AskedCommand asked)
+    {
+        if (IsBehind(asked))
+        {
+            Wait(asked);
+            return;
+        }
+
+        BeginIndex();
+        ThrowIfIncomplete();
+        var ids = _index.EntitiesWith(list.Prefix, list.After, list.Count + 1);
+        asked.Sender.Tell(new EntityMessage.IdPage(
+            [.. ids.Take(list.Count).Where(IsListed)], ids.Length > list.Count ? ids[^2] : null));
+
+        bool IsListed(string id)
+        {
+            try
+            {
+                var history = _live.GetValueOrDefault(id)?.History ?? _replica.Load(id).History;
+                return list.Lists(history.Current.State);
+            }
+            catch (GossipException)
+            {
+                return true; // It exists, and reading it gives the reason why it has no state.
+            }
+        }
     }
 
     private void Unwatch(EntityMessage.Unwatch ended)

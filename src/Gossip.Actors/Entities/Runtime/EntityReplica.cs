@@ -118,7 +118,11 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
         }
 
         var decision = entity.Decide(StateAfter(changes[..at]), (TCommand)command.Command);
-        return Rules.EventsOf(changes[at]).Span.SequenceEqual(Rules.Write(decision.Events))
+
+        // Earlier versions escaped more characters, so equal events can have other bytes.
+        return JsonElement.DeepEquals(
+            JsonElement.Parse(Rules.EventsOf(changes[at]).Span),
+            JsonElement.Parse(Rules.Write(decision.Events)))
             ? decision.Answer(StateAfter(changes[..(at + 1)]))
             : null;
 
@@ -222,7 +226,7 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
             throw Unfit($"The state of '{id}' does not survive a round trip through JSON.");
         }
 
-        var part = EntityJson.Write(new CheckpointPart(
+        var part = EntityJson.WriteCompact(new CheckpointPart(
             JsonElement.Parse(state), fold.Count, fold.Digest, fold.Newest, fold.CommandIds)
         {
             IsIncomplete = next.Forgets && IsIncomplete(id, ChangesUpTo(id, next.Frontier)),

@@ -95,7 +95,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         }
 
         _buffer.ResetWrittenCount();
-        using var json = new Utf8JsonWriter(_buffer);
+        using var json = new Utf8JsonWriter(_buffer, EntityJson.Compact);
         json.WriteStartArray();
         foreach (var one in events)
         {

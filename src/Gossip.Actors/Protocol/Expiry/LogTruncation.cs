@@ -25,6 +25,39 @@ internal static class LogTruncation
         }
     }
 
+    /// <summary>
+    /// Raises floors to any delivered slot, and answers the call once that is durable. In a topic
+    /// with an owner each log keeps its last entry, because a revocation cuts the log there.
+    /// </summary>
+    public static void Purge(TopicState topic, Signal.Purge purge, Outbox outbox)
+    {
+        var changes = topic.Next.Bounds.Count;
+        foreach (var (log, wanted) in purge.Floors)
+        {
+            if (!topic.Logs.TryGetValue(log, out var state) || topic.IsPolicyLog(log))
+            {
+                continue;
+            }
+
+            var floor = topic.Name.IsPublic && wanted == state.IdleFloor
+                ? wanted
+                : Math.Min(wanted, Math.Min(state.Delivered, state.Holdings.Head));
+            if (floor > state.FloorMax)
+            {
+                Change(topic, state, state.Trim(floor, isPurge: true), 0);
+            }
+        }
+
+        if (topic.Next.Bounds.Count > changes)
+        {
+            topic.Next.Skips.Add(purge.Call);
+        }
+        else
+        {
+            outbox.Add(new Effect.Acknowledge(purge.Call, []));
+        }
+    }
+
     /// <summary>Gives up gaps that no connected peer could serve.</summary>
     public static void Lose(TopicState topic, (LogId Log, IntervalSet Slots)[] unserved)
     {

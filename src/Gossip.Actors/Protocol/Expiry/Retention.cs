@@ -34,6 +34,13 @@ public sealed class Retention(GossipOptions options) : IStateMachine
                 Follow(now, outbox);
                 outbox.After(options.Retention.SweepInterval, new Signal.SweepDue());
                 break;
+            case Signal.TopicCarried { IsLeft: true } left:
+                if (_shelves.Remove(left.Topic, out var gone) && IsLookedAt(gone))
+                {
+                    Show(outbox);
+                }
+
+                break;
             case Signal.TopicCarried(var topic, var name):
                 if (_shelves.TryAdd(topic, new(options.Retention, new(topic, name), now))
                     && IsLookedAt(_shelves[topic]))
@@ -114,15 +121,7 @@ public sealed class Retention(GossipOptions options) : IStateMachine
             Tell(LimitKind.StoredBytes, gone, outbox);
         }
 
-        if (_shelves.Values.MaxBy(s => s.Bytes) is { } most)
-        {
-            outbox.Add(new Effect.Show(new StatusView.Stored(
-                _shelves.Values.Sum(s => s.Bytes), most.Topic.Name, most.Bytes)
-            {
-                Suspended = _clock.IsBelieved ? null : _leap,
-            }));
-        }
-
+        Show(outbox);
         foreach (var (topic, retention) in _shelves)
         {
             var floors = retention.TakeFloors(SegmentsMax, out var hasMore);
@@ -135,6 +134,23 @@ public sealed class Retention(GossipOptions options) : IStateMachine
 
         outbox.After(
             _hasMore ? Rush : options.Retention.SweepInterval, new Signal.SweepDue());
+    }
+
+    private void Show(Outbox outbox)
+    {
+        var most = _shelves.Values.MaxBy(s => s.Bytes);
+        var undeletable = _shelves.Values.Sum(s => s.UndeletableBytes);
+        QuotaOverrun?[] overruns =
+        [
+            .. _shelves.Values.Select(s => s.Overrun),
+            QuotaOverrun.Of(null, undeletable, options.Retention.BytesMax),
+        ];
+        outbox.Add(new Effect.Show(new StatusView.Stored(
+            _shelves.Values.Sum(s => s.Bytes), most?.Topic.Name ?? default, most?.Bytes ?? 0)
+        {
+            Suspended = _clock.IsBelieved ? null : _leap,
+            Overruns = [.. overruns.OfType<QuotaOverrun>()],
+        }));
     }
 
     private void Follow(ClockReading now, Outbox outbox)

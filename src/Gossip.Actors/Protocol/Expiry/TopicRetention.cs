@@ -46,6 +46,13 @@ internal sealed class TopicRetention(
     /// </summary>
     public long HeldBytes { get; set => field = IsLimitedByQuota ? value : 0; }
 
+    /// <summary>Bytes that will not be deleted, however old they become.</summary>
+    public long UndeletableBytes { get; private set; }
+
+    /// <summary>Null while the topic can be kept within its quota.</summary>
+    public QuotaOverrun? Overrun =>
+        IsProtected ? null : QuotaOverrun.Of(topic.Name, UndeletableBytes, BytesMax);
+
     private bool IsLimitedByQuota => !IsProtected && !topic.Name.IsPublic;
 
     private TimeSpan Grace => retention.Grace;
@@ -76,6 +83,10 @@ internal sealed class TopicRetention(
         {
             _logs.Add(log.Key, new(log.OrderBy(s => s.Number)));
         }
+
+        UndeletableBytes = IsProtected
+            ? Bytes
+            : _logs.Values.Sum(log => log.SkipWhile(s => s.CanGo).Sum(s => s.Bytes));
     }
 
     /// <summary>Tells the topic whether bytes that must stay exceed a quota of this node.</summary>

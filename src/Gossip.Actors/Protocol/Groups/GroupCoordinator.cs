@@ -30,6 +30,10 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     private readonly SortedDictionary<Link, (Did Did, Dictionary<TopicId, bool> Topics)> _links =
         [];
 
+    /// <summary>Topics that were left: a status that was on its way must not revive a group.
+    /// </summary>
+    private readonly HashSet<TopicId> _left = [];
+
     private int _count;
 
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
@@ -62,6 +66,13 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             case GroupSignal.OfGroup answer:
                 Pass(Find(answer.Group), signal, now, outbox);
                 break;
+            case GroupCall.ForgetTopic(var topic, var call):
+                _count -= GroupsOf(topic).Count();
+                _groups.Remove(topic);
+                _missing.Remove(topic);
+                _left.Add(topic);
+                outbox.Add(new GroupEffect.Done(call, 0));
+                break;
             case GroupCall call when Open(call.Group, now, outbox) is { } group:
                 Pass(group, signal, now, outbox);
                 break;
@@ -87,6 +98,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         var (link, did, topic, isSubscribed) = subscribed;
         if (isSubscribed && did != self.Did)
         {
+            _left.Remove(topic);
             _links.TryAdd(link, (did, []));
             _links[link].Topics[topic] = subscribed.TakesPartInGroups;
         }
@@ -122,7 +134,8 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         }
 
         var id = new GroupId(report.Topic, status.Group);
-        if (report.Age >= status.Lifetime || Find(id)?.IsNews(status) == false)
+        if (report.Age >= status.Lifetime || _left.Contains(id.Topic)
+            || Find(id)?.IsNews(status) == false)
         {
             return;
         }

@@ -57,6 +57,9 @@ internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(G
     public sealed record Settle(GroupId Group, CallId Call, ImmutableArray<Settlement> Settlements)
         : GroupCall(Group, Call);
 
+    /// <summary>Forgets all groups of a topic that the node has left.</summary>
+    public sealed record ForgetTopic(TopicId Topic, CallId Call) : GroupCall(new(Topic, ""), Call);
+
     /// <inheritdoc cref="GroupState.Reset"/>
     public sealed record Reset(GroupId Group, CallId Call, MessageFrontier Progress)
         : GroupCall(Group, Call);

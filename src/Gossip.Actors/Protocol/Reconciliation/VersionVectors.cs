@@ -103,6 +103,13 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
         {
             Forget(link, id, outbox);
         }
+
+        if (carried.IsLeft)
+        {
+            _topics.Remove(id);
+            _changed.Remove(id);
+            outbox.Add(new Effect.Show(new TopicVersions(id, name, self.Did).TakeView()!));
+        }
     }
 
     private void Advance(TopicId id, LogDigest digest, ClockReading now, Outbox outbox)

@@ -224,6 +224,9 @@ public sealed class TopicReplica : IStateMachine
             case Signal.Skip skip:
                 SlotSkipping.Skip(_topic, _delivery, skip, outbox);
                 break;
+            case Signal.Purge purge:
+                LogTruncation.Purge(_topic, purge, outbox);
+                break;
             case Signal.Erase erase:
                 _own.Erase(erase, outbox);
                 break;

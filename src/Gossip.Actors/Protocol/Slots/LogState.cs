@@ -246,11 +246,14 @@ internal sealed class LogState
     public long FloorMost => Math.Max(1, Segment.FloorAt(Math.Min(Delivered, Holdings.Head)));
 
     /// <summary>Drops all entries below this slot, and returns how many.</summary>
-    public long Trim(long floor)
+    /// <param name="floor">The new floor.</param>
+    /// <param name="isPurge">Whether the floor may lie inside a segment.</param>
+    public long Trim(long floor, bool isPurge = false)
     {
         Invariant.Holds(
             floor > Floor
-                && (floor == IdleFloor || (floor <= FloorMost && floor == Segment.FloorAt(floor))),
+                && (floor == IdleFloor || (floor <= FloorMost && floor == Segment.FloorAt(floor))
+                    || (isPurge && floor <= Math.Min(Delivered, Holdings.Head))),
             $"{Log} cannot be trimmed to {floor}: {Holdings}");
         var before = Held.Within(1, floor - 1).Slots;
         (Floor, FloorMax) = (floor, Math.Max(floor, FloorMax));

@@ -14,6 +14,8 @@ internal sealed class RetentionActor(
     Func<TopicId, Task> beforeTrim)
     : RestartingActor(machine, node, effects)
 {
+    private readonly QuotaAlarm _quotas = new(node, effects.Reports);
+
     protected override IEnumerable<Signal> InitialSignals => topics.Carried;
 
     protected override Task<IStateMachine> CreateAsync() =>
@@ -28,6 +30,10 @@ internal sealed class RetentionActor(
                 break;
             case Effect.Tell(Signal.Trim trim):
                 Run(TrimAsync(trim));
+                break;
+            case Effect.Show(StatusView.Stored stored):
+                _quotas.Raise(stored.Overruns);
+                base.Perform(effect);
                 break;
             default:
                 base.Perform(effect);

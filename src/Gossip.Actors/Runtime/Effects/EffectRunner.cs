@@ -26,7 +26,7 @@ internal sealed class EffectRunner
         (_node, _store, _topics, _connections) = (node, store, topics, connections);
         (_facts, Calls) = (outputs.Facts, outputs.Calls);
         Reports = new(node, outputs, topics);
-        Undeliverable = new(connections, Reports, Calls);
+        Undeliverable = new(connections, Reports, Calls, topics);
         Router = new(Undeliverable.Handle);
     }
 

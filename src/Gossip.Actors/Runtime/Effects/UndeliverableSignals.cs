@@ -4,7 +4,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Cleans up after a signal that reached no state machine.</summary>
 internal sealed class UndeliverableSignals(
-    ConnectionTable connections, NodeReports reports, PendingCalls calls)
+    ConnectionTable connections, NodeReports reports, PendingCalls calls, CarriedTopics topics)
 {
     /// <summary>Returns received bytes to their session, or fails the call that waits.</summary>
     public void Handle(Signal signal)
@@ -13,7 +13,14 @@ internal sealed class UndeliverableSignals(
         {
             case Signal.Received(var link, _, var message, var bytes):
                 connections.GiveBack(link, bytes);
-                reports.CountMailboxDrop($"{link}: {message.GetType().Name} dropped");
+
+                // Peers go on sending until they hear that the topic was left.
+                if (Routing.Of(signal).Some is not [MachineId.Topic(var topic)]
+                    || !topics.IsStopped(topic))
+                {
+                    reports.CountMailboxDrop($"{link}: {message.GetType().Name} dropped");
+                }
+
                 break;
             case Signal.Called { Call: var call }:
                 calls.Fail(call, CallErrors.Busy);

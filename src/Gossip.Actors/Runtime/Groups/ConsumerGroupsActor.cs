@@ -86,7 +86,8 @@ internal sealed class ConsumerGroupsActor(
                 Answer(await read().ConfigureAwait(false));
                 return;
             }
-            catch (GossipException e) when (e.Code == CallErrors.Stopped.Code)
+            catch (GossipException e)
+                when (e.Code == CallErrors.Stopped.Code || e.Code == CallErrors.TopicLeft.Code)
             {
                 return;
             }

@@ -29,6 +29,10 @@ internal sealed class GroupDirectory(
 
     public void Remove(LocalWorker worker) => _workers.TryRemove(new(worker.Id, worker));
 
+    /// <summary>Forgets the groups of a topic that was left, after the actor has.</summary>
+    public void Forget(TopicId topic) => _groups.Keys.Where(id => id.Topic == topic).ToList()
+        .ForEach(id => _groups.TryRemove(id, out _));
+
     public async Task LoadAsync()
     {
         foreach (var (id, bytes) in store is IGroupStore groups

@@ -97,6 +97,10 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Store, Outputs, Topics, Readiness, ground.Listener, () => _system.IsMember,
             CountersOfParts, Actors);
 
+        Removal = new(
+            node, Storage, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
+            Actors, Groups, new(tracer, Calls));
+
         var parts = new ActorParts
         {
             Node = node,
@@ -166,6 +170,8 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public PeerAdministration PeerAdministration { get; }
 
+    public RemovalParts Removal { get; }
+
     public EntryInquiry Inquiry { get; }
 
     public LimitReport Limits { get; }
@@ -227,6 +233,7 @@ internal sealed class NodeCore : IAsyncDisposable
         _ground.Report(_logger, Time);
         AccessLog.Report(_logger, Options, _connections.IsSecretNew);
         (Store as SqlStore)?.Damaged = _damaged.Add;
+        (Store as MemoryStore)?.Reopen();
         if (_ground.Listener is LateListener late)
         {
             _ = FollowAsync(late);
@@ -258,6 +265,7 @@ internal sealed class NodeCore : IAsyncDisposable
         await TopicAdministration.CarryAllAsync(remembered, Trust.Topics, stop)
             .ConfigureAwait(false);
         await Actors.Stored.BeginAsync(Context.Stopping).ConfigureAwait(false);
+        _ = Removal.Leaving.DeleteLeftAsync();
     }
 
     private async Task StartTopicAsync(TopicRef topic)

@@ -11,6 +11,9 @@ internal static class CallErrors
 
     public static GossipException Stopped => new("stopped", "The node is stopped.");
 
+    public static GossipException TopicLeft =>
+        new("topic-unknown", "This node has left the topic.");
+
     public static GossipException KeyRotated(Did next) => new(
         "key-rotated",
         $"This node's key was rotated. Restart the node to publish as {next}.");

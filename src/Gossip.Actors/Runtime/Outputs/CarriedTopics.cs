@@ -11,6 +11,11 @@ internal sealed class CarriedTopics
     private readonly ConcurrentDictionary<TopicName, TopicId> _ids = new();
     private readonly ConcurrentDictionary<TopicId, Lazy<Task>> _carried = new();
 
+    /// <summary>The last reports of topics that are being left, or were left.</summary>
+    private readonly ConcurrentDictionary<TopicId, Signal.TopicCarried> _stopped = new();
+
+    private readonly ConcurrentDictionary<TopicId, SemaphoreSlim> _turns = new();
+
     public TopicLabels Labels { get; } = new();
 
     public IEnumerable<TopicRef> All => _topics.Values
@@ -32,15 +37,49 @@ internal sealed class CarriedTopics
         // Shared with nobody until it runs: a session that starts meanwhile would be too early.
         var isNew = _topics.TryAdd(id, new(id, name) { Readers = ReadAccess.Nobody });
         await _carried.GetOrAdd(id, _ => new(carry)).Value.ConfigureAwait(false);
+        _stopped.TryRemove(id, out _);
         return isNew;
     }
+
+    /// <summary>Joins or leaves a topic, after every earlier join or leave of it.</summary>
+    public async Task<T> ChangeAsync<T>(TopicId id, Func<Task<T>> change, CancellationToken stop)
+    {
+        var turn = _turns.GetOrAdd(id, _ => new(1, 1));
+        await turn.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            return await change().ConfigureAwait(false);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    /// <summary>Notes that a topic's actor stops. <see cref="AddAsync"/> starts it again.</summary>
+    public void Stop(TopicId id)
+    {
+        _stopped[id] = _topics[id];
+        _carried.TryRemove(id, out _);
+    }
+
+    /// <summary>Removes a topic whose actor has stopped.</summary>
+    public void Remove(TopicRef topic)
+    {
+        _ids.TryRemove(topic.Name, out _);
+        _topics.TryRemove(topic.Id, out _);
+        Labels.Remove(topic.Name);
+    }
+
+    /// <summary>Whether a topic is being left, or was left since the node started.</summary>
+    public bool IsStopped(TopicId id) => _stopped.ContainsKey(id);
 
     /// <summary>Stores a topic's latest report, for state machines that start later.</summary>
     public void Note(Signal.TopicCarried carried) => _topics[carried.Topic] = carried;
 
-    public TopicName NameOf(TopicId id) => _topics[id].Name;
+    public TopicName NameOf(TopicId id) => ReportOf(id).Name;
 
-    public TopicScope ScopeOf(TopicId id) => _topics[id].Scope;
+    public TopicScope ScopeOf(TopicId id) => ReportOf(id).Scope;
 
     public int Count => _topics.Count;
 
@@ -73,4 +112,10 @@ internal sealed class CarriedTopics
     /// <summary>The warning for a name of both a public topic and a label here, or null.</summary>
     public string? WarningFor(TopicName name) =>
         Labels.IsLabel(name) && _ids.ContainsKey(name) ? Labels.Warning(name) : null;
+
+    /// <summary>Work that began before a topic was left may still ask about it.</summary>
+    private Signal.TopicCarried ReportOf(TopicId id) =>
+        _topics.TryGetValue(id, out var report) || _stopped.TryGetValue(id, out report)
+            ? report
+            : _topics[id];
 }

@@ -19,7 +19,11 @@ internal sealed class DeliveryWatermarks
     /// <summary>
     /// Completes at the next change. Take this task before you look, so that no change is missed.
     /// </summary>
+    /// <exception cref="GossipException">topic-unknown: the topic was left.</exception>
     public Task NextMove(TopicId topic) => _marks.GetOrAdd(topic, _ => new()).Moved;
+
+    /// <summary>Ends all waits in a topic with an error, until its next start.</summary>
+    public void Leave(TopicId topic) => _marks.GetOrAdd(topic, _ => new()).Leave();
 
     /// <summary>Wakes all readers of a topic, because readable entries were removed.</summary>
     public void Disturb(TopicId topic) => _marks.GetOrAdd(topic, _ => new()).Disturb();
@@ -39,7 +43,7 @@ internal sealed class DeliveryWatermarks
 
     /// <summary>Records the positions that a topic skips, before the topic is read.</summary>
     public void SetGaps(TopicId topic, IntervalSet gaps) =>
-        _marks.GetOrAdd(topic, _ => new()).Gaps = gaps;
+        _marks.GetOrAdd(topic, _ => new()).Start(gaps);
 
     /// <summary>
     /// If a position comes from a history that the store has lost, returns the last position before
@@ -74,7 +78,7 @@ internal sealed class DeliveryWatermarks
     }
 
     /// <summary>Completes once something after this position can be read.</summary>
-    /// <exception cref="GossipException">stopped.</exception>
+    /// <exception cref="GossipException">stopped, topic-unknown.</exception>
     public async Task WaitBeyondAsync(TopicId topic, long position, CancellationToken stop)
     {
         var mark = _marks.GetOrAdd(topic, _ => new());
@@ -104,14 +108,16 @@ internal sealed class DeliveryWatermarks
         private long _position;
         private long _disturbances;
         private long _erasures;
+        private volatile bool _isLeft;
 
-        public IntervalSet Gaps { get; set; } = IntervalSet.Empty;
+        public IntervalSet Gaps { get; private set; } = IntervalSet.Empty;
 
         public long Disturbances => Interlocked.Read(ref _disturbances);
 
         public long Erasures => Interlocked.Read(ref _erasures);
 
-        public Task Moved => _moved.Next;
+        public Task Moved =>
+            _moved.Next is var next && !_isLeft ? next : throw CallErrors.TopicLeft;
 
         public long Position => Interlocked.Read(ref _position);
 
@@ -123,6 +129,15 @@ internal sealed class DeliveryWatermarks
                 Interlocked.Exchange(ref _position, position);
                 _moved.Beat();
             }
+        }
+
+        public void Start(IntervalSet gaps) => (Gaps, _isLeft) = (gaps, false);
+
+        public void Leave()
+        {
+            _isLeft = true;
+            Interlocked.Exchange(ref _position, 0);
+            Disturb();
         }
 
         public void CountErasure() => Interlocked.Increment(ref _erasures);

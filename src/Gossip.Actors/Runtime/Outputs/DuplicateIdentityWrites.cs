@@ -15,9 +15,13 @@ internal sealed class DuplicateIdentityWrites(Did self, long since)
     private const int LogsMax = 16;
 
     private readonly ConcurrentDictionary<LogId, DuplicateIdentityView> _logs = new();
+    private readonly ConcurrentDictionary<TopicId, long> _leftAt = new();
 
     public ImmutableArray<DuplicateIdentityView> Seen =>
         [.. _logs.Values.OrderBy(t => t.FirstSeen)];
+
+    /// <summary>Notes that a topic was left: its own entries come back with a later join.</summary>
+    public void NoteLeft(TopicId topic, long now) => _leftAt[topic] = now;
 
     /// <summary>Records received entries, and returns the new logs of other writers.</summary>
     public DuplicateIdentityView[] Note(ImmutableArray<Entry> received, long now) =>
@@ -28,7 +32,8 @@ internal sealed class DuplicateIdentityWrites(Did self, long since)
     private DuplicateIdentityView? Note(Entry received, long now)
     {
         var header = received.Header;
-        if (!header.Log.Author.Equals(self) || header.Time < since)
+        if (!header.Log.Author.Equals(self) || header.Time < since
+            || (_leftAt.TryGetValue(header.Topic, out var leftAt) && header.Time <= leftAt))
         {
             return null;
         }

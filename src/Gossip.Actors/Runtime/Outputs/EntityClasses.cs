@@ -5,11 +5,25 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Finds the entity classes that have events or states in an entry.</summary>
 internal static class EntityClasses
 {
+    /// <summary>Few, because every public topic is searched for <c>gossip doctor</c>.</summary>
+    private const int RecentEntries = 64;
+
     /// <summary>Returns their names. Entries of public topics have none that could be held.
     /// </summary>
     public static IEnumerable<string> In(Entry entry) => MayHaveAny(entry)
         ? entry.Payloads.Select(NameIn).OfType<string>()
         : [];
+
+    /// <summary>Whether the newest entries of a topic, also a public one, have events.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public static async Task<bool> AreRecentAsync(
+        StoreAccess storage, DeliveryWatermarks watermarks, TopicId topic, CancellationToken stop)
+    {
+        var after = Math.Max(0, watermarks.Of(topic) - RecentEntries);
+        var page = await new TopicReader(storage, watermarks, topic)
+            .ReadAsync(after, RecentEntries, stop).ConfigureAwait(false);
+        return page.SelectMany(entry => entry.Payloads).Any(payload => NameIn(payload) is not null);
+    }
 
     /// <summary>Searches the bytes, so that most entries are not decoded.</summary>
     private static bool MayHaveAny(Entry entry) =>

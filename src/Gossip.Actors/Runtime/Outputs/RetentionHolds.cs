@@ -56,6 +56,18 @@ internal sealed class RetentionHolds
         }
     }
 
+    /// <summary>Forgets a topic that was left, so that a later join creates its holds again.
+    /// </summary>
+    public void Forget(TopicId topic)
+    {
+        _blocking.TryRemove(topic, out _);
+        foreach (var hold in _known.Keys.Concat(_released.Keys).Where(key => key.Item1 == topic))
+        {
+            _known.TryRemove(hold, out _);
+            _released.TryRemove(hold, out _);
+        }
+    }
+
     /// <summary>Sets the last slot of each log that a class does not need.</summary>
     public void Release(TopicId topic, string type, Func<LogId, long> headOf) =>
         _released[(topic, Prefix + type)] = headOf;

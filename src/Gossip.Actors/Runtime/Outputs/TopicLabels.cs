@@ -6,13 +6,16 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Keeps the label of an owned topic from silently meaning the public topic of that name. A name
-/// without an owner is never resolved to an owned topic: it would then mean different topics on
-/// different nodes, and whoever got a node to join a topic could capture a public name. Instead,
-/// such a public topic is joined only on explicit request, and its use causes a warning.
+/// Keeps the label of an owned topic from silently meaning the public topic of that name: such a
+/// public topic is joined only on explicit request, and its use causes a warning. Only the HTTP
+/// API, which commands use, resolves a label. In code and settings it would mean different topics
+/// on different nodes.
 /// </summary>
 internal sealed class TopicLabels
 {
+    private static readonly ImmutableSortedSet<string> None =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
     private readonly ConcurrentDictionary<string, ImmutableSortedSet<string>> _owned = new();
 
     /// <summary>Records a topic that this node has joined.</summary>
@@ -21,14 +24,25 @@ internal sealed class TopicLabels
         if (!name.IsPublic)
         {
             _owned.AddOrUpdate(
-                name.Label,
-                _ => ImmutableSortedSet.Create(StringComparer.Ordinal, name.Value),
-                (_, names) => names.Add(name.Value));
+                name.Label, _ => None.Add(name.Value), (_, names) => names.Add(name.Value));
         }
     }
 
+    /// <summary>Forgets a topic that this node has left.</summary>
+    public void Remove(TopicName name)
+    {
+        if (!name.IsPublic)
+        {
+            _owned.AddOrUpdate(name.Label, _ => None, (_, names) => names.Remove(name.Value));
+        }
+    }
+
+    /// <summary>The one owned topic with this label; null if there are none or several.</summary>
+    public TopicName? OnlyTopicWith(TopicName label) =>
+        NamesOf(label) is { Count: 1 } names ? new(names[0]) : null;
+
     /// <summary>Whether a name has no owner, and is the label of an owned topic here.</summary>
-    public bool IsLabel(TopicName name) => name != default && _owned.ContainsKey(name.Value);
+    public bool IsLabel(TopicName name) => name != default && !NamesOf(name).IsEmpty;
 
     /// <summary>Says what to write instead of a label whose public topic is not joined.</summary>
     public string Advice(TopicName label) =>
@@ -47,5 +61,8 @@ internal sealed class TopicLabels
     public string SettingWarning(string setting, TopicName label) =>
         $"The entry '{label}' in {setting} has no effect. {Advice(label)}";
 
-    private string FullNames(TopicName label) => string.Join(" or ", _owned[label.Value]);
+    private string FullNames(TopicName label) => string.Join(" or ", NamesOf(label));
+
+    private ImmutableSortedSet<string> NamesOf(TopicName label) =>
+        _owned.GetValueOrDefault(label.Value, None);
 }

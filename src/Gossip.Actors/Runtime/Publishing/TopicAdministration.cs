@@ -21,7 +21,9 @@ internal sealed class TopicAdministration(
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task<bool> JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
     {
-        var isNew = await StoreAndCarryAsync(topic, first, stop).ConfigureAwait(false);
+        var isNew = await topics
+            .ChangeAsync(topic.Id, () => StoreAndCarryAsync(topic, first, stop), stop)
+            .ConfigureAwait(false);
         if (isNew)
         {
             _labels.Warn([topic]);
@@ -104,6 +106,7 @@ internal sealed class TopicAdministration(
         return await CarryAsync(topic).ConfigureAwait(false);
     }
 
-    private Task<bool> CarryAsync(TopicRef topic) =>
+    /// <summary>Starts the actor of a topic that is in the store; true when it is new.</summary>
+    public Task<bool> CarryAsync(TopicRef topic) =>
         topics.AddAsync(topic, () => startTopic(topic));
 }

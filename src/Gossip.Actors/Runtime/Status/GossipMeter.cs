@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
@@ -76,6 +77,8 @@ internal sealed class GossipMeter : IDisposable
         Gauge("twins", "Other processes with this node's key.", status => status.Twins.Length);
         Gauge("limit.used", "Current use of a limit by its heaviest user.", l => l.Use);
         Gauge("limit.max", "The value of a limit; 0 means unlimited.", l => l.Max);
+        Gauge("quotas.exceeded", "Quotas that retention cannot keep.",
+            _ => outputs.Status.Latest<StatusView.Stored>()?.Overruns.Length ?? 0);
     }
 
     public SeriesLimit Series { get; }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors.Runtime;
@@ -56,6 +57,16 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
         if (_recorded.TryAdd(name, true))
         {
             _ = WriteAsync(name, isStored: true);
+        }
+    }
+
+    /// <summary>Forgets the actors of a topic that was left; the store already has.</summary>
+    public void Forget(TopicName topic)
+    {
+        foreach (var names in new[] { _recorded, _absent, _reported })
+        {
+            names.Keys.Where(name => name[..name.LastIndexOf('/')] == topic.Value).ToList()
+                .ForEach(name => names.TryRemove(name, out _));
         }
     }
 

@@ -8,7 +8,8 @@ namespace Gossip.Actors.Storage;
 /// Store that keeps everything in memory; every task it returns has ended. Disposing it removes
 /// nothing, so a simulated restart loads from the same object.
 /// </summary>
-public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore, IMessageIdStore
+public sealed class MemoryStore
+    : IEntryStore, IRecoveredKeyStore, IGroupStore, IMessageIdStore, ITopicRemovalStore
 {
     private readonly Lock _gate = new();
     private readonly string _id = RandomNumberGenerator.GetHexString(16);
@@ -17,6 +18,7 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore, 
     private readonly SortedDictionary<(Did Did, DenylistKind Kind), DenylistEntry> _exclusions = [];
     private readonly Dictionary<GroupId, byte[]> _groups = [];
     private readonly Dictionary<Did, long> _members = [];
+    private readonly MemoryLeftTopics _left = new();
 
     private long? _clock;
 
@@ -35,7 +37,7 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore, 
             var (id, name) = topic;
             if (_names.TryAdd(name.Value, id))
             {
-                _topics.Add(id, new(id, name));
+                _topics[id] = _left.Join(topic, Held(id));
                 if (first is not null)
                 {
                     _topics[id].Commit(first);
@@ -45,6 +47,18 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore, 
             return _names[name.Value] == id ? true : throw CommitValidator.Named(topic);
         },
         stop);
+
+    Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop) => Do(
+        () =>
+        {
+            _topics[topic.Id] = _left.Leave(topic, Topic(topic.Id, topic.Name));
+            _groups.Keys.Where(group => group.Topic == topic.Id).ToList()
+                .ForEach(group => _groups.Remove(group));
+            return _names.Remove(topic.Name.Value);
+        },
+        stop);
+
+    Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) => Task.CompletedTask;
 
     Task<ImmutableArray<(GroupId Group, byte[] State)>> IGroupStore.ReadGroupsAsync(
         CancellationToken stop) =>
@@ -176,7 +190,8 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore, 
         () =>
         {
             var held = Topic(topic, topic);
-            return new DeliveryHistory(_id, held.TakenBack, held.Forgotten, held.ForgottenTo);
+            return new DeliveryHistory(
+                held.History ?? _id, held.TakenBack, held.Forgotten, held.ForgottenTo);
         },
         stop);
 
@@ -219,6 +234,18 @@ public sealed class MemoryStore : IEntryStore, IRecoveredKeyStore, IGroupStore, 
         Do(() => Held(topic)?.Count() ?? LogStatistics.Sum([]), stop);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    /// <summary>
+    /// Forgets the generations of an earlier node, as reopening does in other stores: a node
+    /// counts them from 1.
+    /// </summary>
+    internal void Reopen()
+    {
+        lock (_gate)
+        {
+            _topics.Values.ToList().ForEach(topic => topic.ResetGeneration());
+        }
+    }
 
     /// <summary>Does the work under the lock. Failures are in the task.</summary>
     private Task<T> Do<T>(Func<T> work, CancellationToken stop)

@@ -17,6 +17,14 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
     private long _position;
     private long _generation;
 
+    public long Generation => _generation;
+
+    /// <inheritdoc cref="TopicRecord.PositionGaps"/>
+    public IntervalSet PositionGaps { get; init; } = IntervalSet.Empty;
+
+    /// <summary>The id of the order of delivery; null if it is that of the store.</summary>
+    public string? History { get; init; }
+
     /// <summary>Number of closures that withdrew delivered entries.</summary>
     public long TakenBack { get; private set; }
 
@@ -37,6 +45,8 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         ? newest
         : throw CommitValidator.Superseded(name, newest, _generation);
 
+    public void ResetGeneration() => _generation = 0;
+
     public Entry? Find(EntryId entry) => _byId.GetValueOrDefault(entry);
 
     public IEnumerable<StoredEntry> Locate(EntryId first, EntryId last) =>
@@ -52,6 +62,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         Name = name,
         OwnIncarnation = _ownIncarnation,
         Position = _position,
+        PositionGaps = PositionGaps,
         Logs = [.. _logs.Values.Select(l => l.Record)],
         Islands = [.. _logs.Values.SelectMany(l => l.Islands())],
         Unconfirmed = _unconfirmed,
@@ -157,9 +168,10 @@ internal sealed class MemoryTopic(TopicId id, TopicName name)
         ? _position - position
         : _delivered.Count - _delivered.IndexAtOrAfter(position + 1);
 
-    /// <summary>Counts the positions whose entries a closure withdrew.</summary>
+    /// <summary>Counts the positions that were skipped, or that a closure withdrew.</summary>
     public long CountTakenBack(long after, long last) =>
-        _takenBack.GetViewBetween(after + 1, last).Count;
+        _takenBack.GetViewBetween(after + 1, last).Count
+        + PositionGaps.Within(after + 1, last).Slots;
 
     public IEnumerable<Segment> Survey() => _logs.Values.SelectMany(l => l.Segments);
 

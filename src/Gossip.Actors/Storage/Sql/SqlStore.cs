@@ -7,7 +7,8 @@ namespace Gossip.Actors.Storage;
 /// Store in the tables of a database: one connection writes, a few read. The same statements serve
 /// <see cref="SqliteStore"/> and <see cref="PostgresStore"/>.
 /// </summary>
-public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore, IMessageIdStore
+public abstract class SqlStore
+    : IEntryStore, IRecoveredKeyStore, IGroupStore, IMessageIdStore, ITopicRemovalStore
 {
     private readonly SqlReaders _reads;
     private readonly DeliveredCache _cache = new();
@@ -49,10 +50,16 @@ public abstract class SqlStore : IEntryStore, IRecoveredKeyStore, IGroupStore, I
     public Task TryWriteAsync(CancellationToken stop) => Writer.TryWriteAsync(stop);
 
     public Task<ImmutableArray<TopicRef>> TopicsAsync(CancellationToken stop) =>
-        _reads.ReadBesideTailAsync(SqlQueries.Topics, stop);
+        _reads.ReadBesideTailAsync(SqlLeftTopics.Joined, stop);
 
     public Task JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop) =>
         Writer.JoinAsync(topic, first, stop);
+
+    Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop) =>
+        new SqlTopicRemoval(this, _reads, _cache).LeaveAsync(topic, stop);
+
+    Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) =>
+        new SqlTopicRemoval(this, _reads, _cache).DeleteLeftAsync(stop);
 
     public Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop) =>
         Writer.LoadAsync(topic, generation, stop);

@@ -35,6 +35,7 @@ internal sealed class SqlTopicCache(SqlSession session)
     public void Join(TopicRef topic)
     {
         var id = topic.Id.Hash.ToArray();
+        var used = SqlLeftTopics.PrepareJoin(session, this, topic);
         var added = session.Change(
             "INSERT INTO topics(id, name, history) VALUES(?1, ?2, ?3) ON CONFLICT DO NOTHING",
             id, topic.Name.Value, RandomNumberGenerator.GetBytes(8));
@@ -47,6 +48,8 @@ internal sealed class SqlTopicCache(SqlSession session)
         {
             SqlPositionGaps.AddToNewTopic(session, topic.Id);
         }
+
+        SqlLeftTopics.SkipPositions(session, topic.Id, used);
     }
 
     /// <summary>As <see cref="Advance"/>, but returns false for a replaced generation.</summary>

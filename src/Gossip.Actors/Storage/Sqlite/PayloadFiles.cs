@@ -118,8 +118,16 @@ internal sealed class PayloadFiles(SqliteSession session, string database) : IPa
     public void Erase(long log, long seq) =>
         Release("UPDATE extents SET seq = NULL WHERE log = ?1 AND seq = ?2", log, seq);
 
-    public void Trim(long log, long floor) =>
+    public void Trim(long log, long floor)
+    {
+        // A file that keeps later lists cannot be cut, so the deleted ones are overwritten.
+        Release(
+            "UPDATE extents SET seq = NULL WHERE log = ?1 AND seq < ?2 "
+            + "AND segment IN (SELECT segment FROM extents WHERE log = ?1 AND seq >= ?2 "
+            + "ORDER BY seq LIMIT 1)",
+            log, floor);
         Release("DELETE FROM extents WHERE log = ?1 AND seq < ?2", log, floor);
+    }
 
     public bool Reclaim()
     {

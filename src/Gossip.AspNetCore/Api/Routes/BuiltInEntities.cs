@@ -86,9 +86,7 @@ internal sealed class BuiltInEntities(GossipNode node)
             return running;
         }
 
-        var started = _started.GetOrAdd(
-            (topic, typeof(T)),
-            _ => new(() => node.AttachEntitiesAsync(topic, new T(), CancellationToken.None)));
+        var started = _started.GetOrAdd((topic, typeof(T)), _ => new(() => RunAsync<T>(topic)));
         try
         {
             return await ((Task<IReplicatedEntities<T>>)started.Value).WaitAsync(stop);
@@ -98,5 +96,19 @@ internal sealed class BuiltInEntities(GossipNode node)
             _started.TryRemove(new((topic, typeof(T)), started));
             throw;
         }
+    }
+
+    /// <summary>Runs a class until the node leaves the topic.</summary>
+    private async Task<IReplicatedEntities<T>> RunAsync<T>(TopicName topic)
+        where T : ReplicatedEntity, new()
+    {
+        var entity = new T();
+        var entities = await node.AttachEntitiesAsync(topic, entity, CancellationToken.None);
+        node.NoteOnDemand(topic, entity.TypeName, () =>
+        {
+            AttachedEntities.In(node.System).Remove<T>(topic, entity.TypeName);
+            _started.TryRemove((topic, typeof(T)), out _);
+        });
+        return entities;
     }
 }

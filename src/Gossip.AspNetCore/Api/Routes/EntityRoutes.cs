@@ -17,6 +17,7 @@ internal sealed class EntityRoutes(
 {
     public void Map(IEndpointRouteBuilder routes)
     {
+        new KeyListRoutes(node, builtIn).Map(routes);
         const string one = "/topics/{name}/keys/{key}";
         routes.MapGet(one, Json(context => AskAsync(context, new KeyValueCommand.Get())))
             .ReadsQuery("after").Needs(Scope.Read);

@@ -62,6 +62,7 @@ internal static class DoctorCommand
             .. await RunningPeersCheck.RunAsync(settings.Options.DataDirectory, stop),
             .. node is null ? NetworkCheck.OwnPorts(settings) : [node],
             .. await CheckpointCheck.RunAsync(settings.Options.DataDirectory, stop),
+            .. await RetentionCheck.RunAsync(settings.Options.DataDirectory, stop),
             .. await NetworkCheck.BootstrapAsync(settings, time, stop),
         ];
     }

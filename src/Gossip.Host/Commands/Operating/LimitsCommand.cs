@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Output;
 
 namespace Gossip.Host.Commands;
 
@@ -14,8 +15,20 @@ internal static class LimitsCommand
             "gossip limits"))
         .Asks<LimitsShape>(
             _ => new(HttpMethod.Get, "/limits"),
-            (answer, call) => call.Terminal.Table(answer.Limits,
-                ("LIMIT", l => l.Limit), ("USE", l => l.Use is { } use ? use : "-"),
-                ("MAX", l => l.Max == 0 ? "none" : l.Max), ("REACHED", l => l.Rejected),
-                ("OPTION", l => l.Option), ("TOP USER", l => l.Who)));
+            (answer, call) => Print(answer.Limits, call.Terminal));
+
+    private static void Print(LimitShape[] limits, Terminal terminal)
+    {
+        terminal.Table(limits,
+            ("LIMIT", l => l.Limit), ("USE", l => l.Use is { } use ? use : "-"),
+            ("MAX", l => l.Max == 0 ? "none" : l.Max), ("REACHED", l => l.Rejected),
+            ("OPTION", l => l.Option), ("TOP USER", l => l.Who));
+        foreach (var quota in limits.Where(l => l.Max > 0 && l.Use > l.Max
+            && l.Option.StartsWith("gossip.retention.", StringComparison.Ordinal)))
+        {
+            terminal.Note(
+                $"warning: {quota.Option} is exceeded. If retention cannot delete enough, "
+                + "'gossip doctor' says why.");
+        }
+    }
 }

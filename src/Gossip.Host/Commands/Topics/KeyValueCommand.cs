@@ -19,13 +19,16 @@ internal static class KeyValueCommand
             + "checkpoints.",
             "gossip kv put settings theme dark"))
     {
-        Get(), Put(), Delete(), Watch(time), Count(), Members(),
+        Get(), Put(), Delete(), List(), Watch(time), Count(), Members(),
     };
 
     private static Argument<string> Topic() =>
         Argument("TOPIC", "The topic that contains the keys.");
 
-    private static Argument<string> Key() => Argument("KEY", "The key, of 1 to 256 bytes.");
+    private static Argument<string> Key() =>
+        Argument("KEY", "The key, of 1 to 256 bytes.").Check(key => key is "" or "." or ".."
+            ? $"The key '{key}' cannot be used in a URL. Choose another key."
+            : null);
 
     private static Command Get()
     {
@@ -89,6 +92,36 @@ internal static class KeyValueCommand
         }.Asks<KeyShape>(
             result => new(HttpMethod.Delete, Path(result, topic, key)),
             (answer, call) => Print(answer, call));
+    }
+
+    private static Command List()
+    {
+        var topic = Topic();
+        var prefix = OptionalArgument("PREFIX", "List only the keys that begin with this text.");
+        var kind = Option("--kind", null, "The kind of keys to list.", "values")
+            .AcceptOnly("values", "counters", "sets");
+        return new Command("list", CommandHelp.Of(
+            "Prints the keys of a topic, one per line.",
+            "With --json, prints one object for each page of keys.",
+            "gossip kv list settings"))
+        {
+            topic, prefix, kind,
+        }.Asks(async call =>
+        {
+            var route = call.Result.GetValue(kind) is not "values" and var other ? other : "keys";
+            var start = Uri.EscapeDataString(call.Result.GetValue(prefix) ?? "");
+            for (var next = ""; next is not null;)
+            {
+                var path = NodeClient.Path(
+                    call.Result.GetValue(topic)!,
+                    $"/{route}?limit=1000&prefix={start}&after-key={Uri.EscapeDataString(next)}");
+                next = (await call.ShowAsync<KeysShape>(
+                    new(HttpMethod.Get, path),
+                    page => Array.ForEach(page.Keys, call.Terminal.Print))).Next;
+            }
+
+            return ExitCode.Done;
+        });
     }
 
     private static Command Watch(TimeProvider time)

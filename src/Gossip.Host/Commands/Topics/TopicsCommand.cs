@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
@@ -19,19 +20,27 @@ internal static class TopicsCommand
 
     public static Command Create()
     {
-        var closed = Flag("--closed",
-            "List the closed logs of all topics instead: forked, ended, rotated or revoked.");
-        var command = new Command("topics",
+        var command = Lists(new Command("topics",
             CommandHelp.Of(
                 "Lists, joins, creates and administers topics.",
                 "Without a subcommand, lists the topics that the node replicates. Nodes with equal "
                 + "roots have equal entries, apart from those that retention deleted.",
                 "gossip topics"))
         {
-            closed, Join(), Show(), End(), Skip(),
-        };
+            Lists(new("list", CommandHelp.Of(
+                "Lists the topics that the node replicates.", "gossip topics list"))),
+            Join(), TopicRemovalCommand.Leave(), TopicRemovalCommand.Purge(), Show(), End(), Skip(),
+        });
         TopicPolicyCommand.CreateAll().ToList().ForEach(command.Subcommands.Add);
         command.Aliases.Add("topic");
+        return command;
+    }
+
+    private static Command Lists(Command command)
+    {
+        var closed = Flag("--closed",
+            "List the closed logs of all topics instead: forked, ended, rotated or revoked.");
+        command.Add(closed);
         return command.Asks(async call =>
         {
             Task shown = call.Result.GetValue(closed)
@@ -95,9 +104,10 @@ internal static class TopicsCommand
         }.Asks<JoinShape>(
             result => new(HttpMethod.Post, NodeClient.Path(
                 result.GetValue(name)!, result.GetValue(isPublic) ? "/join?public=true" : "/join")),
-            joined => joined.Joined
-                ? $"joined topic '{joined.Topic}'"
-                : $"already joined topic '{joined.Topic}'");
+            joined => !joined.Joined ? $"already joined topic '{joined.Topic}'"
+                : new TopicName(joined.Topic).IsPublic
+                    ? $"joined topic '{joined.Topic}'; it is public, so it needs no invitation"
+                : $"joined topic '{joined.Topic}'");
     }
 
     private static Command Show()

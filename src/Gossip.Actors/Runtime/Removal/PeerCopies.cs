@@ -1,0 +1,67 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Finds out whether connected peers hold a topic's entries. It asks them about each log: equal
+/// roots do not show what a peer has purged, and a peer that is leaving too gives no report.
+/// </summary>
+internal sealed class PeerCopies(EntryTracer tracer, MachineCalls calls)
+{
+    /// <summary>The slots of each log that are delivered and still stored.</summary>
+    public static Dictionary<LogId, IntervalSet> SlotsOf(StatusView.Delivery? delivery) =>
+        (delivery?.Clock ?? VectorClock.Zero).Components.ToDictionary(
+            log => log.Key,
+            log => IntervalSet.UpTo(log.Value)
+                .Except(delivery!.Missing.GetValueOrDefault(log.Key, IntervalSet.Empty)));
+
+    /// <summary>All slots of each log that are stored.</summary>
+    public static Dictionary<LogId, IntervalSet> SlotsOf(TopicRecord record)
+    {
+        var islands = record.Islands.ToLookup(island => island.Dot.Log);
+        return record.Logs.ToDictionary(
+            log => log.Log, log => new LogState(log, islands[log.Log]).Held);
+    }
+
+    /// <summary>As below, but first gives peers a round in which to fetch what they lack.</summary>
+    public async Task<long> CountAfterSyncAsync(
+        TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
+    {
+        if (await CountUncopiedAsync(topic, slots, stop).ConfigureAwait(false) == 0)
+        {
+            return 0;
+        }
+
+        await calls.SyncAsync(null, null, stop).ConfigureAwait(false);
+        return await CountUncopiedAsync(topic, slots, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Counts those of the slots that no connected peer reports to hold.</summary>
+    public async Task<long> CountUncopiedAsync(
+        TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
+    {
+        var (peers, count) = (tracer.Peers.ToList(), 0L);
+        foreach (var (log, held) in slots)
+        {
+            var uncopied = held;
+            foreach (var peer in peers.ToArray().TakeWhile(_ => !uncopied.IsEmpty))
+            {
+                var trace = await tracer
+                    .AskAsync(peer, topic, null, new(log, uncopied.Last), null, stop)
+                    .ConfigureAwait(false);
+                if (!trace.IsReport)
+                {
+                    peers.Remove(peer);
+                }
+                else if (trace.Log is { } digest)
+                {
+                    uncopied = uncopied.Except(digest.Holdings.Held);
+                }
+            }
+
+            count += uncopied.Slots;
+        }
+
+        return count;
+    }
+}

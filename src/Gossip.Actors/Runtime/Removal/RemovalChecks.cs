@@ -1,0 +1,152 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Decides whether a topic may be left or purged, and says why not.</summary>
+internal sealed class RemovalChecks(
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, GroupDirectory groups,
+    OnDemandActors actors, PeerCopies copies)
+{
+    /// <summary>Throws unless a topic may be left together with its dead-letter topics.</summary>
+    /// <exception cref="GossipException">removal-refused, topic-in-use, force-required.</exception>
+    public async Task CheckLeaveAsync(TopicRef[] topics, bool force, CancellationToken stop)
+    {
+        var name = topics[0].Name;
+        if (groups.All.FirstOrDefault(group =>
+            group.View.State.Exists && group.Id.DeadLetterTopic.Name == name) is { } group)
+        {
+            throw Refused(name, "left",
+                $"it has the dead letters of consumer group '{group.Id.Name}'. Purge it, or leave "
+                + "the group's topic");
+        }
+
+        foreach (var topic in topics)
+        {
+            ThrowIfKept(topic.Name, "left");
+            if (node.Options.Topics.Any(configured => configured.Id == topic.Id))
+            {
+                throw Refused(topic.Name, "left",
+                    "the node would join it again at its next start. Remove it from gossip.topics "
+                    + "or --topic, and restart the node first");
+            }
+
+            ThrowIfInUse(topic);
+        }
+
+        foreach (var topic in force ? [] : topics)
+        {
+            var reasons = await LossesAsync(topic, stop).ConfigureAwait(false);
+            if (node.Self.Did.Equals(outputs.Facts.Policies.Of(topic.Id)?.Owner))
+            {
+                reasons.Add("this node owns it, and cannot invite or revoke until it joins again");
+            }
+
+            ThrowIfAny(reasons, topic.Name, "left");
+        }
+    }
+
+    /// <summary>Checks the copies again, now that the topic can accept no more entries.</summary>
+    /// <exception cref="GossipException">force-required.</exception>
+    public async Task CheckStoppedAsync(TopicRecord record, CancellationToken stop) => ThrowIfAny(
+        Uncopied(await copies.CountUncopiedAsync(record.Topic, PeerCopies.SlotsOf(record), stop)
+            .ConfigureAwait(false)),
+        record.Name, "left");
+
+    /// <exception cref="GossipException">removal-refused, force-required.</exception>
+    public async Task CheckPurgeAsync(TopicRef topic, bool force, CancellationToken stop)
+    {
+        ThrowIfKept(topic.Name, "purged");
+        if ((await ReadersAsync(topic.Id, stop).ConfigureAwait(false)).Any(IsHold)
+            || await EntityClasses.AreRecentAsync(storage, outputs.Watermarks, topic.Id, stop)
+                .ConfigureAwait(false))
+        {
+            throw Refused(topic.Name, "purged",
+                "replicated entities or kv keys are computed from its entries. Leave the topic "
+                + "instead");
+        }
+
+        if (!force)
+        {
+            var reasons = await LossesAsync(topic, stop).ConfigureAwait(false);
+            reasons.AddRange(actors.OthersIn(topic.Name)
+                .Select(actor => $"topic actor '{actor}' could not read them again"));
+            ThrowIfAny(reasons, topic.Name, "purged");
+        }
+    }
+
+    /// <exception cref="GossipException">topic-in-use.</exception>
+    public void ThrowIfInUse(TopicRef topic)
+    {
+        string[] users =
+        [
+            .. actors.OthersIn(topic.Name).Select(actor => $"topic actor '{actor}'"),
+            .. groups.Workers.Where(worker => worker.Id.Topic == topic.Id)
+                .Select(worker => $"a worker of consumer group '{worker.Id.Name}'"),
+        ];
+        if (users.Length > 0)
+        {
+            throw new GossipException(
+                "topic-in-use",
+                $"Topic '{topic.Name}' cannot be left while it is in use on this node. First stop "
+                + $"{string.Join(" and ", users)}.");
+        }
+    }
+
+    private static bool IsHold(ConsumerOffset reader) =>
+        reader.Name.StartsWith(RetentionHolds.Prefix, StringComparison.Ordinal);
+
+    private static GossipException Refused(TopicName topic, string verb, string reason) =>
+        new("removal-refused", $"Topic '{topic}' cannot be {verb}, because {reason}.");
+
+    private static List<string> Uncopied(long entries) => entries == 0
+        ? []
+        : [$"no connected peer holds {entries} of its entries, which may be lost for good"];
+
+    private static void ThrowIfAny(List<string> reasons, TopicName topic, string verb)
+    {
+        if (reasons.Count > 0)
+        {
+            throw new GossipException(
+                "force-required",
+                $"Topic '{topic}' was not {verb}: {string.Join("; ", reasons)}. To accept this, "
+                + "repeat with --force (force=true in the HTTP API and the library).");
+        }
+    }
+
+    private void ThrowIfKept(TopicName topic, string verb)
+    {
+        var reason = storage.Store is not ITopicRemovalStore
+                ? "the application's own store does not support that"
+            : topic == SystemTopic.Trust ? "the node computes trust from it"
+            : node.Options.Retention.Protects(topic) ? "gossip.retention.protected names it"
+            : null;
+        if (reason is not null)
+        {
+            throw Refused(topic, verb, reason);
+        }
+    }
+
+    /// <summary>Describes what would be lost with the topic's entries.</summary>
+    private async Task<List<string>> LossesAsync(TopicRef topic, CancellationToken stop)
+    {
+        var slots = PeerCopies.SlotsOf(outputs.Facts.DeliveryOf(topic.Id));
+        var reasons = Uncopied(
+            await copies.CountAfterSyncAsync(topic.Id, slots, stop).ConfigureAwait(false));
+        foreach (var (name, position) in (await ReadersAsync(topic.Id, stop).ConfigureAwait(false))
+            .Where(reader => !IsHold(reader) && !RemovalMarks.IsMark(reader.Name)))
+        {
+            if (await storage.AskAsync(store => store.CountAfterAsync(topic.Id, position, stop))
+                .ConfigureAwait(false) is > 0 and var unread)
+            {
+                reasons.Add($"subscription '{name}' has not acknowledged {unread} of its entries");
+            }
+        }
+
+        return reasons;
+    }
+
+    private async Task<IEnumerable<ConsumerOffset>> ReadersAsync(
+        TopicId topic, CancellationToken stop) =>
+        await storage.AskAsync(store => store.ReadersAsync(topic, stop)).ConfigureAwait(false);
+}

@@ -1,0 +1,152 @@
+using Akka.Actor;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Leaves topics. The topic's actor stops first, so that the last check sees every entry that was
+/// acknowledged. Until the store has recorded the decision, any failure starts the actor again.
+/// </summary>
+internal sealed class TopicLeaving(
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, CarriedTopics topics,
+    SignalRouter router, SupervisedMachines machines, TopicAdministration administration,
+    GroupParts groups, StoredActorNames actorNames, OnDemandActors onDemand, RemovalChecks checks)
+{
+    /// <summary>Leaves a topic, and then the dead-letter topics of its consumer groups.</summary>
+    /// <exception cref="GossipException">
+    /// topic-unknown, removal-refused, topic-in-use, force-required, store-…, stopped.
+    /// </exception>
+    public async Task<TopicRemoval> LeaveAsync(TopicRef topic, bool force, CancellationToken stop)
+    {
+        TopicRef[] deadLetters =
+            [.. topics.All.Where(other => GroupId.SourceOf(other.Name) == topic.Id)];
+        await checks.CheckLeaveAsync([topic, .. deadLetters], force, stop).ConfigureAwait(false);
+        var removal = await topics
+            .ChangeAsync(topic.Id, () => LeaveOneAsync(topic, force, stop), stop)
+            .ConfigureAwait(false);
+        foreach (var other in deadLetters)
+        {
+            // Peers cannot be asked again: dead letters are shared only beside their source.
+            await topics
+                .ChangeAsync(
+                    other.Id, () => LeaveOneAsync(other, force: true, node.Stopping), node.Stopping)
+                .ConfigureAwait(false);
+        }
+
+        return removal;
+    }
+
+    /// <summary>Deletes the data of the topics that were left, also in an earlier run.</summary>
+    public async Task DeleteLeftAsync()
+    {
+        try
+        {
+            await ((storage.Store as ITopicRemovalStore)?.DeleteLeftAsync(node.Stopping)
+                ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is StoreException or OperationCanceledException)
+        {
+            if (!storage.IsStopping)
+            {
+                node.Logger.LeftTopicRemains($"The next start tries again. {e.Message}");
+            }
+        }
+    }
+
+    private async Task<TopicRemoval> LeaveOneAsync(
+        TopicRef topic, bool force, CancellationToken stop)
+    {
+        if (topics.Find(topic.Name) != topic)
+        {
+            throw CallErrors.TopicLeft;
+        }
+
+        checks.ThrowIfInUse(topic);
+        var generation = await StopActorAsync(topic).ConfigureAwait(false);
+        StoreStatistics held;
+        try
+        {
+            // This waits for the actor's last commit, and makes the store refuse a later one.
+            var record = await storage.AskAsync(store => store.LoadAsync(topic, generation, stop))
+                .ConfigureAwait(false);
+            if (!force)
+            {
+                await checks.CheckStoppedAsync(record, stop).ConfigureAwait(false);
+            }
+
+            held = await storage.AskAsync(store => store.StatisticsAsync(topic.Id, stop))
+                .ConfigureAwait(false);
+            held = TopicPurge.WithoutPolicy(held, record.Policies);
+            DeleteIndexes(topic.Id);
+            await storage.DoAsync(store => ((ITopicRemovalStore)store).LeaveAsync(topic, stop))
+                .ConfigureAwait(false);
+        }
+        catch (Exception) when (!storage.IsStopping)
+        {
+            await ResumeAsync(topic).ConfigureAwait(false);
+            throw;
+        }
+
+        node.Logger.TopicLeft(topic.Name, held.Payloads, held.Bytes);
+        await ForgetAsync(topic).ConfigureAwait(false);
+        await DeleteLeftAsync().ConfigureAwait(false);
+        outputs.Holds.Forget(topic.Id);
+        return new(topic.Name.Value, held.Payloads, held.Bytes);
+    }
+
+    /// <summary>Returns a generation that is newer than the actor's.</summary>
+    private async Task<long> StopActorAsync(TopicRef topic)
+    {
+        var id = new MachineId.Topic(topic.Id);
+        var actor = router.ActorOf(id);
+        topics.Stop(topic.Id);
+        actor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
+        await actor.WatchAsync(node.Stopping).ConfigureAwait(false);
+        var generation = machines.Remove(id);
+        outputs.Calls.FailAll(id, CallErrors.Busy);
+        onDemand.NoteStopped(topic.Name);
+        return generation;
+    }
+
+    /// <summary>Joins again, because a failed write may still have marked the topic as left.
+    /// </summary>
+    private async Task ResumeAsync(TopicRef topic)
+    {
+        await storage.Store.JoinAsync(topic, null, node.Stopping)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)administration.CarryAsync(topic))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Tells peers, readers and the other parts of the node.</summary>
+    private async Task ForgetAsync(TopicRef topic)
+    {
+        var (id, name) = topic;
+        topics.Remove(topic);
+        router.Tell(
+            new Signal.TopicCarried(id, name) { Readers = ReadAccess.Nobody, IsLeft = true });
+        outputs.Watermarks.Leave(id);
+        outputs.Foreign.NoteLeft(id, node.Now.UnixMilliseconds);
+        actorNames.Forget(name);
+
+        // If the actor of the groups is restarting, it starts from the directory.
+        await ((Task)groups.CallAsync<int>(call => new GroupCall.ForgetTopic(id, call)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        groups.Directory.Forget(id);
+        await groups.Directory.FlushAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>They go before the topic, because they can be rebuilt from it.</summary>
+    private void DeleteIndexes(TopicId topic)
+    {
+        try
+        {
+            Array.ForEach(EntityIndexFiles.Of(node.Options.DataDirectory, topic), File.Delete);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            node.Logger.LeftTopicRemains(e.Message);
+        }
+    }
+}

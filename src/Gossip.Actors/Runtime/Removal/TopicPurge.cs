@@ -1,0 +1,103 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Deletes the entries that a topic has delivered so far, by raising the floors of its logs as
+/// retention does. The topic goes on replicating, and refuses entries below those floors.
+/// </summary>
+internal sealed class TopicPurge(
+    NodeContext node, StoreAccess storage, NodeFacts facts, Publisher publisher,
+    TopicActors actors, RemovalChecks checks)
+{
+    /// <summary>A commit that deletes more entries would keep publishers waiting.</summary>
+    private const int EntriesMax = 16 * 1024;
+
+    /// <summary>The least that a log costs in a commit, in entries.</summary>
+    private const int CostMin = 16;
+
+    /// <summary>Leaves out the entries of the policy, which are not messages and stay.</summary>
+    public static StoreStatistics WithoutPolicy(StoreStatistics all, IEnumerable<Entry> policy) =>
+        all with
+        {
+            Payloads = Math.Max(0, all.Payloads - policy.Sum(entry => entry.PayloadCount)),
+            Bytes = Math.Max(0, all.Bytes - policy.Sum(entry => (long)entry.Size)),
+        };
+
+    /// <exception cref="GossipException">
+    /// removal-refused, force-required, topic-busy, store-…, stopped.
+    /// </exception>
+    public async Task<TopicRemoval> PurgeAsync(TopicRef topic, bool force, CancellationToken stop)
+    {
+        // Taken before the check, which then covers at least these entries.
+        var slots = PeerCopies.SlotsOf(facts.DeliveryOf(topic.Id));
+        await checks.CheckPurgeAsync(topic, force, stop).ConfigureAwait(false);
+        await actors.SaveAsync(topic.Id).ConfigureAwait(false);
+        var before = await StatisticsAsync(topic.Id, stop).ConfigureAwait(false);
+        foreach (var floors in Steps(slots))
+        {
+            await publisher
+                .AskAsync(topic.Id, call => new Signal.Purge(topic.Id, call, floors), stop)
+                .ConfigureAwait(false);
+        }
+
+        // Entries that arrive meanwhile make these figures a little too low.
+        var after = await StatisticsAsync(topic.Id, stop).ConfigureAwait(false);
+        var removal = new TopicRemoval(
+            topic.Name.Value, Math.Max(0, before.Payloads - after.Payloads),
+            Math.Max(0, before.Bytes - after.Bytes))
+        {
+            RemainingMessages = await CountKeptAsync(topic.Id, slots, stop).ConfigureAwait(false),
+        };
+        node.Logger.TopicPurged(topic.Name, removal.Messages, removal.Bytes);
+        return removal;
+    }
+
+    /// <summary>The floors of one commit after the other.</summary>
+    private static IEnumerable<ImmutableArray<Dot>> Steps(Dictionary<LogId, IntervalSet> slots)
+    {
+        var (floors, room) = (ImmutableArray.CreateBuilder<Dot>(), (long)EntriesMax);
+        foreach (var (log, held) in slots)
+        {
+            for (var rest = held; !rest.IsEmpty;)
+            {
+                var floor = Math.Min(rest.Last + 1, rest[0].First + room);
+                floors.Add(new(log, floor));
+                room -= Math.Max(CostMin, floor - rest[0].First);
+                rest = rest.Within(floor, Dot.SeqMax);
+                if (room <= 0)
+                {
+                    room = EntriesMax;
+                    yield return floors.DrainToImmutable();
+                }
+            }
+        }
+
+        if (floors.Count > 0)
+        {
+            yield return floors.DrainToImmutable();
+        }
+    }
+
+    /// <summary>Counts the messages in the last entries of logs, where these had to stay.</summary>
+    private async Task<long> CountKeptAsync(
+        TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
+    {
+        var count = 0L;
+        foreach (var (log, held) in slots.Where(log => !log.Value.IsEmpty))
+        {
+            var last = new SeqRange(held.Last, held.Last);
+            var kept = await storage
+                .AskAsync(store => store.ReadAsync(topic, log, last, 1, 1, stop))
+                .ConfigureAwait(false);
+            count += kept.Sum(entry => entry.PayloadCount);
+        }
+
+        return count;
+    }
+
+    private Task<StoreStatistics> StatisticsAsync(TopicId topic, CancellationToken stop) =>
+        storage.AskAsync(store => store.StatisticsAsync(topic, stop));
+}

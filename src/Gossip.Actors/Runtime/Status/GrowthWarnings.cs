@@ -1,0 +1,32 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Describes the quotas that are exceeded, and the topics that grow for ever.</summary>
+internal static class GrowthWarnings
+{
+    /// <summary>The topic of a warning is null if it concerns the whole node.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public static async Task<List<(TopicName? Topic, string Text)>> ReadAsync(
+        GossipRetentionOptions retention, StoreAccess storage, NodeOutputs outputs,
+        CarriedTopics topics, CancellationToken stop)
+    {
+        var warnings = (outputs.Status.Latest<StatusView.Stored>()?.Overruns ?? [])
+            .Select(overrun => (overrun.Topic, overrun.Text)).ToList();
+        foreach (var (id, name) in topics.All
+            .Where(topic => topic.Name.IsPublic && !retention.DeletesFrom(topic.Name)))
+        {
+            if (await EntityClasses.AreRecentAsync(storage, outputs.Watermarks, id, stop)
+                .ConfigureAwait(false))
+            {
+                warnings.Add((
+                    name,
+                    $"Topic '{name}' grows with every change of its kv keys or entities, because "
+                    + "a public topic has no checkpoints. To limit its size, use an owned topic "
+                    + "with retention: gossip topics create LABEL --keep-bytes BYTES"));
+            }
+        }
+
+        return warnings;
+    }
+}

@@ -1,0 +1,72 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>Runs the steps of <see cref="SqlLeftTopics"/> between other writes.</summary>
+internal sealed class SqlTopicRemoval(SqlStore store, SqlReaders reads, DeliveredCache cache)
+{
+    /// <summary>
+    /// The most live data in a SQLite file that is compacted while the node runs: all writes wait
+    /// for about a second.
+    /// </summary>
+    private const long CompactedBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>Less free space in the file is not worth a compaction.</summary>
+    private const long FreeBytesMin = 1024 * 1024;
+
+    public async Task LeaveAsync(TopicRef topic, CancellationToken stop)
+    {
+        await store.Writer
+            .WriteAsync(
+                (session, _) => session.Transact(() => SqlLeftTopics.Mark(session, topic)), stop)
+            .ConfigureAwait(false);
+        cache.Forget(topic.Id);
+    }
+
+    public async Task DeleteLeftAsync(CancellationToken stop)
+    {
+        var left = await reads.ReadBesideTailAsync(SqlLeftTopics.Undeleted, stop)
+            .ConfigureAwait(false);
+        foreach (var topic in left)
+        {
+            for (var hasMore = true; hasMore;)
+            {
+                await store.Writer
+                    .WriteAsync(
+                        (session, topics) => session.Transact(
+                            () => hasMore = SqlLeftTopics.DeleteSome(session, topics, topic)),
+                        stop)
+                    .ConfigureAwait(false);
+            }
+
+            // The last commit of the topic may have filled the cache after it was left.
+            cache.Forget(topic);
+        }
+
+        if (left.Length > 0 && store is SqliteStore file)
+        {
+            // If this fails, as on a full disk, the free pages are still reused.
+            await ShrinkAsync(file, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static async Task ShrinkAsync(SqliteStore file, CancellationToken stop)
+    {
+        var (all, free) = await file.Writer
+            .WithAsync(
+                (session, _) => session
+                    .Rows(
+                        "SELECT page_count * page_size, freelist_count * page_size "
+                        + "FROM pragma_page_count, pragma_freelist_count, pragma_page_size")
+                    .Select(row => (row.GetInt64(0), row.GetInt64(1))).Single(),
+                stop)
+            .ConfigureAwait(false);
+        if (free >= FreeBytesMin && all - free <= CompactedBytesMax)
+        {
+            await file.CompactAsync(stop).ConfigureAwait(false);
+            await file.Writer
+                .DoAsync((session, _) => session.Scalar("PRAGMA wal_checkpoint(TRUNCATE)"), stop)
+                .ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using Gossip.Actors;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
+
+namespace Gossip.AspNetCore.Api;
+
+/// <summary>Routes that leave and purge topics, and report what retention cannot delete.</summary>
+internal sealed class RemovalRoutes(GossipNode node)
+{
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapDelete("/topics/{name}", Json(context => RunAsync(context, node.LeaveTopicAsync)))
+            .ReadsQuery("force")
+            .Needs(Scope.Admin);
+        routes
+            .MapPost(
+                "/topics/{name}/purge", Json(context => RunAsync(context, node.PurgeTopicAsync)))
+            .ReadsQuery("force")
+            .Needs(Scope.Admin);
+        routes.MapGet("/retention", Json(WarningsAsync)).Needs(Scope.Read);
+    }
+
+    /// <summary>Not cancelled with the request: a large topic takes longer than a client waits.
+    /// </summary>
+    private static async Task<TopicRemovalShape> RunAsync(
+        HttpContext context, Func<string, bool, CancellationToken, Task<TopicRemoval>> remove)
+    {
+        var removal = await remove(
+            RequestParameters.Topic(context).Value, RequestParameters.Flag(context, "force"),
+            CancellationToken.None);
+        return new(removal.Topic, removal.Messages, removal.Bytes, removal.RemainingMessages);
+    }
+
+    private async Task<RetentionShape> WarningsAsync(HttpContext context) => new(
+    [
+        .. (await node.GrowthWarningsAsync(context.RequestAborted))
+            .Select(warning => new RetentionWarningShape(warning.Topic?.Value, warning.Text)),
+    ]);
+}

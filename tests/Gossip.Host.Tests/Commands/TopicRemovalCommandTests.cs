@@ -1,0 +1,134 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Doctor;
+using Gossip.Host.Tests.Api;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Host.Tests.Commands;
+
+/// <summary>The commands that list, leave and purge topics, and the warnings about size.</summary>
+public sealed class TopicRemovalCommandTests : IDisposable
+{
+    private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("gossip-");
+
+    public void Dispose() => _data.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_mistyped_topic_is_left_and_its_only_messages_need_force()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        Assert.Matches("it is public", (await RunAsync(rig, "topics join nwes")).Output);
+        Assert.Matches("it is public", (await RunAsync(rig, "publish ordrs --message x")).Error);
+
+        Assert.Equal(
+            (ExitCode.Done, "left topic 'nwes' and deleted 0 messages (0 bytes) on this node\n"),
+            await OutputAsync(rig, "topics leave nwes"));
+        foreach (var verb in new[] { "leave", "purge" })
+        {
+            var (code, _, error) = await RunAsync(rig, $"topics {verb} ordrs");
+            Assert.Equal(ExitCode.Refused, code);
+            Assert.Matches("no connected peer holds 1 of its entries.*--force", error);
+        }
+
+        Assert.Matches(
+            "^deleted 1 message ", (await RunAsync(rig, "topics purge ordrs --force")).Output);
+        Assert.Equal(ExitCode.Done, (await RunAsync(rig, "topics leave ordrs")).Code);
+        Assert.Matches("^TOPIC .*\nnews .*\n$", (await RunAsync(rig, "topics list")).Output);
+    }
+
+    [Fact]
+    public async Task Keys_are_listed_by_prefix_and_by_page_and_go_with_their_topic()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        foreach (var key in new[] { "b/2", "a", "b/1", "b/ü", "b/gone", "c" })
+        {
+            await RunAsync(rig, $"kv put shop {key} x");
+        }
+
+        await RunAsync(rig, "kv del shop b/gone");
+        await RunAsync(rig, "kv count shop visits 1");
+        await RunAsync(rig, "kv members shop tags --add new");
+
+        Assert.Equal("a\nb/1\nb/2\nb/ü\nc\n", (await RunAsync(rig, "kv list shop")).Output);
+        Assert.Equal("b/1\nb/2\nb/ü\n", (await RunAsync(rig, "kv list shop b/")).Output);
+        Assert.Equal("a\n", (await RunAsync(rig, "kv list shop a")).Output);
+        Assert.Equal("visits\n", (await RunAsync(rig, "kv list shop --kind counters")).Output);
+        Assert.Equal("tags\n", (await RunAsync(rig, "kv list shop --kind sets")).Output);
+        Assert.Equal(
+            """{"topic":"shop","keys":["b/2","b/ü"],"next":"b/ü"}""",
+            (await rig.Client().GetStringAsync("/topics/shop/keys?after-key=b/1&limit=2")).Trim());
+        Assert.Matches("'shop' grows with every change", Assert.Single(await WarningsAsync(rig)));
+        Assert.Matches("kv keys", (await RunAsync(rig, "topics purge shop --force")).Error);
+
+        Assert.Equal(ExitCode.Done, (await RunAsync(rig, "topics leave shop --force")).Code);
+
+        Assert.Empty(await WarningsAsync(rig));
+        await RunAsync(rig, "kv put shop new x");
+        Assert.Equal((ExitCode.Done, "new\n"), await OutputAsync(rig, "kv list shop"));
+    }
+
+    [Fact]
+    public async Task A_value_is_limited_by_its_own_size_and_impossible_keys_are_explained()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        foreach (var value in new[] { new string('ж', 100_000), new string('<', 200_000) })
+        {
+            Assert.Equal((ExitCode.Done, ""), await OutputAsync(rig, $"kv put news k {value}"));
+            Assert.Equal($"{value}\n", (await RunAsync(rig, "kv get news k")).Output);
+        }
+
+        foreach (var command in new[] { "kv get news ..", "kv put news . x", "kv put news  x" })
+        {
+            var (code, _, error) = await RunAsync(rig, command);
+            Assert.Equal(ExitCode.Usage, code);
+            Assert.Matches("cannot be used in a URL", error);
+        }
+    }
+
+    [Fact]
+    public async Task A_quota_that_large_messages_exceed_is_reported_until_they_are_purged()
+    {
+        var retention = new GossipRetentionOptions
+        {
+            TopicBytesMax = 1024 * 1024,
+            SweepInterval = TimeSpan.FromMilliseconds(100),
+        };
+        await using var rig = await ApiRig.StartAsync(new(), retention: retention);
+        for (var i = 0; i < 6; i++)
+        {
+            await rig.Node.PublishAsync("news", new byte[200_000]);
+        }
+
+        await Cluster.UntilAsync(
+            async () => (await WarningsAsync(rig)).Length > 0, () => "no warning");
+        Assert.Matches("'news' exceeds its quota of 1048576", (await WarningsAsync(rig))[0]);
+        Assert.Matches("topic-bytes-max is exceeded", (await RunAsync(rig, "limits")).Error);
+        Assert.Equal(
+            1, rig.Node.Limits().Single(l => l.Limit == LimitKind.StoredBytesPerTopic).Rejected);
+        Assert.Matches(
+            @"\ngossip_quotas_exceeded\S* 1\n", await rig.Client().GetStringAsync("/metrics"));
+
+        await RunAsync(rig, "topics purge news --force");
+        await Cluster.UntilAsync(
+            async () => (await WarningsAsync(rig)).Length == 0, () => "the warning stays");
+    }
+
+    private static Task<(int Code, string Output, string Error)> RunAsync(
+        ApiRig rig, string command) =>
+        InProcess.RunAsync([.. command.Split(' '), "--api", rig.Server.Address]);
+
+    private static async Task<(int Code, string Output)> OutputAsync(ApiRig rig, string command)
+    {
+        var (code, output, error) = await RunAsync(rig, command);
+        return (code, code == ExitCode.Done ? output : error);
+    }
+
+    private async Task<string[]> WarningsAsync(ApiRig rig)
+    {
+        await File.WriteAllTextAsync(
+            Path.Combine(_data.FullName, Settings.ApiAddressFile), rig.Server.Address);
+        return [.. (await RetentionCheck.RunAsync(_data.FullName, default)).Select(f => f.Text)];
+    }
+}
