@@ -60,7 +60,8 @@ public static class Routing
             or Signal.SweepDue => To(new MachineId.Retention()),
 
         Signal.PeerUp => To(
-            new MachineId.PeerBook(), new MachineId.Reputation(), new MachineId.PeerExchange()),
+            new MachineId.PeerBook(), new MachineId.Reputation(), new MachineId.PeerExchange(),
+            new MachineId.AntiEntropy()),
         Signal.PeerDown => (
             [
                 new MachineId.PeerBook(), new MachineId.VersionVectors(),

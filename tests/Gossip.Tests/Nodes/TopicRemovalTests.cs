@@ -201,6 +201,30 @@ public sealed class TopicRemovalTests : IDisposable
     }
 
     [Fact]
+    public async Task The_alarm_about_a_peer_ends_when_it_returns_and_shares_no_topic()
+    {
+        await using var nodes = new Cluster(new(), onDisk: false)
+        {
+            Tune = (_, options) => options with
+            {
+                Topics = [],
+                Times = options.Times with { PartitionThreshold = TimeSpan.FromSeconds(0.3) },
+            },
+        };
+        var (peer, node) = await StartBothAsync(nodes);
+        await Cluster.CompareAsync(node, 1);
+        await nodes.KillAsync(peer);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(!node.Status().Partitions.IsEmpty), () => "no alarm");
+
+        await node.LeaveTopicAsync("orders");
+        await (await nodes.StartAsync("node", null, node)).JoinAsync(Orders);
+
+        await Cluster.UntilAsync(
+            () => Task.FromResult(node.Status().Partitions.IsEmpty), () => "the alarm stays");
+    }
+
+    [Fact]
     public async Task A_purge_overwrites_large_messages_in_a_file_that_keeps_a_later_one()
     {
         await using var store = await SqliteStore.OpenAsync(_directory.Path, default);

@@ -45,6 +45,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
                 outbox.After(options.Times.RoundInterval * random.NextDouble(), NextRound());
                 break;
             case Signal.RoundDue(var round):
+                _partitions.Release(SharesTopic, now, outbox);
                 CompareNext(round, now, outbox);
                 break;
             case Signal.FreshRoundsDue:
@@ -54,6 +55,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
                 Note(subscribed, outbox);
                 break;
             case Signal.PeerDown down:
+                _partitions.Disconnect(down, SharesTopic, now, outbox);
                 Drop(down, now, outbox);
                 break;
             case Signal.PartitionTimeout(var did, var number):
@@ -88,12 +90,18 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
                 // It may be the version vectors that were restarted, and lost what they were asked.
                 _awaited.ToList().ForEach(round => AskForSnapshot(round, outbox));
                 break;
-            case Signal.PeerUp or Signal.Stopping:
+            case Signal.PeerUp(var link, var peer):
+                _partitions.Connect(link, peer.Did, now);
+                break;
+            case Signal.Stopping:
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);
         }
     }
+
+    private bool SharesTopic(Did peer) =>
+        _peers.Values.Any(p => p.Did.Equals(peer) && p.Topics.Count > 0);
 
     private Signal.RoundDue NextRound() => new Signal.RoundDue(_round + 1);
 

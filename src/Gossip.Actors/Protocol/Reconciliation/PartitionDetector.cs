@@ -16,6 +16,12 @@ internal sealed class PartitionDetector(TimeSpan threshold)
 
     /// <summary>Removed peers whose lost link has not been reported here yet.</summary>
     private readonly HashSet<Did> _forgotten = [];
+
+    /// <summary>The links of absent peers that have connected again, and since when.</summary>
+    private readonly SortedDictionary<Link, (Did Peer, TimeSpan Since)> _reconnected = [];
+
+    /// <summary>Those whose peer shared no topic, and so no longer counts as absent.</summary>
+    private readonly Dictionary<Link, Did> _released = [];
     private long _losses;
 
     /// <summary>Called when the last link with a peer has ended without a goodbye.</summary>
@@ -79,6 +85,46 @@ internal sealed class PartitionDetector(TimeSpan threshold)
         }
 
         Show(outbox);
+    }
+
+    /// <summary>Called for each new link, also one on which no topic is shared.</summary>
+    public void Connect(Link link, Did peer, ClockReading now)
+    {
+        if (_silent.ContainsKey(peer))
+        {
+            _reconnected.TryAdd(link, (peer, now.Elapsed));
+        }
+    }
+
+    /// <summary>
+    /// Ends the absence of connected peers that share no topic, for example because one side has
+    /// left it: no round could ever heal them.
+    /// </summary>
+    public void Release(Func<Did, bool> sharesTopic, ClockReading now, Outbox outbox)
+    {
+        foreach (var (link, (peer, since)) in _reconnected.ToArray())
+        {
+            if (!_silent.ContainsKey(peer))
+            {
+                _reconnected.Remove(link);
+            }
+            else if (now.Elapsed - since >= threshold / 2 && !sharesTopic(peer))
+            {
+                _released[link] = peer;
+                Leave(peer, outbox);
+            }
+        }
+    }
+
+    /// <summary>A released peer may only have been too slow to name its topics.</summary>
+    public void Disconnect(
+        Signal.PeerDown down, Func<Did, bool> sharesTopic, ClockReading now, Outbox outbox)
+    {
+        _reconnected.Remove(down.Link);
+        if (_released.Remove(down.Link, out var peer) && !down.IsLeaving && !sharesTopic(peer))
+        {
+            Lose(peer, now, outbox);
+        }
     }
 
     public void Judge(Did peer, long number, ClockReading now, Outbox outbox)
