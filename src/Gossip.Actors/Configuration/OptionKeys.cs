@@ -106,6 +106,8 @@ internal static class OptionKeys
         new("discovery.multicast", MulticastSwitch),
         new("anti-entropy.partners", Partners),
         new("anti-entropy.fanout", Fanout),
+        new("anti-entropy.full-sync-percent", Count(0, 100)),
+        new("anti-entropy.merkle-depth", Count(8, 24)),
         new("anti-entropy.method", Method),
         new("anti-entropy.topic-methods", ListOf<TopicMethod>(MethodOfTopic)),
         new("mesh.degree", Count(1, 64)),

@@ -37,6 +37,19 @@ public sealed record GossipAntiEntropyOptions
     /// <summary>Topics with another method than the rest.</summary>
     public IReadOnlyList<TopicMethod> TopicMethods { get; init; } = [];
 
+    /// <summary>
+    /// The depth of the tree in the rounds that this node starts with the method merkle, in bits:
+    /// 8, 12, 16, 20 or 24. A shallower tree needs fewer round trips, and sends larger leaves.
+    /// </summary>
+    public int MerkleDepth { get; init; } = 16;
+
+    /// <summary>
+    /// If more than this percentage of a topic's logs differ, the methods merkle and rateless give
+    /// up, and both nodes send the full list, which is then shorter. The lower value of the two
+    /// nodes can apply.
+    /// </summary>
+    public int FullSyncPercent { get; init; } = 10;
+
     /// <summary>The names of all methods.</summary>
     public static IReadOnlyList<string> MethodNames { get; } = [.. ReconciliationMethods.Names];
 
@@ -53,7 +66,13 @@ public sealed record GossipAntiEntropyOptions
             : [$"partners: must be one of {string.Join(", ", PartnerNames)}, not '{Partners}'"])
         .Concat(Fanout is >= AdaptiveFanout and <= FanoutMost
             ? []
-            : [$"fanout: must be from 1 to {FanoutMost}, or 0 for adaptive, not {Fanout}"]);
+            : [$"fanout: must be from 1 to {FanoutMost}, or 0 for adaptive, not {Fanout}"])
+        .Concat(ReconciliationMethods.MerkleDepths.Contains(MerkleDepth)
+            ? []
+            : [$"merkle-depth: must be a multiple of 4 from 8 to 24, not {MerkleDepth}"])
+        .Concat(FullSyncPercent is >= 0 and <= 100
+            ? []
+            : [$"full-sync-percent: must be from 0 to 100, not {FullSyncPercent}"]);
 }
 
 /// <summary>A topic, by name, and the method by which its logs are compared.</summary>

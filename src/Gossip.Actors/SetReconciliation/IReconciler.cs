@@ -6,8 +6,14 @@ namespace Gossip.Actors.SetReconciliation;
 /// </summary>
 internal interface IReconciler
 {
-    /// <summary>As in settings, and as nodes name it to each other.</summary>
+    /// <summary>The share of differing elements above which the full list is shorter.</summary>
+    const double DefaultFullThreshold = 0.1;
+
+    /// <summary>As in settings and metrics.</summary>
     string Name { get; }
+
+    /// <summary>As nodes name it to each other, with the parameters that both need.</summary>
+    string WireName => Name;
 
     /// <summary>Whether it saves bytes if the elements are short.</summary>
     bool TakesShortElements => false;
@@ -22,5 +28,6 @@ internal interface IReconciler
     /// The estimated differences, as a part of the set, above which both sides should show
     /// everything. <see cref="double.PositiveInfinity"/>: whatever it costs.
     /// </param>
-    IReconciliation Start(ElementSet own, UInt128 key, double fullThreshold = 0.1);
+    IReconciliation Start(
+        ElementSet own, UInt128 key, double fullThreshold = DefaultFullThreshold);
 }

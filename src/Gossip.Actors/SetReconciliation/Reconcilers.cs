@@ -9,4 +9,11 @@ internal static class Reconcilers
         new MerkleReconciler(),
         new RatelessReconciler(),
     ];
+
+    private static readonly IReconciler[] Variants =
+        [.. All, .. MerkleReconciler.Depths.Select(depth => new MerkleReconciler(depth))];
+
+    /// <summary>The method that a peer has named; null if this build does not know it.</summary>
+    public static IReconciler? Find(string wireName) =>
+        Array.Find(Variants, method => method.WireName == wireName);
 }

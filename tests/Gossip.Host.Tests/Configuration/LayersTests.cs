@@ -284,6 +284,7 @@ public sealed class LayersTests : IDisposable
         "a score, 0 to 1" => ("0.3", "0.3"),
         _ when key.LastWord == "default-topic-scope" => ("cluster", "cluster"),
         _ when key.LastWord == "method" => ("merkle", "merkle"),
+        _ when key.LastWord is "merkle-depth" or "full-sync-percent" => ("12", "12"),
         _ when key.LastWord == "partners" => ("random", "random"),
         _ when key.LastWord == "fanout" => ("adaptive", "adaptive"),
         _ when key.LastWord == "transport" => ("websocket", "websocket"),

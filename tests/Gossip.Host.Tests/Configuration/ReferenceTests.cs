@@ -137,6 +137,7 @@ public sealed partial class ReferenceTests
         return new[] { 1, 16 }.All(mebibytes =>
         {
             var (mesh, entities) = (new GossipMeshOptions(), new GossipEntityOptions());
+            var antiEntropy = new GossipAntiEntropyOptions();
             var (times, rates, judging, retention, discovery) = (
                 new GossipTimeoutOptions(), new GossipRateLimitOptions(),
                 new GossipReputationOptions(),
@@ -155,6 +156,7 @@ public sealed partial class ReferenceTests
                 "discovery" => discovery,
                 "mesh" => mesh,
                 "entities" => entities,
+                "anti-entropy" => antiEntropy,
                 _ => sizes,
             };
             var knob = section.GetType().GetProperties()
@@ -172,6 +174,7 @@ public sealed partial class ReferenceTests
                 Discovery = discovery,
                 Mesh = mesh,
                 Entities = entities,
+                AntiEntropy = antiEntropy,
             };
             return options.Refusals()
                 .Any(r => r.StartsWith($"{key.LastWord}: ", StringComparison.Ordinal)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using static Gossip.Tests.Protocol.RoundRig;
 
 namespace Gossip.Tests.Protocol;
 
@@ -102,6 +103,45 @@ public sealed class ReconciledRoundTests
             isWhole ? differing / 2 : 0, isWhole ? differing * 2 : 0);
     }
 
+    [Theory]
+    [Row("B7")]
+    [InlineData("rateless", 2, 300, true)]
+    [InlineData("rateless", 30, 500, false)]
+    [InlineData("merkle", 2, 300, true)]
+    [InlineData("merkle", 30, 500, false)]
+    public void The_full_sync_percentage_is_a_setting(
+        string method, int percent, int differing, bool isWhole)
+    {
+        var options = new GossipAntiEntropyOptions { Method = method, FullSyncPercent = percent };
+        var rig = new RoundRig(options, options);
+        rig.Share(Topic, Logs(0, 4_000 - differing), Logs(0, 4_000));
+
+        var result = rig.Round();
+
+        Assert.Equal((true, differing), (result.IsEqual, rig.Learned));
+        Assert.Equal(isWhole ? 4_000 : differing, result.Topics.Single().Received);
+    }
+
+    [Fact]
+    [Row("B5")]
+    public void A_shallower_tree_takes_fewer_messages_and_more_bytes_with_any_peer()
+    {
+        var (shallow, deep) = (Walk(8), Walk(16));
+
+        Assert.True(shallow.Messages < deep.Messages, $"{shallow} {deep}");
+        Assert.True(shallow.Bytes > deep.Bytes, $"{shallow} {deep}");
+
+        static (int Messages, int Bytes) Walk(int depth)
+        {
+            var options = new GossipAntiEntropyOptions { Method = "merkle", MerkleDepth = depth };
+            var rig = new RoundRig(options, new GossipAntiEntropyOptions());
+            rig.Share(Topic, Logs(0, 19_995), Logs(0, 20_000));
+            var topic = rig.Round().Topics.Single();
+            Assert.Equal(("merkle", null, 5), (topic.Method, topic.GaveUp, topic.Received));
+            return (rig.Said.Count, rig.Said.Sum(said => said.Bytes));
+        }
+    }
+
     [Fact]
     public void A_peer_that_expects_more_differences_than_there_can_be_disturbs_no_sum()
     {
@@ -147,13 +187,5 @@ public sealed class ReconciledRoundTests
         rig.Share(Topic, Logs(0, 3), Logs(0, 4));
         Assert.True(rig.Round("merkle").IsEqual);
         Assert.Equal("merkle", rig.Results[0].Topics.Single().Method);
-    }
-
-    private static IEnumerable<LogDigest> Logs(int first, int end)
-    {
-        var author = Some.Author(9);
-        return Enumerable.Range(first, end - first).Select(i => new LogDigest(
-            new(author, (ulong)i, InvitationId.None), new(1, 1, IntervalSet.Empty),
-            (UInt128)i, null, (UInt128)i));
     }
 }

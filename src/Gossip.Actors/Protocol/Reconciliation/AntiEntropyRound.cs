@@ -110,7 +110,7 @@ internal sealed class AntiEntropyRound(
         _isStarted = true;
         foreach (var topic in topics)
         {
-            _topics.Add(topic.Topic, new(topic, Key));
+            _topics.Add(topic.Topic, new(topic, Key, methods.FullThreshold));
         }
 
         _summary = Summary();

@@ -9,7 +9,7 @@ internal sealed class DigestReconciliation
 {
     private readonly Dictionary<UInt128, LogDigest> _digests;
     private readonly IReconciliation _exchange;
-    private readonly string _method;
+    private readonly IReconciler _method;
     private readonly UInt128 _key;
     private readonly bool _isShort;
     private bool _isInitiator;
@@ -18,13 +18,15 @@ internal sealed class DigestReconciliation
     /// <param name="key">Of the exchange.</param>
     /// <param name="digests">What this node holds.</param>
     /// <param name="roundKey">Of the round, if it has one: elements may then be short.</param>
+    /// <param name="fullThreshold">The share of differences above which it gives up.</param>
     public DigestReconciliation(
         IReconciler method,
         UInt128 key,
         IReadOnlyDictionary<LogId, LogDigest> digests,
-        RoundKey? roundKey)
+        RoundKey? roundKey,
+        double fullThreshold)
     {
-        (_method, _key) = (method.Name, key);
+        (_method, _key) = (method, key);
         _isShort = roundKey is not null && method.TakesShortElements;
         _digests = new(digests.Count);
         foreach (var digest in digests.Values)
@@ -32,10 +34,10 @@ internal sealed class DigestReconciliation
             _digests[_isShort ? roundKey!.ElementOf(digest) : digest.Element] = digest;
         }
 
-        _exchange = method.Start(ElementSet.Of(_digests.Keys, _isShort), key);
+        _exchange = method.Start(ElementSet.Of(_digests.Keys, _isShort), key, fullThreshold);
     }
 
-    public string Method => _method;
+    public string Method => _method.Name;
 
     /// <summary>Whether it is known which digests differ, or the method gave up.</summary>
     public bool IsOver { get; private set; }
@@ -102,7 +104,7 @@ internal sealed class DigestReconciliation
         }
 
         Bytes += step.Message.Length;
-        return step.Message.IsEmpty ? null : new(_method, _key, step.Message);
+        return step.Message.IsEmpty ? null : new(_method.WireName, _key, step.Message);
     }
 
     /// <summary>Finds the logs of the other side's elements among those held here.</summary>

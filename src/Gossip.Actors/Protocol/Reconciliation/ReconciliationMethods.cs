@@ -17,6 +17,12 @@ internal sealed class ReconciliationMethods(GossipAntiEntropyOptions options, st
     public static IEnumerable<string> Names =>
         Reconcilers.All.Select(method => method.Name).Prepend(Clock).Prepend(Auto);
 
+    /// <summary>The depths that a Merkle tree can have.</summary>
+    public static IReadOnlyList<int> MerkleDepths => MerkleReconciler.Depths;
+
+    /// <summary>The share of differing logs above which a method gives up.</summary>
+    public double FullThreshold => options.FullSyncPercent / 100.0;
+
     /// <summary>
     /// The method for a topic; null: both sides show all digests, which is best if one of them has
     /// few.
@@ -26,8 +32,11 @@ internal sealed class ReconciliationMethods(GossipAntiEntropyOptions options, st
         var name = asked
             ?? options.TopicMethods.LastOrDefault(m => m.Topic == topic.Name.ToString())?.Method
             ?? options.Method;
-        return name == Auto && isSmall
-            ? null
-            : Reconcilers.All.FirstOrDefault(m => m.Name == (name == Auto ? "rateless" : name));
+        return name switch
+        {
+            Auto => isSmall ? null : Reconcilers.Find("rateless"),
+            "merkle" => new MerkleReconciler(options.MerkleDepth),
+            _ => Reconcilers.Find(name),
+        };
     }
 }

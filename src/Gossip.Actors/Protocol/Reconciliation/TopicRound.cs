@@ -7,7 +7,8 @@ using Gossip.Actors.Wire;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>One topic in one round: what each side has shown of it.</summary>
-internal sealed class TopicRound(TopicSnapshot held, RoundKey? key)
+internal sealed class TopicRound(
+    TopicSnapshot held, RoundKey? key, double fullThreshold = IReconciler.DefaultFullThreshold)
 {
     private readonly SortedDictionary<LogId, LogDigest> _theirs = [];
 
@@ -133,7 +134,7 @@ internal sealed class TopicRound(TopicSnapshot held, RoundKey? key)
     /// <summary>Begins to find out which digests differ.</summary>
     public TopicDigest Reconcile(IReconciler method, UInt128 exchangeKey)
     {
-        _reconciliation = new(method, exchangeKey, held.Digests, key);
+        _reconciliation = new(method, exchangeKey, held.Digests, key, fullThreshold);
         return Say(_reconciliation.Begin());
     }
 
@@ -147,14 +148,15 @@ internal sealed class TopicRound(TopicSnapshot held, RoundKey? key)
 
         if (_reconciliation is null)
         {
-            if (Reconcilers.All.FirstOrDefault(m => m.Name == part.Method) is not { } method)
+            if (Reconcilers.Find(part.Method) is not { } method)
             {
                 (_shown, IsMethodUnknown) = (null, true);
                 return null;
             }
 
             // What was sent along with the root is shown again, as far as it differs.
-            (_shown, _reconciliation) = (null, new(method, part.Key, held.Digests, key));
+            _shown = null;
+            _reconciliation = new(method, part.Key, held.Digests, key, fullThreshold);
         }
 
         var answer = _reconciliation.Answer(part, out var differing);

@@ -4,7 +4,8 @@ namespace Gossip.Actors.SetReconciliation;
 /// One side of a walk through two Merkle trees. Where they differ, a side shows the hashes below an
 /// inner node, and the elements of a leaf; the other answers with those elements that it lacks.
 /// </summary>
-internal sealed class MerkleExchange(ElementSet own, double fullThreshold) : Exchange(own)
+internal sealed class MerkleExchange(ElementSet own, double fullThreshold, int bucketLevel)
+    : Exchange(own)
 {
     /// <summary>The hash of the root.</summary>
     private const byte Root = 1;
@@ -26,8 +27,8 @@ internal sealed class MerkleExchange(ElementSet own, double fullThreshold) : Exc
     /// <summary>They take half of a message; the rest is for nodes.</summary>
     private const int LackedPerMessage = MessageBytesMax / 2 / 16;
 
-    private readonly MerkleTree _tree = MerkleTree.Of(own);
-    private readonly DirtyNodes _dirty = new();
+    private readonly MerkleTree _tree = MerkleTree.Of(own, bucketLevel);
+    private readonly DirtyNodes _dirty = new(bucketLevel);
 
     /// <summary>Own nodes that differ, and that the other side has yet to see.</summary>
     private readonly Queue<MerkleTree> _differing = new();

@@ -28,11 +28,14 @@ internal sealed class MerkleTree
     private readonly ElementSet _set;
     private readonly int _start;
     private readonly int _count;
+    private readonly int _bucketLevel;
 
-    private MerkleTree(ElementSet set, int level, UInt128 prefix, int start, int count)
+    private MerkleTree(
+        ElementSet set, int bucketLevel, int level, UInt128 prefix, int start, int count)
     {
         (_set, Level, Prefix, _start, _count) = (set, level, prefix, start, count);
-        if (IsLeaf(level, count))
+        _bucketLevel = bucketLevel;
+        if (IsLeaf(level, count, bucketLevel))
         {
             Hash = HashOfLeaf(Elements);
         }
@@ -57,7 +60,8 @@ internal sealed class MerkleTree
 
     public ReadOnlySpan<UInt128> Elements => _set.Elements.Slice(_start, _count);
 
-    public static MerkleTree Of(ElementSet set) => new(set, 0, 0, 0, set.Count);
+    public static MerkleTree Of(ElementSet set, int bucketLevel = BucketLevel) =>
+        new(set, bucketLevel, 0, 0, 0, set.Count);
 
     /// <summary>Two sets are equal if their roots are.</summary>
     public static UInt128 Root(ElementSet set) => Of(set).Hash;
@@ -67,8 +71,8 @@ internal sealed class MerkleTree
         (int)(element >> (124 - (4 * level))) & (Fanout - 1);
 
     /// <summary>Whether a node of this level with so many elements has no children.</summary>
-    public static bool IsLeaf(int level, int count) =>
-        count <= (level < BucketLevel ? LeafElementsMax : BucketElementsMax);
+    public static bool IsLeaf(int level, int count, int bucketLevel = BucketLevel) =>
+        count <= (level < bucketLevel ? LeafElementsMax : BucketElementsMax);
 
     /// <summary>The subtrees of the next level, as if this were no leaf.</summary>
     public MerkleTree[] Split()
@@ -85,7 +89,7 @@ internal sealed class MerkleTree
             }
 
             var prefix = Prefix | ((UInt128)i << (124 - (4 * Level)));
-            children[i] = new(_set, Level + 1, prefix, _start + start, end - start);
+            children[i] = new(_set, _bucketLevel, Level + 1, prefix, _start + start, end - start);
         }
 
         return children;

@@ -62,6 +62,11 @@ internal static class MachineRows
             $"{new PartnerRig(s.Options, 7).Run(Minute)[0].Length} of 7"),
         new("anti-entropy.method", "merkle", "merkle", s => MethodOf(s)),
         new("anti-entropy.topic-methods", "[\"news=bloom\"]", "bloom", s => MethodOf(s)),
+        new("anti-entropy.merkle-depth", "8", "merkle-8", s => MerkleRound(s).Said
+            .SelectMany(said => said.Message.Topics)
+            .First(topic => topic.Reconciliation is not null).Reconciliation!.Method),
+        new("anti-entropy.full-sync-percent", "1", "1000 digests", s =>
+            $"{MerkleRound(s).Results[0].Topics.Single().Received} digests"),
         new("times.handshake-timeout", "77 ms", "77 ms", s => FirstAt<GossipMessage.Goodbye>(
             Greeting(s))),
         new("times.ping-interval", "77 ms", "77 ms", s => FirstAt<GossipMessage.Ping>(
@@ -142,6 +147,15 @@ internal static class MachineRows
             .SelectMany(message => message.Topics)
             .Select(topic => topic.Reconciliation?.Method ?? "clock")
             .Last();
+    }
+
+    /// <summary>A round with the method merkle in which 4% of the logs differ.</summary>
+    private static RoundRig MerkleRound(Settings s)
+    {
+        var rig = new RoundRig(s.Options.AntiEntropy, s.Options.AntiEntropy);
+        rig.Share(Bench.Name, RoundRig.Logs(0, 960), RoundRig.Logs(0, 1000));
+        rig.Round("merkle");
+        return rig;
     }
 
     private static TopicSnapshot Snapshot => new(

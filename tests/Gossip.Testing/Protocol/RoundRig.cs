@@ -18,10 +18,15 @@ internal sealed class RoundRig
     /// <param name="method">Of both nodes.</param>
     /// <param name="isKeyed">Whether both read rounds with a key; else one does not.</param>
     public RoundRig(string method, bool isKeyed = true)
+        : this(new() { Method = method }, new() { Method = method }, isKeyed)
+    {
+    }
+
+    public RoundRig(
+        GossipAntiEntropyOptions first, GossipAntiEntropyOptions second, bool isKeyed = true)
     {
         _isKeyed = isKeyed;
-        var options = new GossipOptions { AntiEntropy = new() { Method = method } };
-        _sides = [.. new[] { 1, 2 }.Select(i => new Side(i, options))];
+        _sides = [new(1, new() { AntiEntropy = first }), new(2, new() { AntiEntropy = second })];
     }
 
     /// <summary>Messages between the nodes, in order, each with its encoded size.</summary>
@@ -42,6 +47,15 @@ internal sealed class RoundRig
     public Dictionary<(Counter Counter, string? Label), long> Counted { get; } = [];
 
     public int Bytes => Said.Sum(said => said.Bytes);
+
+    /// <summary>The digests of numbered logs with one entry each.</summary>
+    public static IEnumerable<LogDigest> Logs(int first, int end)
+    {
+        var author = Some.Author(9);
+        return Enumerable.Range(first, end - first).Select(i => new LogDigest(
+            new(author, (ulong)i, InvitationId.None), new(1, 1, IntervalSet.Empty),
+            (UInt128)i, null, (UInt128)i));
+    }
 
     public void Share(TopicName topic, IEnumerable<LogDigest> one, IEnumerable<LogDigest> other)
     {
@@ -136,7 +150,8 @@ internal sealed class RoundRig
     private void Carry(Side side, GossipMessage.AntiEntropy message)
     {
         var frame = MessageCodec.Encode(message, side.Names);
-        Assert.InRange(frame.Length, 1, WireLimits.FrameBytesMin);
+        ArgumentOutOfRangeException.ThrowIfZero(frame.Length);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(frame.Length, WireLimits.FrameBytesMin);
         var read = (DecodeResult.Read)MessageCodec.Decode(frame, side.Names, new GossipOptions());
         Said.Add((side.Number, message, frame.Length));
         var other = _sides[^side.Number];
