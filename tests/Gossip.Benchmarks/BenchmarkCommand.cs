@@ -27,6 +27,7 @@ internal static class BenchmarkCommand
         ["repair"] = () => new Repair(),
         ["scale"] = () => new Scale(),
         ["faults"] = () => new NetworkFaults(),
+        ["transports"] = () => new Transports(),
         ["budgets"] = () => new Budgets(),
         ["compare"] = () => new Compare(),
     };

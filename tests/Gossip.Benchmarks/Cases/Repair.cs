@@ -18,6 +18,7 @@ internal sealed class Repair : ICase
     public async Task RunAsync(Settings settings, Report report)
     {
         using var cluster = await NodeCluster.StartAsync(settings with { Nodes = 2 });
+        await cluster.AskAllAsync("watch-rounds");
         await MeasureAsync(cluster, settings, (settings.Count ?? Entries) / Logs, report);
         await MeasureAsync(cluster, settings, 2, report);
     }

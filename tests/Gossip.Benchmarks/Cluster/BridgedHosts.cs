@@ -8,6 +8,12 @@ internal sealed class BridgedHosts(NodeCluster cluster)
 {
     public IEnumerable<int> All => Enumerable.Range(0, cluster.Nodes.Count);
 
+    /// <summary>The value of the setting <c>transport</c>.</summary>
+    public string Transport { get; init; } = "tcp";
+
+    /// <summary>Whether the other nodes accept no connections, as behind a NAT.</summary>
+    public bool OnlyFirstListens { get; init; }
+
     /// <exception cref="BenchmarkException">Rights or programs are missing.</exception>
     public async Task StartAsync(int count)
     {
@@ -16,16 +22,21 @@ internal sealed class BridgedHosts(NodeCluster cluster)
             throw new BenchmarkException("This case needs root, iproute2 and nftables.");
         }
 
-        await Tool.RunAsync("ip link add lan up type bridge");
+        // The namespace may still have the bridge and the NAT of an earlier cluster.
+        await Tool.RunAsync(
+            "nft flush ruleset; ip link show lan > /dev/null || ip link add lan up type bridge");
         for (var host = 0; host < count; host++)
         {
             var node = cluster.Launch(["unshare", "--net", .. NodeCluster.NodeCommand]);
             await node.AskAsync("ping"); // Once it answers, its namespace is there.
             await Tool.RunAsync(
-                $"ip link add port{host} up master lan type veth peer name eth0 netns {node.Id}");
+                $"ip link delete port{host} 2> /dev/null || true; "
+                + $"ip link add port{host} up master lan type veth peer name eth0 netns {node.Id}");
             await RunAsync(host, $"ip address add {AddressOf(host)}/24 dev eth0");
             await RunAsync(host, "ip link set eth0 up gso_max_segs 1"); // Packets as on a wire.
-            await cluster.OpenAsync(node, $"{AddressOf(host)}:7700");
+            node.Transport = Transport;
+            await cluster.OpenAsync(
+                node, OnlyFirstListens && host > 0 ? "" : $"{AddressOf(host)}:7700");
         }
 
         await cluster.ConnectedAsync();
@@ -41,6 +52,20 @@ internal sealed class BridgedHosts(NodeCluster cluster)
 
     public Task LimitAsync(int host, int kilobits) => RunAsync(
         host, $"tc qdisc replace dev eth0 root tbf rate {kilobits}kbit burst 4kb latency 200ms");
+
+    /// <summary>From now on, a NAT on the bridge shows a host under another address.</summary>
+    public async Task RebindAsync(int host)
+    {
+        var (inside, outside) = (AddressOf(host), AddressOf(host + 100));
+        await RunAsync(host, $"ip address add {outside}/24 dev eth0"); // It answers ARP for it.
+        await Tool.RunAsync($$"""
+            nft 'add table bridge nat
+                add chain bridge nat rebind { type filter hook prerouting priority 0; }
+                add rule bridge nat rebind ip daddr {{inside}} drop
+                add rule bridge nat rebind ip saddr {{inside}} ip saddr set {{outside}}
+                add rule bridge nat rebind ip daddr {{outside}} ip daddr set {{inside}}'
+            """);
+    }
 
     /// <summary>Takes the carrier from a host's link, or gives it back.</summary>
     public static Task SetLinkAsync(int host, bool isUp) =>

@@ -28,6 +28,9 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>The number of topics over which the node spreads its payloads.</summary>
     public int Topics { get; set; } = 1;
 
+    /// <summary>The value of the setting <c>transport</c>.</summary>
+    public string Transport { get; set; } = "tcp";
+
     /// <summary>From the launch of the process to a node that is ready.</summary>
     public double ReadySeconds { get; private set; }
 
@@ -63,6 +66,7 @@ internal sealed class NodeProcess : IDisposable
             ["overlay"] = isOverlay,
             ["proxy"] = ProxyAddress,
             ["topics"] = Topics,
+            ["transport"] = Transport,
         });
         Address = ready["address"]!.GetValue<string>();
         ReadySeconds = TimeProvider.System.GetElapsedTime(_launched).TotalSeconds;

@@ -14,12 +14,12 @@ internal sealed class LinkObserver
 
     private readonly GossipNode _node;
     private readonly Receiver _receiver = new();
-    private int _disconnects;
+    private readonly DisconnectCounter _disconnects;
 
     public LinkObserver(GossipNode node, CancellationToken stop)
     {
         _node = node;
-        _ = CountAsync(node.WatchAsync(stop));
+        _disconnects = new(node, stop);
         _ = FollowAsync(stop);
     }
 
@@ -33,16 +33,8 @@ internal sealed class LinkObserver
     public JsonObject Report()
     {
         var report = _receiver.Latencies();
-        report["disconnects"] = Volatile.Read(ref _disconnects);
+        report["disconnects"] = _disconnects.Count;
         return report;
-    }
-
-    private async Task CountAsync(IAsyncEnumerable<NodeEvent> events)
-    {
-        await foreach (var happened in events)
-        {
-            Interlocked.Add(ref _disconnects, happened is NodeEvent.PeerRemoved ? 1 : 0);
-        }
     }
 
     private async Task FollowAsync(CancellationToken stop)

@@ -27,6 +27,10 @@ internal sealed class NodeWorker : WorkerLoop
     private TopicName[] _topics = [Topic];
     private int _published;
 
+    /// <summary>Off unless a case needs it, because a watcher makes each entry cost more.</summary>
+    private bool _watchesRounds;
+    private DisconnectCounter? _disconnects;
+
     /// <summary>If set, the node publishes with them through IGossipPublisher.</summary>
     public PublishOptions? Options { get; init; }
 
@@ -39,10 +43,15 @@ internal sealed class NodeWorker : WorkerLoop
                     [.. (await _hops!.CountAsync(_stop.Token)).Select(h => (JsonNode)h)]),
             },
             "status" => Status(),
+            "disconnects" => new()
+            {
+                ["count"] = (_disconnects ??= new(_node!, _stop.Token)).Count,
+            },
             "publish-other" => await _observer!.PublishAsync(_stop.Token),
             "observed" => _observer!.Report(),
             "topic" => await TopicAsync(),
             "verify" => await VerifyAsync(),
+            "watch-rounds" => Do(() => _watchesRounds = true),
             "repair" => _repair is { IsCompleted: true } ? await _repair : [],
             "profile" => Do(() => CpuProfile.ThreadClock = ThreadTime.Nanoseconds),
             "stages" => StageTimes(),
@@ -66,7 +75,8 @@ internal sealed class NodeWorker : WorkerLoop
         {
             Network = Network,
             DataDirectory = question["directory"]!.GetValue<string>(),
-            Listen = question["listen"]!.GetValue<string>(),
+            Listen = question["listen"]!.GetValue<string>() is not "" and var at ? at : null,
+            Transport = Enum.Parse<TransportKind>((string)question["transport"]!, ignoreCase: true),
             Bootstrap = others,
             Topics = [.. _topics],
         };
@@ -90,7 +100,7 @@ internal sealed class NodeWorker : WorkerLoop
             options, NullLoggerFactory.Instance, TimeProvider.System, _stop.Token);
         _hops = new(_node);
         _observer = proxy is null ? null : new(_node, _stop.Token);
-        _repair = RepairAsync(_node.WatchAsync(_stop.Token));
+        _repair = _watchesRounds ? RepairAsync(_node.WatchAsync(_stop.Token)) : null;
         var topic = (await _node.TopicsAsync(_stop.Token)).Single(t => t.Name == Topic);
         // A node that was away may have caught up by now: then the caller says where to begin.
         var after = question["after"]?.GetValue<long>() ?? topic.Position;
@@ -98,7 +108,7 @@ internal sealed class NodeWorker : WorkerLoop
         Receiver.Following = Task.WhenAny(_topics.Select(name =>
             Task.Run(() => FollowAsync(name, name == Topic ? after : 0, _stop.Token)))).Unwrap();
         StartupProfile.End(options.DataDirectory);
-        return _node.Address!;
+        return _node.Address ?? "";
     }
 
     private async Task FollowAsync(TopicName topic, long after, CancellationToken stop)
