@@ -24,7 +24,7 @@ internal static class SettingTypes
         ("off", Compression.Off), ("answers", Compression.Answers), ("all", Compression.All));
 
     public static readonly SettingType Carrier = OneOf(
-        "tcp or websocket",
+        "tcp or websocket or quic",
         ("tcp", TransportKind.Tcp), ("websocket", TransportKind.WebSocket),
         ("quic", TransportKind.Quic));
 

@@ -226,9 +226,9 @@ public sealed record GossipOptions
                 || Address.TryParse(Advertise) is not { IsOnLoopback: false },
             $"members-only: every peer that is forwarded from {Advertise} to loopback would be a "
             + "cluster member; set gossip.members or gossip.member-secret-file");
-        Check(Transport is TransportKind.Tcp or TransportKind.WebSocket,
-            "transport: QUIC is not supported on this platform, because this build does not "
-            + "include libmsquic. Use tcp or websocket");
+        Check(Enum.IsDefined(Transport), "transport: must be tcp, websocket or quic");
+        Check(Transport != TransportKind.Quic || QuicSupport.IsAvailable,
+            $"transport: {QuicSupport.Missing}");
         Check(Times.IdleTimeout > Times.PingInterval,
             $"idle-timeout: must be longer than ping-interval ({Times.PingInterval}), not "
             + $"{Times.IdleTimeout}");
@@ -268,7 +268,7 @@ public sealed record GossipOptions
     /// whole world to loopback.
     /// </summary>
     internal bool TrustsLoopback => Members.Count == 0 && MemberSecretFile is null
-        && Transport == TransportKind.Tcp
+        && Transport != TransportKind.WebSocket
         && Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true };
 
     private bool HasMembers => Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback;
@@ -317,7 +317,7 @@ public enum TransportKind
     /// <summary>For where only HTTP gets through: proxies, ingresses.</summary>
     WebSocket,
 
-    /// <summary>Not supported yet: a node refuses to start, and says what is missing.</summary>
+    /// <summary>QUIC over UDP. On Linux, it needs the package libmsquic.</summary>
     Quic,
 }
 

@@ -25,11 +25,9 @@ internal sealed class TcpAcceptor : IListener
     private readonly ICarrier _carrier;
     private readonly Task<SslStreamCertificateContext> _own;
     private readonly GossipTimeoutOptions _times;
-    private readonly GossipLimitOptions _sizes;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stop = new();
-    private readonly AcceptLimiter _door;
-    private readonly AcceptQueue _ready;
+    private readonly InboundConnections _inbound;
     private readonly Task _accepting;
 
     /// <param name="sockets">Sockets that listen already, at one port.</param>
@@ -48,10 +46,9 @@ internal sealed class TcpAcceptor : IListener
         GossipLimitOptions sizes,
         TimeProvider time)
     {
-        (_sockets, _own, _times, _sizes, _time) = (sockets, own, times, sizes, time);
-        (_carrier, _door) = (carrier, new(sizes));
+        (_sockets, _own, _times, _time) = (sockets, own, times, time);
+        (_carrier, _inbound) = (carrier, new(times, sizes, time));
         Address = (wanted with { Port = ((IPEndPoint)sockets[0].LocalEndPoint!).Port }).ToString();
-        _ready = new(sizes.HandshakesMax);
         _accepting = Task.WhenAll(sockets.Select(socket => Task.Factory.StartNew(
             () => RunAsync(socket),
             CancellationToken.None, TaskCreationOptions.None, _strangers).Unwrap()));
@@ -59,16 +56,16 @@ internal sealed class TcpAcceptor : IListener
 
     public string Address { get; }
 
-    public ImmutableArray<LimitStatus> Limits => _door.Limits;
+    public ImmutableArray<LimitStatus> Limits => _inbound.Limiter.Limits;
 
-    public Task<IConnection> AcceptAsync(CancellationToken stop) => _ready.TakeAsync(stop);
+    public Task<IConnection> AcceptAsync(CancellationToken stop) => _inbound.Ready.TakeAsync(stop);
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
         _sockets.ToList().ForEach(socket => socket.Dispose());
         await _accepting.ConfigureAwait(false);
-        await _ready.DisposeAsync().ConfigureAwait(false);
+        await _inbound.Ready.DisposeAsync().ConfigureAwait(false);
     }
 
     private async Task RunAsync(Socket listening)
@@ -103,7 +100,8 @@ internal sealed class TcpAcceptor : IListener
     private async Task AdmitAsync(Socket socket)
     {
         var remote = socket.RemoteEndPoint as IPEndPoint;
-        if (remote is null || _door.Enter(remote.Address, socket.Dispose) is not { } accepted)
+        if (remote is null
+            || _inbound.Limiter.Enter(remote.Address, socket.Dispose) is not { } accepted)
         {
             socket.Dispose();
             return;
@@ -115,7 +113,7 @@ internal sealed class TcpAcceptor : IListener
         {
             socket.NoDelay = true;
             var carried = await _carrier.AcceptAsync(socket, either.Token).ConfigureAwait(true);
-            _door.Begin(accepted);
+            _inbound.Limiter.Begin(accepted);
             var own = await _own.ConfigureAwait(true);
             var duplexStream = await TlsHandshake.HandshakeAsync(
                 carried,
@@ -123,37 +121,14 @@ internal sealed class TcpAcceptor : IListener
                 (tls, s) => tls.AuthenticateAsServerAsync(Certificates.Server(own), s),
                 _time,
                 either.Token).ConfigureAwait(false);
-            await ReceiveAsync(accepted, duplexStream).ConfigureAwait(false);
+            await _inbound.AddAsync(accepted, duplexStream).ConfigureAwait(false);
         }
         catch (Exception e) when (e is TransportException or OperationCanceledException
             or SocketException or IOException or ObjectDisposedException)
         {
             // No Gossip node, too slow, closed by the limiter, or this node stops.
             socket.Dispose();
-            _door.Leave(accepted);
-        }
-    }
-
-    /// <summary>Hands over a connection, which counts until it is closed.</summary>
-    private async Task ReceiveAsync(AcceptedSocket accepted, DuplexStream duplexStream)
-    {
-        var connection = new FramedConnection(
-            duplexStream with { CloseAsync = CloseAsync }, _times, _sizes, _time);
-        if (!_door.LetIn(accepted) || !_ready.TryAdd(connection))
-        {
-            await connection.DisposeAsync().ConfigureAwait(false);
-        }
-
-        async ValueTask CloseAsync()
-        {
-            try
-            {
-                await duplexStream.CloseAsync().ConfigureAwait(false);
-            }
-            finally
-            {
-                _door.Leave(accepted);
-            }
+            _inbound.Limiter.Leave(accepted);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Actors;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 
@@ -17,19 +18,22 @@ internal static class NetworkCheck
     {
         if (settings.Options.Listen is { } listen)
         {
-            yield return Bind("listen", listen, "--listen");
+            yield return Bind("listen", listen, "--listen", UsesUdp(settings));
         }
 
-        yield return Bind("api", settings.Api, "--api");
+        yield return Bind("api", settings.Api, "--api", isUdp: false);
     }
 
     public static Task<Finding[]> BootstrapAsync(
         Settings settings, TimeProvider time, CancellationToken stop) =>
         Task.WhenAll(settings.Options.Bootstrap.Select(async peer =>
-            await ConnectAsync(peer, stop)
+            (UsesUdp(settings) ? null : await ConnectAsync(peer, stop))
             ?? await PeerCheck.RunAsync(peer, settings.Options, time, stop)));
 
-    private static Finding Bind(string check, string text, string flag)
+    private static bool UsesUdp(Settings settings) =>
+        settings.Options.Transport == TransportKind.Quic;
+
+    private static Finding Bind(string check, string text, string flag, bool isUdp)
     {
         var address = UriOf(text);
         try
@@ -37,7 +41,9 @@ internal static class NetworkCheck
             var host = IPAddress.TryParse(address.DnsSafeHost, out var ip)
                 ? ip
                 : Dns.GetHostAddresses(address.DnsSafeHost)[0];
-            using var socket = new Socket(host.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            using var socket = new Socket(
+                host.AddressFamily, isUdp ? SocketType.Dgram : SocketType.Stream,
+                ProtocolType.Unspecified);
             socket.Bind(new IPEndPoint(host, address.Port));
             return new(check, FindingLevel.Ok, $"{text} is free.");
         }

@@ -22,10 +22,7 @@ internal static class PeerCheck
         using var temporary = P256Signer.Generate();
         var keys = own ?? temporary;
         var times = options.Times with { IdleTimeout = options.Times.HandshakeTimeout };
-        var transport = new TcpTransport(keys, times, options.Sizes, time)
-        {
-            UsesWebSocket = options.Transport == TransportKind.WebSocket,
-        };
+        var transport = BuiltInTransport.Create(options, keys, times, time);
         var self = new LocalGreeting(keys.Self, "", 1)
         {
             Network = options.Network,

@@ -73,12 +73,13 @@ public sealed class TcpTransportTests : TransportTestBase
     [Fact]
     public void A_name_is_listened_at_on_each_address_that_is_here()
     {
-        var bound = TcpTransport.Bind(
+        var bound = Endpoints.Bind(
             [
                 IPAddress.Parse("192.0.2.1"), IPAddress.Loopback, IPAddress.IPv6Loopback,
                 IPAddress.Parse("127.0.0.2"),
             ],
-            0);
+            0,
+            SocketType.Stream);
         Assert.InRange(bound.Count, 2, 3);
         Assert.Single(bound.Select(socket => ((IPEndPoint)socket.LocalEndPoint!).Port).Distinct());
         bound.ForEach(socket => socket.Dispose());

@@ -45,9 +45,11 @@ public abstract class TransportTestBase : IDisposable
     [Row("C7")]
     [Row("D9")]
     [MemberData(nameof(Checks))]
-    public async Task The_transport_passes_its_contract(string check)
+    public Task The_transport_passes_its_contract(string check) => PassesAsync(check, Free, Create);
+
+    internal static async Task PassesAsync(string check, string free, TransportFactory create)
     {
-        var error = await TransportContract.RunForErrorAsync(check, Free, Create);
+        var error = await TransportContract.RunForErrorAsync(check, free, create);
 
         if (Errors.TryGetValue(check, out var text))
         {

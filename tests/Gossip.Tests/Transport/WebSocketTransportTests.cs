@@ -47,10 +47,4 @@ public sealed class WebSocketTransportTests : TransportTestBase
             () => client.DialAsync(listener.Address, Stop));
         Assert.Matches("gossip.transport|version and transport", failure.Message);
     }
-
-    [Fact]
-    [Row("C2")]
-    public void Who_asks_for_QUIC_is_told_what_is_missing() => Assert.Matches(
-        "not supported on this platform.*libmsquic",
-        Assert.Single(new GossipOptions { Transport = TransportKind.Quic }.Refusals()));
 }

@@ -107,10 +107,7 @@ internal sealed class NodeResources : IAsyncDisposable
             }
 
             var transport = parts.Transport
-                ?? new TcpTransport(own, TimesOf(options), options.Sizes, time)
-                {
-                    UsesWebSocket = options.Transport == TransportKind.WebSocket,
-                };
+                ?? BuiltInTransport.Create(options, own, TimesOf(options), time);
             return new(
                 directory,
                 parts.Signer ?? own,
