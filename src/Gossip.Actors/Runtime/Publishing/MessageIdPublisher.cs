@@ -54,10 +54,12 @@ internal sealed class MessageIdPublisher(
             return receipts;
         }
 
-        var waits = receipts.DistinctBy(receipt => receipt.Entry).ToDictionary(
-            receipt => receipt.Entry, first => holders.WaitAsync(topic.Id, first, options, stop));
-        await Task.WhenAll(waits.Values).ConfigureAwait(false);
-        receipts = [.. receipts.Select(r => r with { Holders = waits[r.Entry].Result })];
+        Receipt[] entries = [.. receipts.DistinctBy(receipt => receipt.Entry)];
+        var held = await Task
+            .WhenAll(entries.Select(first => holders.WaitAsync(topic.Id, first, options, stop)))
+            .ConfigureAwait(false);
+        var byEntry = entries.Select(first => first.Entry).Zip(held).ToDictionary();
+        receipts = [.. receipts.Select(r => r with { Holders = byEntry[r.Entry] })];
         return receipts.All(receipt => receipt.Holders.Length >= peers)
             ? receipts
             : throw new AcknowledgementException(receipts, peers);

@@ -74,8 +74,10 @@ internal static class SqlMessageIds
 
     public static KeyValuePair<Did, long>[] ReadMembers(SqlSession session) =>
     [
-        .. session.Rows("SELECT did, seen FROM cluster_members").Select(row =>
-            KeyValuePair.Create(Did.FromKey(SqlRowMapper.Bytes(row, 0)), row.GetInt64(1))),
+        .. from row in session.Rows("SELECT did, seen FROM cluster_members")
+           let key = SqlRowMapper.Bytes(row, 0)
+           where Did.TryFromKey(key, out _) // A damaged row must not keep the node from starting.
+           select KeyValuePair.Create(Did.FromKey(key), row.GetInt64(1)),
     ];
 
     public static void WriteMembers(SqlSession session, KeyValuePair<Did, long>[] members) =>
