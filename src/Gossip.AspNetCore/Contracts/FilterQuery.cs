@@ -12,6 +12,8 @@ internal static class FilterQuery
     public const string Subject = "subject";
     public const string Header = "header";
 
+    public static readonly string[] Names = [Subject, Header];
+
     /// <summary>Returns null if the query has no filter.</summary>
     public static MessageSelector? Read(IQueryCollection query) =>
         Parse(PublishQuery.One(query, Subject), [.. query[Header].OfType<string>()]);

@@ -16,7 +16,12 @@ internal sealed record JoinShape(string Topic, bool Joined, int PayloadBytesMax)
 internal sealed record PayloadShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Data,
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
-    [property: JsonIgnore(Condition = WhenWritingNull)] SortedDictionary<string, string>? Headers);
+    [property: JsonIgnore(Condition = WhenWritingNull)] SortedDictionary<string, string>? Headers)
+{
+    /// <summary>The place in the entry, on a page whose filter may have left others out.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public int? Index { get; init; }
+}
 
 /// <summary>
 /// Receipt for one payload; its id is <c>entry:index</c>. Holders are the peers known to hold the

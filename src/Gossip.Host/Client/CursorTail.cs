@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
@@ -13,6 +14,8 @@ internal sealed class CursorTail(
 {
     private string? _cursor;
     private long _printed;
+
+    public MessageSelector? Filter { get; init; }
 
     /// <summary>Returns false, and prints nothing, if the node's version has no cursors.</summary>
     /// <param name="start">The query that says where to start.</param>
@@ -69,7 +72,7 @@ internal sealed class CursorTail(
 
         var query = $"{(_cursor is null ? start : "cursor=")}{(follows ? "" : "&follow=false")}";
         var request = ServerSentEventReader.Request(
-            NodeClient.Path(topic, $"/stream?{query}"), _cursor);
+            FilterQuery.AddTo(NodeClient.Path(topic, $"/stream?{query}"), Filter), _cursor);
         await foreach (var item in node.ReadEventsAsync(request, ApiJson.Shared.StreamShape, stop))
         {
             if (item.EventType == StreamEvents.CaughtUp)

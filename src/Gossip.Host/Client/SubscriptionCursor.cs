@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;
 
@@ -18,9 +19,14 @@ internal sealed class SubscriptionCursor(string topic, string name, bool takesOv
     private readonly string _path = Path(topic, name);
     private long _acknowledged;
 
+    public MessageSelector? Filter { get; init; }
+
     /// <summary>Path of the stream, which only one reader can read at a time.</summary>
-    public string Stream => NodeClient.Path(
-        topic, $"/stream?name={Uri.EscapeDataString(name)}&reader={Uri.EscapeDataString(Reader)}");
+    public string Stream => FilterQuery.AddTo(
+        NodeClient.Path(
+            topic,
+            $"/stream?name={Uri.EscapeDataString(name)}&reader={Uri.EscapeDataString(Reader)}"),
+        Filter);
 
     /// <summary>The number of items that were taken, and are not acknowledged yet.</summary>
     public long Behind(TailOutput output) => output.TakenCount - _acknowledged;

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Tests;
@@ -45,6 +46,42 @@ public sealed class SubjectCommandTests : IDisposable
         using var held = await rig.Client().PostAsync("/topics/news/groups/h/fetch", null);
         Assert.Equal(
             (409, "group-filter-differs"), await PostAsync(rig, "groups/h/fetch?subject=refunds"));
+    }
+
+    [Fact]
+    public async Task A_tail_prints_what_it_selects_and_a_subscription_gets_past_the_rest()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        await PublishAsync(rig);
+        string[] tail = ["tail", "news", "--no-follow", "--subject", "orders.*"];
+
+        Assert.Equal("one\nthree\n", await RunAsync(rig, tail));
+        Assert.Equal("three\n", await RunAsync(rig, [.. tail, "--header", "tier=a&b=c"]));
+        Assert.Equal("one\nthree\n", await RunAsync(rig, [.. tail, "--name", "n"]));
+        Assert.Equal(0, Assert.Single(await rig.Node.SubscriptionsAsync(new("news"))).Lag);
+        Assert.Equal(ExitCode.Usage, (await InProcess.RunAsync(
+            "tail", "news", "--subject", "a..b", "--api", rig.Server.Address)).Code);
+    }
+
+    [Fact]
+    public async Task Pages_and_streams_filter_and_only_a_stream_with_cursors_hides_copies()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var copy = new Payload("x"u8.ToArray(), [new("message-id", "1"), new("subject", "a")]);
+        await rig.Node.PublishAsync(new TopicName("news"), [new("y"u8.ToArray()), copy, copy]);
+        await rig.Node.PublishAsync("news", "z");
+        var http = rig.Client();
+
+        Assert.Matches(
+            """^{"entries":\[{[^[]*\[{"data":"x",.*"index":1},{.*"index":2}]}],"next":2}$""",
+            await http.GetStringAsync("/topics/news/entries?subject=a"));
+        Assert.Equal(2, await CountAsync("subject=a"));
+        Assert.Equal(1, await CountAsync("subject=a&cursor="));
+        Assert.Equal(3, await CountAsync("cursor="));
+
+        async Task<int> CountAsync(string query) =>
+            (await http.GetStringAsync($"/topics/news/stream?follow=false&{query}"))
+            .Split('\n').Count(line => line == "event: payload");
     }
 
     private static async Task PublishAsync(ApiRig rig)

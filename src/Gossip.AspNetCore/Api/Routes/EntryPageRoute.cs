@@ -16,23 +16,45 @@ internal sealed class EntryPageRoute(GossipNode node)
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/topics/{name}/entries", JsonAnswer.Json(ReadAsync))
-            .ReadsQuery([.. StartQuery.Names, "before", "limit"])
+            .ReadsQuery([.. StartQuery.Names, .. FilterQuery.Names, "before", "limit"])
             .Needs(Scope.Read);
 
-    private static PageShape Shape(ImmutableArray<DeliveredEntry> entries, long after) => new(
-        [.. entries.Select(ResponseMapper.Shape)], entries.IsEmpty ? after : entries[^1].Position);
+    /// <summary>
+    /// A filter applies to the entries that were read, so a request does a limited amount of work.
+    /// An entry that reports missed ones stays, even without payloads.
+    /// </summary>
+    private static PageShape Shape(
+        ImmutableArray<DeliveredEntry> entries, long after, PayloadFilter? filter) => new(
+        [
+            .. filter is null
+                ? entries.Select(ResponseMapper.Shape)
+                : entries.Select(entry => Shape(entry, filter))
+                    .Where(entry => entry.Payloads.Length > 0 || entry.Missed is not null),
+        ],
+        entries.IsEmpty ? after : entries[^1].Position);
+
+    private static EntryShape Shape(DeliveredEntry entry, PayloadFilter filter) =>
+        ResponseMapper.Shape(entry) with
+        {
+            Payloads =
+            [
+                .. entry.Payloads.Index().Where(payload => filter.Matches(payload.Item))
+                    .Select(p => ResponseMapper.Shape(p.Item) with { Index = p.Index }),
+            ],
+        };
 
     private async Task<PageShape> ReadAsync(HttpContext context)
     {
         var (query, stop) = (context.Request.Query, context.RequestAborted);
         var (topic, start) = (RequestParameters.Topic(context), new StartQuery(query));
         var limit = RequestParameters.Limit(context, PageDefault, PageMax);
+        var filter = FilterQuery.Read(query)?.ToFilter();
         var before = RequestParameters.After(query["before"]);
         if (start.Last(PageMax) is { } last)
         {
             return await ReadBackAsync(
                 topic, before?.Position, query.ContainsKey("limit") ? Math.Min(last, limit) : last,
-                start.UsesCursors, stop);
+                filter, start.UsesCursors, stop);
         }
 
         if (before is not null)
@@ -44,7 +66,7 @@ internal sealed class EntryPageRoute(GossipNode node)
         if (start.IsPlain)
         {
             var after = (RequestParameters.After(query["after"]) ?? Cursor.Start).After;
-            return Shape(await node.ReadAsync(topic, after, limit, stop), after);
+            return Shape(await node.ReadAsync(topic, after, limit, stop), after, filter);
         }
 
         var reader = await node.OpenReaderAsync(topic, start.Start(node.Time), stop);
@@ -54,17 +76,19 @@ internal sealed class EntryPageRoute(GossipNode node)
             reader.Begin(entry);
         }
 
-        return Shape(entries, reader.Position) with
+        return Shape(entries, reader.Position, filter) with
         {
             Cursor = start.UsesCursors ? reader.Cursor : null,
         };
     }
 
     private async Task<PageShape> ReadBackAsync(
-        TopicName topic, long? before, int count, bool usesCursors, CancellationToken stop)
+        TopicName topic, long? before, int count, PayloadFilter? filter, bool usesCursors,
+        CancellationToken stop)
     {
         var end = Math.Clamp((before ?? long.MaxValue) - 1, 0, node.NewestOf(topic));
-        var page = Shape(await node.ReaderOf(topic).ReadBeforeAsync(end + 1, count, stop), end);
+        var page = Shape(
+            await node.ReaderOf(topic).ReadBeforeAsync(end + 1, count, stop), end, filter);
         var next = StartQuery.After(Cursor.AfterEntry(page.Next));
         return usesCursors
             ? page with { Cursor = (await node.OpenReaderAsync(topic, next, stop)).Cursor }

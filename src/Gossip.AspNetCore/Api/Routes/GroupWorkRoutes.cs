@@ -26,7 +26,7 @@ internal sealed class GroupWorkRoutes(
         const string one = GroupRoutes.One;
         routes.MapPost($"{one}/fetch", FetchAsync)
             .ReadsBody()
-            .ReadsQuery(FilterQuery.Subject, FilterQuery.Header)
+            .ReadsQuery(FilterQuery.Names)
             .Needs(Scope.Read);
         routes.MapPost($"{one}/leave", Json(LeaveAsync)).Needs(Scope.Read);
         MapSettle("acknowledge", (worker, tokens, _) => worker.AcknowledgeAsync(tokens));

@@ -18,9 +18,12 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
 {
     private const int PageEntries = 1024;
 
+    /// <summary>A stream that resumes has the node read at most so many entries again.</summary>
+    private const int SilentEntriesMax = 1000;
+
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/topics/{name}/stream", StreamAsync)
-            .ReadsQuery([.. StartQuery.Names, "follow", "name", "reader"])
+            .ReadsQuery([.. StartQuery.Names, .. FilterQuery.Names, "follow", "name", "reader"])
             .Needs(Scope.Read);
 
     private async Task StreamAsync(HttpContext context)
@@ -29,6 +32,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         var query = new StartQuery(context.Request.Query);
         var follows = !context.Request.Query.ContainsKey("follow")
             || RequestParameters.Flag(context, "follow");
+        var filter = FilterQuery.Read(context.Request.Query)?.ToFilter();
         string? lastId = context.Request.Headers["Last-Event-ID"];
         if (context.Request.Query["name"] is [{ } subscription])
         {
@@ -39,7 +43,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
             }
 
             await StreamAsync(
-                context, topic, subscription, lastId ?? context.Request.Query["after"]);
+                context, topic, subscription, lastId ?? context.Request.Query["after"], filter);
             return;
         }
 
@@ -60,21 +64,34 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
             : $"id: {position}\n\n";
         await pump.RunAsync(
             context, $"from {position}",
-            ended => EventsAsync(topic, reader, query.UsesCursors, follows, ended),
+            ended => EventsAsync(topic, reader, filter, query.UsesCursors, follows, ended),
             events => events, opening);
     }
 
     private async IAsyncEnumerable<string> EventsAsync(
-        TopicName topic, CursorReader reader, bool usesCursors, bool follows,
+        TopicName topic, CursorReader reader, PayloadFilter? filter, bool usesCursors, bool follows,
         [EnumeratorCancellation] CancellationToken stop)
     {
         var entries = follows ? reader.FollowAsync(stop) : StoredAsync(topic, reader, stop);
+
+        // A stream with positions shows every stored payload, as it always has.
+        var selection = usesCursors ? node.SelectionOf(topic, filter, reader) : null;
+        var includes = selection is null ? Selector(filter) : selection.Includes;
+        var silent = 0;
         await foreach (var entry in entries)
         {
             var mark = reader.Begin(entry);
-            yield return Events(
+            await (selection?.BeginAsync(entry, stop) ?? default);
+            var events = Events(
                 entry, Cursor.Of(entry.Position - 1, reader.FirstIndexOf(entry)),
-                usesCursors ? mark : null);
+                usesCursors ? mark : null, includes, reportsPassed: ++silent >= SilentEntriesMax);
+
+            // Without events, the writer sends its comments that keep the connection open.
+            if (events.Length > 0)
+            {
+                silent = 0;
+                yield return events;
+            }
         }
 
         yield return $"event: {StreamEvents.CaughtUp}\ndata: {{}}\n\n";
@@ -98,7 +115,8 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
     /// Streams a named subscription: what it has not acknowledged, without payloads that its reader
     /// has already.
     /// </summary>
-    private async Task StreamAsync(HttpContext context, TopicName topic, string name, string? asked)
+    private async Task StreamAsync(
+        HttpContext context, TopicName topic, string name, string? asked, PayloadFilter? filter)
     {
         var after = asked == "now"
             ? Cursor.AfterEntry(node.NewestOf(topic))
@@ -112,7 +130,8 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         await subscription.WaitUntilFreeAsync(context.RequestAborted);
         using var watch = HalfOpen.Watch(context, time);
         await pump.RunAsync(context, $"from {after ?? Stored()}",
-            subscription.ReadAsync, entry => Events(entry, SkippedOf(entry)));
+            subscription.ReadAsync,
+            entry => Events(entry, SkippedOf(entry), null, Selector(filter), reportsPassed: true));
 
         // Not read in advance: the subscription loads its position again when reading begins.
         Cursor Stored() => Cursor.Of(subscription.Position, subscription.AcknowledgedPayloads);
@@ -125,26 +144,50 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
     }
 
     /// <summary>Writes the events of an entry, with cursors as ids if it has a mark.</summary>
-    internal static string Events(DeliveredEntry entry, Cursor after, ReadMark? mark = null)
+    /// <param name="entry">The entry.</param>
+    /// <param name="after">What the reader has already.</param>
+    /// <param name="mark">Makes the cursors.</param>
+    /// <param name="includes">Selects payloads, which it gets with their indexes.</param>
+    /// <param name="reportsPassed">Whether the reader is told if the last one is left out.</param>
+    internal static string Events(
+        DeliveredEntry entry, Cursor after, ReadMark? mark = null,
+        Func<Payload, int, bool>? includes = null, bool reportsPassed = false)
     {
         var events = new StringBuilder();
-        foreach (var item in ResponseMapper.Stream(ResponseMapper.Shape(entry)))
+        var payloads = includes is null ? [] : entry.Payloads;
+        foreach (var item in ResponseMapper.Stream(ResponseMapper.Shape(entry))
+            .Where(item => !after.Covers(item.Position, item.Index)))
         {
-            if (!after.Covers(item.Position, item.Index))
+            if (payloads.IsEmpty || includes!(payloads[item.Index], item.Index))
             {
-                // The first event reports what was missed, also in the middle of an entry.
-                var shown = events.Length == 0 ? item with { Missed = entry.Missed } : item;
-                events
-                    .Append("id: ")
-                    .Append(mark?.CursorAfter(item.Index)
-                        ?? new Cursor(item.Position, item.Index).ToString())
-                    .Append("\nevent: ").Append(item.Of == 0 ? "end" : "payload")
-                    .Append("\ndata: ")
-                    .Append(JsonSerializer.Serialize(shown, ApiJson.Shared.StreamShape))
-                    .Append("\n\n");
+                Append(item.Of == 0 ? "end" : "payload", item);
+            }
+            else if (item.Index == item.Of - 1
+                && (reportsPassed || (events.Length == 0 && entry.Missed is not null)))
+            {
+                Append(
+                    StreamEvents.Passed,
+                    item with { Of = 0, Data = null, Base64 = null, Headers = null });
             }
         }
 
         return events.ToString();
+
+        // The first event reports what was missed, also in the middle of an entry.
+        void Append(string name, StreamShape item)
+        {
+            var shown = item with { Missed = events.Length == 0 ? entry.Missed : null };
+            events
+                .Append("id: ")
+                .Append(mark?.CursorAfter(item.Index)
+                    ?? new Cursor(item.Position, item.Index).ToString())
+                .Append("\nevent: ").Append(name)
+                .Append("\ndata: ")
+                .Append(JsonSerializer.Serialize(shown, ApiJson.Shared.StreamShape))
+                .Append("\n\n");
+        }
     }
+
+    private static Func<Payload, int, bool>? Selector(PayloadFilter? filter) =>
+        filter is null ? null : (payload, _) => filter.Matches(payload);
 }

@@ -29,6 +29,7 @@ internal static class TailCommand
             "Exit after this number of messages, or with --name after the entry that contains the "
             + "last of them.")
             .Check(AtLeastOne);
+        var filters = new FilterOptions();
         var command = new Command("tail",
             CommandHelp.Of(
                 "Prints the messages of a topic.",
@@ -36,7 +37,7 @@ internal static class TailCommand
                 + "instead of data). The node joins the topic if it does not replicate it yet.",
                 "gossip tail news -n 5"))
         {
-            topic, name, takeOver, group, follow, noFollow, count,
+            topic, name, takeOver, group, filters.Subject, filters.Headers, follow, noFollow, count,
         };
         from.AddTo(command);
         return command.Follows(async (result, connect, terminal, stop) =>
@@ -44,6 +45,7 @@ internal static class TailCommand
             var carried = result.GetValue(topic)!;
             var follows = result.GetValue(follow) && !result.GetValue(noFollow);
             var (start, named) = (from.Read(result, time), result.GetValue(name));
+            var filter = filters.Of(result);
             if (result.GetValue(group) is { } shared)
             {
                 if (result.GetValue(takeOver) || start.IsGiven || named is not null)
@@ -53,7 +55,10 @@ internal static class TailCommand
                         + "--take-over. To move a group, use gossip group reset.");
                 }
 
-                await using var client = new GroupClient(connect, carried, shared, terminal, time);
+                await using var client = new GroupClient(connect, carried, shared, terminal, time)
+                {
+                    Filter = filter,
+                };
                 await new GroupTail(client, terminal, time)
                     .RunAsync(result.GetValue(count), follows, stop);
                 return;
@@ -68,7 +73,10 @@ internal static class TailCommand
 
             var subscription = named is null
                 ? null
-                : new SubscriptionCursor(carried, named, result.GetValue(takeOver));
+                : new SubscriptionCursor(carried, named, result.GetValue(takeOver))
+                {
+                    Filter = filter,
+                };
             using var node = connect();
             if (node.FailsOver && (named is not null || start.IsOfOneNode))
             {
@@ -80,17 +88,17 @@ internal static class TailCommand
             await new StreamRetry(terminal, time)
                 .BeginAsync(() => node.JoinIfMayAsync(carried, terminal, stop), stop);
             var max = result.GetValue(count) ?? long.MaxValue;
-            if (named is null && await new CursorTail(connect, carried, terminal, max, time)
-                .TryRunAsync(start.Query, follows, stop))
+            var tail = new CursorTail(connect, carried, terminal, max, time) { Filter = filter };
+            if (named is null && await tail.TryRunAsync(start.Query, follows, stop))
             {
                 return;
             }
 
-            if (start.NeedsCursors || node.FailsOver)
+            if (start.NeedsCursors || node.FailsOver || (named is null && filter is not null))
             {
                 throw CommandException.Usage(
-                    "The node's version has no cursors. Upgrade it to use --last, --since, a "
-                    + "cursor or several addresses.");
+                    "The node's version has no cursors. Upgrade it to use --last, --since, "
+                    + "--subject, --header, a cursor or several addresses.");
             }
 
             await new Tail(connect, carried, subscription, terminal, max, time)

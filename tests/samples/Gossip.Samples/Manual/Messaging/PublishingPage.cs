@@ -37,17 +37,44 @@ public static class PublishingPage
         });
         await output.WriteLineAsync($"{receipts.Count} messages in a batch");
 
-        var options = new PublishOptions { Acks = Acks.Peers(1), Key = new("order-19") };
+        var options = new PublishOptions { Acks = Acks.Peers(1), MessageId = "order-19" };
         try
         {
             await publisher.PublishAsync("orders", new OrderPlaced("19", 5), options);
         }
         catch (AcknowledgementException e)
         {
-            // The message is published. Repeat the call with the same publish key to wait again.
+            // The message is published. Repeat the call with the same message id to wait again.
             await output.WriteLineAsync($"{e.Published[0].Holders.Count} peers have it so far.");
         }
 
         return receipt.Position;
+    }
+
+    public static async Task IdentifyAsync(IGossipPublisher publisher, OrderPlaced order)
+    {
+        await publisher.PublishAsync("orders", order, new PublishOptions
+        {
+            MessageId = $"placed/{order.Id}",
+        });
+
+        await publisher.PublishAsync("orders", order, new PublishOptions
+        {
+            Subject = "orders.eu.placed",
+        });
+    }
+
+    /// <summary>The example of a filter in docs/subscribing.md.</summary>
+    public static SubscribeOptions Select()
+    {
+        var options = new SubscribeOptions
+        {
+            Filter = new MessageSelector
+            {
+                Subject = "orders.*.placed",
+                Headers = new Dictionary<string, string> { ["tier"] = "gold" },
+            },
+        };
+        return options;
     }
 }
