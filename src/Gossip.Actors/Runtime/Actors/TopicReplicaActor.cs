@@ -2,7 +2,6 @@ using Akka.Actor;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
-using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -96,7 +95,7 @@ internal sealed class TopicReplicaActor(
     private async Task PersistAsync(TopicCommit commit)
     {
         await outputs.Faults.NoteAsync(commit.Topic, CommitAsync()).ConfigureAwait(false);
-        HandOff.Run(Answer, new Signal.Stored(commit.Topic, commit.Number));
+        Answer(new Signal.Stored(commit.Topic, commit.Number));
 
         async Task CommitAsync()
         {
@@ -105,7 +104,8 @@ internal sealed class TopicReplicaActor(
                 await outputs.Holds.NoteAsync(commit, store, default).ConfigureAwait(false);
             }
 
-            await store.CommitAsync(commit, Generation, default).ConfigureAwait(false);
+            // What follows may run on the store's own thread, so it must not block.
+            await StoreEffects.CommitInlineAsync(store, commit, Generation).ConfigureAwait(false);
         }
     }
 
