@@ -109,6 +109,7 @@ public static class Routing
         Signal.ErasurePageRead read => To(new MachineId.Topic(read.Page.Topic)),
         Signal.PullDelayed(var topic, _, _) => To(new MachineId.Topic(topic)),
         Signal.ErasurePullDelayed(var topic, _) => To(new MachineId.Topic(topic)),
+        Signal.PeerAwaitsAcks(var topic) => To(new MachineId.Topic(topic)),
         Signal.PullDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.PullExpired(var topic, _, _) => To(new MachineId.Topic(topic)),
 

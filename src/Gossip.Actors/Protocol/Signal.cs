@@ -389,6 +389,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>A publish waits until peers have stored its entry.</summary>
     internal sealed record AcksAwaited(TopicId Topic) : Signal;
 
+    /// <summary>A peer's publish waits until this node has stored its entry.</summary>
+    internal sealed record PeerAwaitsAcks(TopicId Topic) : Signal;
+
     /// <summary>The root of a topic's erasures. Sent only after the commit.</summary>
     internal sealed record ErasuresChanged(TopicId Topic, UInt128 Root) : Signal;
 

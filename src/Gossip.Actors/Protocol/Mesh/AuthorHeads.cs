@@ -11,7 +11,7 @@ internal sealed class AuthorHeads(GossipMeshOptions options)
     public static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Time for which that counts. It outlasts a delay of the next request.</summary>
-    private static readonly TimeSpan AwaitedTime = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan AwaitedTime = TimeSpan.FromSeconds(2);
 
     private readonly HeadsThrottle _throttle = new(options);
     private TimeSpan _awaitedUntil;

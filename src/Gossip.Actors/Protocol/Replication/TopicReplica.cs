@@ -27,6 +27,7 @@ public sealed class TopicReplica : IStateMachine
     private readonly Lanes _lanes;
     private readonly TopicSync _sync;
     private readonly SlotTracer _tracer;
+    private readonly CommitPacing _pacing;
     private readonly ErasureSync _erasures;
     private readonly EntryValidator _rules;
     private readonly LocalAuthor _author;
@@ -58,6 +59,7 @@ public sealed class TopicReplica : IStateMachine
         _erasures = new(_topic, rules, options, new(_topic.Id, options.Times.PullTimeout));
         _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules), _erasures);
         _tracer = new(_topic, _delivery, _sync);
+        _pacing = new(_topic.Id);
     }
 
     /// <summary>
@@ -67,6 +69,7 @@ public sealed class TopicReplica : IStateMachine
     {
         var before = _topic.Next.Entries.Count;
         _erasures.Hear(signal, now, outbox);
+        _pacing.Hear(signal, now.Elapsed);
         Receive(signal, now, outbox);
         if (signal is Signal.Received received)
         {
@@ -84,7 +87,8 @@ public sealed class TopicReplica : IStateMachine
 
         // A lookup reads what is stored, so it waits until all that it is about is.
         _topic.Lookups.WaitFor(_topic.Next.Entries.Count > 0 ? _commits + 1 : _commits);
-        if (_committing is null)
+        if (_committing is null
+            && !_pacing.Delays(signal, _topic.Next, _own.HasWork, now.Elapsed, outbox))
         {
             Commit(now, outbox);
         }
@@ -300,7 +304,8 @@ public sealed class TopicReplica : IStateMachine
                 Conclude(stored, now, outbox);
                 break;
             case Signal.PublishKeyLookedUp or Signal.HeadersLoaded or Signal.PullDue
-                or Signal.ErasuresLoaded or Signal.ErasurePageRead or Signal.Stopping:
+                or Signal.ErasuresLoaded or Signal.ErasurePageRead or Signal.PeerAwaitsAcks
+                or Signal.Stopping:
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);
