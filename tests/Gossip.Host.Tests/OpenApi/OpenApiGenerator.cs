@@ -58,6 +58,7 @@ internal sealed class OpenApiGenerator(IEnumerable<Endpoint> endpoints)
            from gap in GapsOf(_rows[name], _routes[name])
            select $"{name} {gap}",
         .. EventSurface.List().Select(item => item.Split(' ')[^1])
+            .Concat(typeof(StreamEvents).GetFields().Select(name => $"{name.GetValue(null)}"))
             .Except(_rows.Values.SelectMany(row => row.Events).Select(item => item.Name))
             .Except(["error"])
             .Select(name => $"The event {name} needs to be in the row of its route"),
@@ -154,17 +155,25 @@ internal sealed class OpenApiGenerator(IEnumerable<Endpoint> endpoints)
     /// <summary>OpenAPI 3.0 cannot describe the items of a stream, so an extension does.</summary>
     private static OpenApiResponse EventStream(Operation row)
     {
-        var events = row.Events.Append((Name: "error", Data: typeof(ErrorShape)))
-            .Select(item => (item.Name, Schema: Schemas.NameOf(item.Data))).ToArray();
+        var events = (
+            from item in row.Events.Append((Name: "error", Data: typeof(ErrorShape)))
+            select (item.Name, Schema: item.Data is null ? null : Schemas.NameOf(item.Data)))
+            .ToArray();
+        var schemas = new JsonObject();
+        foreach (var (name, schema) in events)
+        {
+            schemas[name] = schema is null
+                ? new JsonObject { ["type"] = "object" }
+                : new JsonObject { ["$ref"] = $"#/components/schemas/{schema}" };
+        }
+
         var stream = new OpenApiMediaType { Schema = TextOrBytes("text/event-stream") };
-        stream.AddExtension("x-events", new JsonNodeExtension(new JsonObject(events.Select(item =>
-            KeyValuePair.Create<string, JsonNode?>(
-                item.Name, new JsonObject { ["$ref"] = $"#/components/schemas/{item.Schema}" })))));
+        stream.AddExtension("x-events", new JsonNodeExtension(schemas));
         return new()
         {
             Description = "Server-sent events, whose data is JSON in these schemas. "
                 + string.Join(' ', events.GroupBy(item => item.Schema, item => item.Name)
-                    .Select(names => $"{names.Key}: {string.Join(", ", names)}.")),
+                    .Select(names => $"{names.Key ?? "Empty"}: {string.Join(", ", names)}.")),
             Content = new Dictionary<string, OpenApiMediaType> { ["text/event-stream"] = stream },
         };
     }
@@ -208,7 +217,8 @@ internal sealed class OpenApiGenerator(IEnumerable<Endpoint> endpoints)
             copy.Produces(status, failure);
         }
 
-        var others = row.Events.Select(item => item.Data).Distinct().Prepend(typeof(ErrorShape));
+        var others = row.Events.Select(item => item.Data).OfType<Type>().Distinct()
+            .Prepend(typeof(ErrorShape));
         foreach (var (index, type) in others.Index())
         {
             copy.Produces(FirstSpareStatus + index, type);

@@ -20,8 +20,8 @@ internal sealed record Operation(string Route, string Id, string Summary)
     /// <summary>The content type of a response that has no schema.</summary>
     public string? Produces { get; init; }
 
-    /// <summary>The names and types of the server-sent events of the response.</summary>
-    public (string Name, Type Data)[] Events { get; init; } = [];
+    /// <summary>The server-sent events of the response, and the types of any data.</summary>
+    public (string Name, Type? Data)[] Events { get; init; } = [];
 
     /// <summary>A failure whose body differs from that of other errors.</summary>
     public (int Status, Type Body, string Meaning)? Failure { get; init; }

@@ -35,8 +35,14 @@ internal static class Operations
         new($"GET {Topic}/entries", "readEntries", "Reads a page of entries."),
         new($"GET {Topic}/stream", "streamMessages", "Streams stored messages, then new ones.")
         {
-            Details = "An end event stands for an entry without messages.",
-            Events = [("payload", typeof(StreamShape)), ("end", typeof(StreamShape))],
+            Details = "A payload event is a message, and an end event is an entry without "
+                + "messages. A start event begins a stream with cursors, and a caught-up event "
+                + "ends a stream that does not follow. The id of an event is where to resume.",
+            Events =
+            [
+                ("payload", typeof(StreamShape)), ("end", typeof(StreamShape)),
+                (StreamEvents.Start, null), (StreamEvents.CaughtUp, null),
+            ],
         },
         new("GET /entries/{id}", "getEntry", "Reads one entry."),
         new("POST /entries/{id}/erase", "eraseEntry", "Erases an entry's messages on all nodes."),
@@ -178,7 +184,7 @@ internal static class Operations
                 .. EventSurface.List()
                     .Where(name => name.StartsWith(NodeEvent, StringComparison.Ordinal))
                     .Distinct().Order(StringComparer.Ordinal)
-                    .Select(name => (name[NodeEvent.Length..], typeof(EventShape))),
+                    .Select(name => (name[NodeEvent.Length..], (Type?)typeof(EventShape))),
             ],
         },
         With<VerifyRequestShape>("POST /verify", "verify",

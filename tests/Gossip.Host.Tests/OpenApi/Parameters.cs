@@ -1,3 +1,4 @@
+using Gossip.AspNetCore.Contracts;
 using Microsoft.OpenApi;
 
 namespace Gossip.Host.Tests.OpenApi;
@@ -31,6 +32,13 @@ internal static class Parameters
         ["after"] = "Start after this position of this node: a number, or position.index.",
         ["streamMessages after"] = "Start after this position of this node, or now.",
         ["Entities after"] = "Wait for the position that another node has returned.",
+        ["cursor"] = "Start after this cursor, which every node understands. An empty one names "
+            + "no start, and only asks for cursors in the response.",
+        ["since"] = $"Start at this time: {StartTime.Forms}.",
+        ["last"] = "Start with this many of the newest messages.",
+        ["readEntries last"] = "Return this many of the newest entries.",
+        ["before"] = "Return the entries before this position of this node.",
+        ["follow"] = "If false, the stream ends after the stored messages. Default: true.",
         ["limit"] = "The most items to return.",
         ["name"] = "Read this named subscription, from its stored position.",
         ["reader"] = "Identifies the reader of a named subscription.",
@@ -44,8 +52,8 @@ internal static class Parameters
         ["from"] = "The DID from whose viewpoint trust is computed. Default: this node.",
     };
 
-    private static readonly string[] Integers = ["limit"];
-    private static readonly string[] Flags = ["public", "skip"];
+    private static readonly string[] Integers = ["limit", "last"];
+    private static readonly string[] Flags = ["public", "skip", "follow"];
     private static readonly string[] Lists = ["header"];
     private static readonly string[] Required = ["entry", "slot"];
 
