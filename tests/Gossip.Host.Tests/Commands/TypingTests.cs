@@ -79,7 +79,7 @@ public sealed class TypingTests
         }
     }
 
-    /// <summary>A tail writes to its pipe directly, and other commands use the console.</summary>
+    /// <summary>A named tail writes to its pipe directly, and others use the console.</summary>
     [ShellFact("true")]
     public async Task Output_is_UTF8_whatever_the_locale_is()
     {
@@ -87,7 +87,7 @@ public sealed class TypingTests
         await using var rig = await ApiRig.StartAsync(new());
         await rig.Node.PublishAsync(new("news"), Encoding.UTF8.GetBytes(text), default);
         var gossip = $"dotnet '{Path.Combine(AppContext.BaseDirectory, "gossip.dll")}'";
-        var script = $"{gossip} tail news --count 1 --api {rig.Server.Address}; "
+        var script = $"{gossip} tail news --name s --count 1 --api {rig.Server.Address}; "
             + $"{gossip} config show --network '{text}' | grep -a gossip.network";
         using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", script])
         {

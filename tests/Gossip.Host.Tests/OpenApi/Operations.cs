@@ -54,6 +54,9 @@ internal static class Operations
         new($"GET {Topic}", "getTopic", "Shows a topic's counts, logs and lag."),
         new($"GET {Topic}/lanes", "getLanes", "Shows which peers push a topic's entries."),
         new($"POST {Topic}/join", "joinTopic", "Starts to replicate a topic."),
+        new($"DELETE {Topic}", "leaveTopic", "Stops replicating a topic, and deletes it here."),
+        new($"POST {Topic}/purge", "purgeTopic", "Deletes a topic's messages on this node."),
+        new("GET /retention", "getRetention", "Lists warnings about quotas and growing topics."),
         new($"POST {Topic}/end", "endLog", "Ends this node's log in a topic permanently."),
         new($"POST {Topic}/skip", "skipEntries", "Skips missing entries up to a slot."),
         new("GET /closures", "listClosures", "Lists logs that forked, ended or were revoked."),
@@ -102,6 +105,9 @@ internal static class Operations
 
     private static Operation[] Entities =>
     [
+        new($"GET {Topic}/keys", "listValues", "Lists a page of the keys of values."),
+        new($"GET {Topic}/counters", "listCounters", "Lists a page of the keys of counters."),
+        new($"GET {Topic}/sets", "listSets", "Lists a page of the keys of sets."),
         new($"GET {Topic}/keys/{{key}}", "getValue", "Reads the value under a key."),
         new($"PUT {Topic}/keys/{{key}}", "putValue", "Writes a UTF-8 text under a key.")
         {

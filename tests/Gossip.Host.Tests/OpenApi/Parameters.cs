@@ -37,13 +37,16 @@ internal static class Parameters
         ["since"] = $"Start at this time: {StartTime.Forms}.",
         ["last"] = "Start with this many of the newest messages.",
         ["readEntries last"] = "Return this many of the newest entries.",
-        ["before"] = "Return the entries before this position of this node.",
+        ["before"] = "With last, count back from this position of this node, without it.",
         ["follow"] = "If false, the stream ends after the stored messages. Default: true.",
         ["limit"] = "The most items to return.",
         ["name"] = "Read this named subscription, from its stored position.",
         ["reader"] = "Identifies the reader of a named subscription.",
         ["Last-Event-ID"] = "Resume after the event with this id.",
         ["public"] = "Join the public topic, although an owned topic has this label.",
+        ["force"] = "Delete messages although this node may have their only copy.",
+        ["prefix"] = "Only keys that begin with this text.",
+        ["after-key"] = "Start after this key, which is next in the previous page.",
         ["slot"] = "The last slot to skip: LOG#SEQ.",
         ["skip"] = "Skip the message at which the actor is parked.",
         ["entry"] = "An entry's id, the beginning of one, or a slot: LOG#SEQ.",
@@ -53,7 +56,7 @@ internal static class Parameters
     };
 
     private static readonly string[] Integers = ["limit", "last"];
-    private static readonly string[] Flags = ["public", "skip", "follow"];
+    private static readonly string[] Flags = ["public", "skip", "follow", "force"];
     private static readonly string[] Lists = ["header"];
     private static readonly string[] Required = ["entry", "slot"];
 
