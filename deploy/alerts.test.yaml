@@ -137,6 +137,21 @@ tests:
             exp_annotations:
               summary: "a reached the limit publishes. Run gossip limits."
 
+  - name: A quota stays exceeded
+    interval: 1m
+    input_series:
+      - series: 'gossip_quotas_exceeded{job="gossip", instance="a"}'
+        values: 1x16
+      - series: 'gossip_quotas_exceeded{job="gossip", instance="b"}'
+        values: 0x10 1x5
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: GossipQuotaExceeded
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossip, instance: a}
+            exp_annotations:
+              summary: "Retention cannot keep a within a quota. Run gossip doctor."
+
   - name: Series are omitted
     interval: 1m
     input_series:

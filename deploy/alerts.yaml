@@ -55,6 +55,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reached the limit {{ $labels.limit }}. Run gossip limits."
 
+      - alert: GossipQuotaExceeded
+        expr: gossip_quotas_exceeded > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Retention cannot keep {{ $labels.instance }} within a quota. Run gossip doctor."
+
       - alert: GossipSeriesOmitted
         expr: gossip_series_omitted > 0
         for: 10m

@@ -1,5 +1,9 @@
+using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
@@ -7,6 +11,7 @@ using Gossip.Host.Tests.Embedded;
 using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -199,6 +204,134 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         await Expect(page.GetByLabel("Token")).ToBeHiddenAsync();
     }
 
+    [BrowserFact]
+    [Row("G8")]
+    public async Task A_page_browses_a_topic_and_shows_hostile_text_as_text()
+    {
+        const string evil = "<img src=x onerror=alert(1)>";
+        var wide = new string('W', 150);
+        var network = new MemoryNetwork();
+        await using var cluster = new Cluster(network, onDisk: false)
+        {
+            // The page must name a node that is down long before it counts as a partition.
+            Tune = (name, options) => options with
+            {
+                NodeName = $"{name}{evil}{wide[..30]}",
+                Times = options.Times with { PartitionThreshold = TimeSpan.FromHours(1) },
+            },
+        };
+        var peer = await cluster.StartAsync("b", null);
+        var node = await cluster.StartAsync("a", null, peer);
+        await using var api = await ApiServer.StartAsync(
+            node, new(new(), "127.0.0.1:0"), NullLoggerFactory.Instance, TimeProvider.System,
+            default);
+        await node.PublishAsync(Cluster.Topic, [.. Enumerable.Range(0, 25).Select(i => new Payload(
+            Encoding.UTF8.GetBytes($"order {i}"), [new("subject", $"orders.{i % 10}.placed")]))]);
+        await node.PublishAsync(Cluster.Topic,
+        [
+            new("""{"id":12345678901234567890,"a":[],"b":["}\",:"]}"""u8.ToArray()),
+            new(new byte[] { 0, 255, 65 }),
+            new(Encoding.UTF8.GetBytes($"{evil}\u202e{wide}"),
+                [new("subject", evil + wide), new(evil + wide, $"\u001b{evil}{wide}")]),
+        ]);
+        await node.AttachAsync(Cluster.Topic, "thrower", () => new Thrower(evil + wide), default);
+        var subscription = await node.SubscribeAsync(Cluster.Topic, evil + wide[..30]);
+        await subscription.AcknowledgeAsync(1, default);
+        var page = await browser.OpenAsync("about:blank");
+        var problems = Watch(page, api.Address);
+        await page.GotoAsync(api.Address);
+
+        var rows = page.Locator(".message code");
+        await Expect(rows).ToHaveCountAsync(20);
+        await Expect(page.Locator("#here")).ToHaveTextAsync($"a{evil}{wide[..30]}");
+        await Expect(page.Locator("#consumers tbody tr > *")).ToHaveTextAsync(
+        [
+            "thrower", "topic actor", "news",
+            $"parked at position 1InvalidOperationException: {evil}{wide}", "2",
+            evil + wide[..30], "subscription", "news", "no reader", "1",
+        ]);
+        await OpenAsync(1, "0000  00 ff 41" + new string(' ', 41) + "..A");
+        await OpenAsync(2, """
+            {
+              "id": 12345678901234567890,
+              "a": [],
+              "b": [
+                "}\",:"
+              ]
+            }
+            """);
+        await OpenAsync(0, $"{evil}\\u202e{wide}");
+        await Expect(page.Locator("#message .headers > *")).ToHaveTextAsync(
+            ["subject", evil + wide, evil + wide, $"\\u001b{evil}{wide}"]);
+
+        await ClickAsync(page, "Older");
+        await Expect(rows).ToHaveTextAsync(Orders(7, 6, 5, 4, 3, 2, 1, 0));
+        await ClickAsync(page, "Newer");
+        await Expect(rows).ToHaveCountAsync(20);
+        await page.GetByLabel("Subject").FillAsync("*.3.>");
+        await ClickAsync(page, "Show");
+        await Expect(rows).ToHaveTextAsync(Orders(23, 13, 3));
+        await page.GetByLabel("Subject").FillAsync($"{evil}..");
+        await ClickAsync(page, "Show");
+        await Expect(page.Locator("#messages .status")).ToContainTextAsync("subject");
+        await Expect(rows).ToHaveCountAsync(0);
+        await page.GetByLabel("Subject").FillAsync("");
+        await page.GetByLabel("Go to time").FillAsync("2001-02-03T04:05:06");
+        await ClickAsync(page, "Show");
+        await Expect(rows.First).ToHaveTextAsync("order 19");
+        await ClickAsync(page, "Newest");
+        await Expect(rows.First).ToContainTextAsync(evil);
+
+        network.Cut("a", "b");
+        await SaysAsync(page, $"b{evil}{wide[..30]} is unreachable.");
+        await Expect(page.Locator("#findings strong"))
+            .ToHaveTextAsync("Topic actor thrower is parked.");
+        foreach (var width in new[] { 1280, 700, 360 })
+        {
+            await page.SetViewportSizeAsync(width, 800);
+            await Cluster.UntilAsync(
+                () => page.EvaluateAsync<bool>(
+                    "document.scrollingElement.scrollWidth <= innerWidth"),
+                () => $"the page is wider than {width} pixels");
+        }
+
+        using var client = new HttpClient { BaseAddress = new(api.Address) };
+        await node.JoinPublicAsync(new("settings"), default);
+        var odd = $"z/?#%2F {evil}";
+        foreach (var key in Enumerable.Range(10, 20).Select(i => $"k{i}").Append(odd))
+        {
+            using var value = new StringContent($"{key} {wide}");
+            using var put = await client.PutAsync(
+                $"/topics/settings/keys/{Uri.EscapeDataString(key)}", value);
+            put.EnsureSuccessStatusCode();
+        }
+
+        await page.GetByLabel("Topic to browse").SelectOptionAsync("settings");
+        await ClickAsync(page, "Keys");
+        await ClickAsync(page, "List keys");
+        await Expect(page.Locator("#keys tbody tr")).ToHaveCountAsync(20);
+        await ClickAsync(page, "Next");
+        await Expect(page.Locator("#keys tbody tr > *")).ToHaveTextAsync([odd, $"{odd} {wide}"]);
+        await page.GetByLabel("Prefix").FillAsync("k29");
+        await ClickAsync(page, "List keys");
+        await Expect(page.Locator("#keys tbody th")).ToHaveTextAsync(["k29"]);
+
+        await Expect(page.Locator("img")).ToHaveCountAsync(0);
+        Assert.All(problems, problem => Assert.Contains(
+            "status of 400", problem, StringComparison.Ordinal));
+        await api.BeginStopAsync();
+
+        async Task OpenAsync(int row, string body)
+        {
+            await rows.Nth(row).ClickAsync();
+            await Expect(page.Locator("#message pre")).ToBeVisibleAsync();
+            Assert.Equal(body, await page.Locator("#message pre").TextContentAsync());
+            await ClickAsync(page, "Close");
+        }
+
+        static string[] Orders(params int[] numbers) => [.. numbers.Select(i => $"order {i}")];
+    }
+
     private static Task SaysAsync(IPage page, string sentence) =>
         Expect(page.Locator("h1")).ToHaveTextAsync(sentence);
 
@@ -219,5 +352,11 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
             }
         };
         return problems;
+    }
+
+    private sealed class Thrower(string error) : TopicActor
+    {
+        protected override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop) =>
+            throw new InvalidOperationException(error);
     }
 }

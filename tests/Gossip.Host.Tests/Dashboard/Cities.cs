@@ -62,8 +62,7 @@ internal sealed class Cities : IAsyncDisposable
         _nodes[city].PublishAsync(new(topic), System.Text.Encoding.UTF8.GetBytes(text), default);
 
     /// <summary>
-    /// With SCREENSHOT=1, takes the README's picture after half a minute of traffic, in
-    /// which lima was cut off for some seconds.
+    /// With SCREENSHOT=1, takes the README's picture after half a minute of traffic.
     /// </summary>
     public async Task PictureAsync(IPage page)
     {
@@ -73,8 +72,7 @@ internal sealed class Cities : IAsyncDisposable
         }
 
         var oslo = _nodes["oslo"];
-        await using var billing = await oslo.Groups.JoinAsync<string>(
-            "orders", "billing", (_, _) => Task.CompletedTask);
+        await oslo.AttachAsync(new("sensors"), "averages", () => new Taster(), default);
         var audit = await oslo.SubscribeAsync(new TopicName("orders"), "audit");
         await page.ReloadAsync();
         for (var i = 0; i < 300; i++)
@@ -86,15 +84,6 @@ internal sealed class Cities : IAsyncDisposable
                 : ($"sensors.{region}",
                     $"{{\"room\":\"{(char)('A' + (i % 6))}\",\"celsius\":{19 + (i * 3 % 8)}}}");
             await _nodes[Names[i * 7 % 5]].PublishAsync(topic, text, new() { Subject = subject });
-            if (i == 90)
-            {
-                Network.Cut("oslo", "lima");
-            }
-            else if (i == 170)
-            {
-                Network.Heal("oslo", "lima");
-            }
-
             await Task.Delay(TimeSpan.FromMilliseconds(40 + (i * i % 110)), TimeProvider.System);
         }
 

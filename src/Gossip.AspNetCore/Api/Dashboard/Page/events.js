@@ -12,7 +12,7 @@ const TICKS = [10, 20, 30, 60, 120, 180, 240].map((seconds) => seconds * 1000);
 const says = {
   'peer-added': ['well', (e, who) => `${who} connected`],
   'peer-removed': ['away', (e, who) => `${who} disconnected: ${e.reason}`],
-  'dial-failed': ['away', (e) => `${e.address} is unreachable: ${e.reason}`],
+  'dial-failed': ['away', (e) => `connecting to ${e.address} failed: ${e.reason}`],
   'partition-suspected': ['recovering', (e, who) => `${who} stopped responding`],
   'partition-healed': ['well', (e, who) => `${who} caught up after ${span(e.seconds * 1000)}`],
   'peer-judged': ['recovering', (e, who) =>

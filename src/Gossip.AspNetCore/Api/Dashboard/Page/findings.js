@@ -5,11 +5,14 @@ import { count, list, plural, span } from './words.js';
 const LONG = 10 * 60_000;
 const MANY = 20;
 
+/** A node that is down comes before the problems of consumers, which it may have caused. */
 export function findings(model) {
-  return [
-    ...unready(model), ...parked(model), ...unreadable(model), ...twins(model),
-    ...judged(model), ...apart(model), ...behind(model), ...blocked(model), ...clock(model),
-  ].sort((a, b) => (a.level === 'needs' ? 0 : 1) - (b.level === 'needs' ? 0 : 1));
+  const rank = ({ key, level }) => (key === 'silent' ? 0 : level === 'needs' ? 1 : 2);
+  const others = [
+    ...twins(model), ...parked(model), ...unreadable(model), ...groups(model), ...judged(model),
+    ...apart(model), ...behind(model), ...blocked(model), ...clock(model),
+  ];
+  return [...unready(model), ...others.sort((a, b) => rank(a) - rank(b))];
 }
 
 const unready = ({ node }) => node.notReady.map((reason) => ({
@@ -34,6 +37,16 @@ const unreadable = (model) => model.all('subscriptions/').filter(({ blockedAt })
     key: `unreadable ${topic} ${name}`,
     title: `Subscription ${name} cannot read a message.`,
     detail: `It waits at position ${blockedAt} of ${topic}. The application’s log says why.`,
+  }));
+
+const groups = (model) => model.all('groups/')
+  .filter(({ problems, deadLetters }) => problems.length || deadLetters)
+  .map(({ topic, name, problems, deadLetters }) => ({
+    level: 'needs',
+    key: `group ${topic} ${name}`,
+    title: `Consumer group ${name} has ${
+      problems.length ? 'a problem' : plural(deadLetters, 'dead letter')}.`,
+    detail: problems.join(' ') || `It gave up messages of ${topic}. See: gossip group --help`,
   }));
 
 const twins = ({ node }) => node.twins === 0 ? [] : [{

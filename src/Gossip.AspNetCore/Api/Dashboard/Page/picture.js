@@ -31,7 +31,7 @@ export class Picture {
     const nodes = [{ ...model.node, isMe: true }, ...model.peers];
     const { width, height } = this.stage.getBoundingClientRect();
     const longest = Math.max(...nodes.map((node) => model.name(idOf(node)).length));
-    const margin = Math.max(90, Math.min(width * 0.36, LABEL_GAP + LETTER * longest));
+    const margin = Math.max(90, Math.min(width * 0.3, LABEL_GAP + LETTER * longest));
     this.letters = Math.floor((margin - LABEL_GAP) / LETTER);
     this.at = layout(nodes, width, height, margin);
     const [links, , circles] = this.layers;
