@@ -29,6 +29,7 @@ internal static class OptionKeys
         new("listen", Address.OrNull("the node only makes outbound connections")),
         new("advertise", Address.OrNull("the listen address is used")),
         new("transport", Carrier),
+        new("tls-version", TlsVersions),
         new("bootstrap", ListOf<string>(Address)),
         new("topics", ListOf<TopicRef>(Topic)),
         new("region", Name(ProtocolLimits.RegionBytesMax).OrNull("none")),

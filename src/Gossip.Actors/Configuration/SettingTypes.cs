@@ -28,6 +28,10 @@ internal static class SettingTypes
         ("tcp", TransportKind.Tcp), ("websocket", TransportKind.WebSocket),
         ("quic", TransportKind.Quic));
 
+    public static readonly SettingType TlsVersions = OneOf(
+        "1.3 or 1.2 or any",
+        ("1.3", TlsVersion.Tls13), ("1.2", TlsVersion.Tls12), ("any", TlsVersion.Any));
+
     public static readonly SettingType Fraction = Of<double>(
         "a score, 0 to 1",
         text => double.TryParse(

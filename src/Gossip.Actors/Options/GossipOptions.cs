@@ -69,6 +69,9 @@ public sealed record GossipOptions
     /// <summary>How nodes connect; the same for all of a network.</summary>
     public TransportKind Transport { get; init; }
 
+    /// <summary>The versions of TLS, between nodes and for the HTTP API of the command.</summary>
+    public TlsVersion TlsVersion { get; init; }
+
     /// <summary>host:port of peers to connect to, and to stay connected to.</summary>
     public IReadOnlyList<string> Bootstrap { get; init; } = [];
 
@@ -227,6 +230,9 @@ public sealed record GossipOptions
             $"members-only: every peer that is forwarded from {Advertise} to loopback would be a "
             + "cluster member; set gossip.members or gossip.member-secret-file");
         Check(Enum.IsDefined(Transport), "transport: must be tcp, websocket or quic");
+        Check(Enum.IsDefined(TlsVersion), "tls-version: must be 1.3, 1.2 or any");
+        Check(Transport != TransportKind.Quic || TlsVersion != TlsVersion.Tls12,
+            "tls-version: QUIC exists only with TLS 1.3");
         Check(Transport != TransportKind.Quic || QuicSupport.IsAvailable,
             $"transport: {QuicSupport.Missing}");
         Check(Times.IdleTimeout > Times.PingInterval,
@@ -309,7 +315,7 @@ public sealed record GossipOptions
     }
 }
 
-/// <summary>What carries the mutual TLS 1.3 between nodes.</summary>
+/// <summary>What carries the mutual TLS between nodes.</summary>
 public enum TransportKind
 {
     Tcp,

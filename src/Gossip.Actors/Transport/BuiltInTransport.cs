@@ -12,6 +12,7 @@ internal static class BuiltInTransport
             ? new TcpTransport(keys, times, options.Sizes, time)
             {
                 UsesWebSocket = options.Transport == TransportKind.WebSocket,
+                Tls = new(options.TlsVersion),
             }
             : QuicSupport.IsAvailable
                 ? new QuicTransport(keys, times, options.Sizes, time)

@@ -64,27 +64,33 @@ internal static class Certificates
         return Did.FromKey([(byte)(2 + (point[64] & 1)), .. point[1..33]]);
     }
 
-    public static SslServerAuthenticationOptions Server(SslStreamCertificateContext own) => new()
-    {
-        ServerCertificateContext = own,
-        ClientCertificateRequired = true,
-        EnabledSslProtocols = SslProtocols.Tls13,
-        AllowTlsResume = false,
-        AllowRenegotiation = false,
-        CertificateChainPolicy = NoChain(),
-        RemoteCertificateValidationCallback = IsPeer,
-    };
+    public static SslServerAuthenticationOptions Server(
+        SslStreamCertificateContext own, SslProtocols protocols = SslProtocols.Tls13) =>
+        new()
+        {
+            ServerCertificateContext = own,
+            ClientCertificateRequired = true,
+            EnabledSslProtocols = protocols,
+            CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols),
+            AllowTlsResume = false,
+            AllowRenegotiation = false,
+            CertificateChainPolicy = NoChain(),
+            RemoteCertificateValidationCallback = IsPeer,
+        };
 
-    public static SslClientAuthenticationOptions Client(SslStreamCertificateContext own) => new()
-    {
-        TargetHost = "gossip",
-        ClientCertificateContext = own,
-        EnabledSslProtocols = SslProtocols.Tls13,
-        AllowTlsResume = false,
-        AllowRenegotiation = false,
-        CertificateChainPolicy = NoChain(),
-        RemoteCertificateValidationCallback = IsPeer,
-    };
+    public static SslClientAuthenticationOptions Client(
+        SslStreamCertificateContext own, SslProtocols protocols = SslProtocols.Tls13) =>
+        new()
+        {
+            TargetHost = "gossip",
+            ClientCertificateContext = own,
+            EnabledSslProtocols = protocols,
+            CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols),
+            AllowTlsResume = false,
+            AllowRenegotiation = false,
+            CertificateChainPolicy = NoChain(),
+            RemoteCertificateValidationCallback = IsPeer,
+        };
 
     private static bool IsPeer(
         object sender,

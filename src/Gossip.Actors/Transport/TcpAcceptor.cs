@@ -23,7 +23,7 @@ internal sealed class TcpAcceptor : IListener
 
     private readonly IReadOnlyList<Socket> _sockets;
     private readonly ICarrier _carrier;
-    private readonly Task<SslStreamCertificateContext> _own;
+    private readonly Func<IPAddress, Task<SslServerAuthenticationOptions>> _tls;
     private readonly GossipTimeoutOptions _times;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stop = new();
@@ -33,7 +33,7 @@ internal sealed class TcpAcceptor : IListener
     /// <param name="sockets">Sockets that listen already, at one port.</param>
     /// <param name="wanted">The address that was asked for; its port may be 0.</param>
     /// <param name="carrier">What stands between a socket and TLS.</param>
-    /// <param name="own">This node's certificate.</param>
+    /// <param name="tls">Returns the options of TLS for a remote address.</param>
     /// <param name="times">Deadlines.</param>
     /// <param name="sizes">Limits.</param>
     /// <param name="time">Measures the deadlines.</param>
@@ -41,12 +41,12 @@ internal sealed class TcpAcceptor : IListener
         IReadOnlyList<Socket> sockets,
         Address wanted,
         ICarrier carrier,
-        Task<SslStreamCertificateContext> own,
+        Func<IPAddress, Task<SslServerAuthenticationOptions>> tls,
         GossipTimeoutOptions times,
         GossipLimitOptions sizes,
         TimeProvider time)
     {
-        (_sockets, _own, _times, _time) = (sockets, own, times, time);
+        (_sockets, _tls, _times, _time) = (sockets, tls, times, time);
         (_carrier, _inbound) = (carrier, new(times, sizes, time));
         Address = (wanted with { Port = ((IPEndPoint)sockets[0].LocalEndPoint!).Port }).ToString();
         _accepting = Task.WhenAll(sockets.Select(socket => Task.Factory.StartNew(
@@ -114,11 +114,11 @@ internal sealed class TcpAcceptor : IListener
             socket.NoDelay = true;
             var carried = await _carrier.AcceptAsync(socket, either.Token).ConfigureAwait(true);
             _inbound.Limiter.Begin(accepted);
-            var own = await _own.ConfigureAwait(true);
+            var options = await _tls(remote.Address).ConfigureAwait(true);
             var duplexStream = await TlsHandshake.HandshakeAsync(
                 carried,
                 remote.ToString(),
-                (tls, s) => tls.AuthenticateAsServerAsync(Certificates.Server(own), s),
+                (tls, s) => tls.AuthenticateAsServerAsync(options, s),
                 _time,
                 either.Token).ConfigureAwait(false);
             await _inbound.AddAsync(accepted, duplexStream).ConfigureAwait(false);

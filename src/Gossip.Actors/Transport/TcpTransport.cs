@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Gossip.Actors.Keys;
 
 namespace Gossip.Actors.Transport;
 
 /// <summary>
-/// Transport over TCP and mutual TLS 1.3: a peer's DID is the key of its certificate.
+/// Transport over TCP and mutual TLS: a peer's DID is the key of its certificate.
 /// </summary>
 public sealed class TcpTransport(
     P256Signer keys,
@@ -18,6 +19,8 @@ public sealed class TcpTransport(
 
     /// <summary>Whether TLS travels in a WebSocket, for where only HTTP gets through.</summary>
     public bool UsesWebSocket { get; init; }
+
+    internal TlsPolicy Tls { get; init; } = new(TlsVersion.Tls13);
 
     /// <summary>Completes when handshakes can begin; fails if they never can.</summary>
     internal Task Ready => _own;
@@ -32,7 +35,7 @@ public sealed class TcpTransport(
         {
             var hosts = await Endpoints.ResolveAsync(wanted.Host, stop).ConfigureAwait(false);
             var sockets = Endpoints.Bind(hosts, wanted.Port, SocketType.Stream);
-            return new TcpAcceptor(sockets, wanted, Carrier, _own, times, sizes, time);
+            return new TcpAcceptor(sockets, wanted, Carrier, ServerAsync, times, sizes, time);
         }
         catch (SocketException e)
         {
@@ -43,7 +46,8 @@ public sealed class TcpTransport(
     public async Task<IConnection> DialAsync(string address, CancellationToken stop)
     {
         var wanted = Address.Parse(address);
-        var own = await _own.ConfigureAwait(false);
+        var options = Certificates.Client(
+            await _own.ConfigureAwait(false), ProtocolsFor(wanted.IsOnLoopback));
         var duplexStream = await Endpoints
             .DialAsync(address, HandshakeAsync, times.HandshakeTimeout, time, stop)
             .ConfigureAwait(false);
@@ -53,10 +57,18 @@ public sealed class TcpTransport(
             await TlsHandshake.HandshakeAsync(
                 await Carrier.DialAsync(wanted, ConnectAsync, late).ConfigureAwait(false),
                 address,
-                (tls, s) => tls.AuthenticateAsClientAsync(Certificates.Client(own), s),
+                (tls, s) => tls.AuthenticateAsClientAsync(options, s),
                 time,
                 late).ConfigureAwait(false);
     }
+
+    /// <summary>A WebSocket on loopback may come from a proxy, and so from anywhere.</summary>
+    private SslProtocols ProtocolsFor(bool isLoopback) =>
+        Tls.ProtocolsFor(isLoopback && !UsesWebSocket);
+
+    private async Task<SslServerAuthenticationOptions> ServerAsync(IPAddress remote) =>
+        Certificates.Server(
+            await _own.ConfigureAwait(false), ProtocolsFor(IPAddress.IsLoopback(remote)));
 
     private async Task<Socket> ConnectAsync(Address address, CancellationToken stop)
     {

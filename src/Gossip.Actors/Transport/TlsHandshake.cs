@@ -6,7 +6,7 @@ using System.Security.Cryptography;
 
 namespace Gossip.Actors.Transport;
 
-/// <summary>Handshake of mutual TLS 1.3, which proves the key of each side to the other.</summary>
+/// <summary>Handshake of mutual TLS, which proves the key of each side to the other.</summary>
 internal static class TlsHandshake
 {
     /// <summary>
@@ -29,6 +29,11 @@ internal static class TlsHandshake
         try
         {
             await authenticateAsync(tls, stop).ConfigureAwait(false);
+            if (!TlsPolicy.Accepts(tls.SslProtocol, tls.NegotiatedCipherSuite))
+            {
+                throw new AuthenticationException($"{tls.NegotiatedCipherSuite} is not allowed.");
+            }
+
             var peer = Certificates.DidOf(tls.RemoteCertificate)
                 ?? throw new UnreachableException("A handshake succeeded without a certificate.");
             return new(peer, remote, tls, tls, () => CloseAsync(carried, tls, time))
@@ -51,7 +56,8 @@ internal static class TlsHandshake
             {
                 throw new TransportException(
                     $"{remote} is not a Gossip node of this version: {e.Message} Both peers must "
-                    + "use TLS 1.3 and present a certificate with a P-256 key.",
+                    + "use TLS 1.3 (or 1.2 if gossip.tls-version allows it on both) and present a "
+                    + "certificate with a P-256 key.",
                     e);
             }
 

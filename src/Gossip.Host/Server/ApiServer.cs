@@ -135,7 +135,9 @@ internal sealed class ApiServer : IAsyncDisposable
         {
             kestrel.Apply(settings.Http);
             kestrel.Listen(
-                settings.ApiEndPoint, listen => listen.Apply(settings.Http, certificates));
+                settings.ApiEndPoint,
+                listen => listen.Apply(
+                    settings.Http, certificates, new(settings.Options.TlsVersion)));
         });
         return builder.Build();
     }

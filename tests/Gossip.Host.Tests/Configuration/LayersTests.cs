@@ -285,6 +285,7 @@ public sealed class LayersTests : IDisposable
         _ when key.LastWord == "default-topic-scope" => ("cluster", "cluster"),
         _ when key.LastWord == "method" => ("merkle", "merkle"),
         _ when key.LastWord is "merkle-depth" or "full-sync-percent" => ("12", "12"),
+        _ when key.LastWord == "tls-version" => ("1.2", "1.2"),
         _ when key.LastWord == "partners" => ("random", "random"),
         _ when key.LastWord == "fanout" => ("adaptive", "adaptive"),
         _ when key.LastWord == "transport" => ("websocket", "websocket"),

@@ -1,3 +1,4 @@
+using Gossip.Actors.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
@@ -17,6 +18,11 @@ internal static partial class AccessLog
             InvalidScope(logger, warning);
         }
 
+        if (new TlsPolicy(options.TlsVersion).Limitation is { } limitation)
+        {
+            NoTls13(logger, limitation);
+        }
+
         if (isSecretNew)
         {
             // A node without bootstrap addresses is the first one, which is meant to create it.
@@ -27,6 +33,9 @@ internal static partial class AccessLog
 
     [LoggerMessage(482, LogLevel.Warning, "{warning}")]
     private static partial void Open(ILogger logger, string warning);
+
+    [LoggerMessage(560, LogLevel.Warning, "{warning}")]
+    private static partial void NoTls13(ILogger logger, string warning);
 
     [LoggerMessage(483, LogLevel.Warning, "{warning}")]
     private static partial void InvalidScope(ILogger logger, string warning);

@@ -1,7 +1,10 @@
-using System.Security.Authentication;
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors.Transport;
 using Gossip.Host.Configuration;
+using Gossip.Host.Output;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Gossip.Host.Server;
 
@@ -47,18 +50,30 @@ internal static class KestrelSettings
     /// Sets up HTTP/1.1 and TLS. No route needs the streams of HTTP/2, which add attacks.
     /// </summary>
     public static void Apply(
-        this ListenOptions listen, ApiSettings settings, X509Certificate2Collection certificates)
+        this ListenOptions listen, ApiSettings settings, X509Certificate2Collection certificates,
+        TlsPolicy tls)
     {
         listen.Protocols = HttpProtocols.Http1;
         if (certificates is [var own, ..])
         {
+            var isLoopback = listen.IPEndPoint is not { } at || IPAddress.IsLoopback(at.Address);
+            var protocols = isLoopback || tls.Limitation is null
+                ? tls.ProtocolsFor(isLoopback)
+                : throw CommandException.Failed("tls-unusable", tls.Limitation);
             listen.UseHttps(https =>
             {
                 https.ServerCertificate = own;
                 https.ServerCertificateChain = [.. certificates.Skip(1)];
-                https.SslProtocols = SslProtocols.Tls13;
+                https.SslProtocols = protocols;
+                https.OnAuthenticate = (_, options) =>
+                    options.CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols);
                 https.HandshakeTimeout = settings.TlsTimeout;
             });
+            listen.Use(next => connection =>
+                connection.Features.Get<ISslStreamFeature>()?.SslStream is { } stream
+                && TlsPolicy.Accepts(stream.SslProtocol, stream.NegotiatedCipherSuite)
+                    ? next(connection)
+                    : Task.CompletedTask);
         }
     }
 }

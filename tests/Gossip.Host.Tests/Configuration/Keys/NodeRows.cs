@@ -40,6 +40,10 @@ internal static class NodeRows
             var fault = await Record.ExceptionAsync(() => http.GetAsync($"http://{node.Address}"));
             return fault is null ? "answers HTTP" : "hangs up";
         })),
+        new("tls-version", "1.2", "refuses TLS 1.3", s => NodeAsync(s, async node =>
+            await Record.ExceptionAsync(() => HelloAsync(node)) is TransportException
+                ? "refuses TLS 1.3"
+                : "greets")),
         new("database", "\"Host=127.0.0.1;Port=1;Database=gossip\"", "store-io", async s =>
             await Record.ExceptionAsync(() => NodeAsync(s, _ => Task.FromResult("")))
                 is GossipException refusal ? refusal.Code : "starts"),
