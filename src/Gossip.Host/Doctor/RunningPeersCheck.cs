@@ -10,10 +10,15 @@ internal static class RunningPeersCheck
 {
     private const string Name = "peers";
 
+    /// <summary>Far more than a status takes, even if the store does not answer.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+
     /// <summary>Returns nothing when no node runs on the data directory.</summary>
     public static async Task<IEnumerable<Finding>> RunAsync(
         string? directory, CancellationToken stop)
     {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        deadline.CancelAfter(Timeout);
         try
         {
             using var node = await NodeCheck.ConnectAsync(directory, stop);
@@ -22,9 +27,14 @@ internal static class RunningPeersCheck
                 return [];
             }
 
-            var status = await node.GetAsync("/status", ApiJson.Shared.StatusShape, stop);
-            var peers = (await node.GetAsync("/peers", ApiJson.Shared.PeersShape, stop)).Peers;
-            return [.. Judge(status, peers), .. PeerClockCheck.Judge(peers)];
+            var status = await node.GetAsync("/status", ApiJson.Shared.StatusShape, deadline.Token);
+            var all = await node.GetAsync("/peers", ApiJson.Shared.PeersShape, deadline.Token);
+            return [.. Judge(status, all.Peers), .. PeerClockCheck.Judge(all.Peers)];
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            return [new(Name, FindingLevel.Warning,
+                $"The peers were not checked: the API did not respond in {Timeout.Seconds} s.")];
         }
         catch (CommandException e) when (e.ExitCode == ExitCode.Unreachable)
         {

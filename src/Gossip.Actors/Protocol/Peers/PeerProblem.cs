@@ -28,7 +28,9 @@ internal enum PeerProblemKind
 /// <param name="Peer">The key that the connection proved.</param>
 /// <param name="Address">Where the peer is; empty if that is unknown.</param>
 /// <param name="Kind">What is wrong.</param>
-/// <param name="Detail">Text that the peer may have chosen.</param>
+/// <param name="Detail">
+/// Text that the peer may have chosen. For a stall, it identifies the peer's process.
+/// </param>
 internal sealed record PeerProblem(
     Did Peer, string Address, PeerProblemKind Kind, string Detail = "")
 {

@@ -74,6 +74,7 @@ public sealed class PeerSession(
                 Carry(carried, outbox);
                 break;
             case Signal.LinkClosed(_, var reason):
+                ShowEarlyClose(now, outbox);
                 End(reason, GoodbyeCode.None, outbox);
                 break;
             case Signal.LivenessDue due:
@@ -279,15 +280,27 @@ public sealed class PeerSession(
     /// <summary>Reports the ends of a session that an operator has to look into.</summary>
     private void ShowGoodbye(GoodbyeCode code, string reason, ClockReading now, Outbox outbox)
     {
-        var address = (_state as State.Established)?.Peer.ListenAddress ?? "";
+        var peer = (_state as State.Established)?.Peer;
         if (code == GoodbyeCode.Banned)
         {
-            Show(PeerProblemKind.BarredByPeer, address, reason, outbox);
+            Show(PeerProblemKind.BarredByPeer, peer?.ListenAddress ?? "", reason, outbox);
         }
-        else if (code == GoodbyeCode.TooSlow && _state is State.Established
+        else if (code == GoodbyeCode.TooSlow && peer is not null
             && _liveness.SinceOpened(now.Elapsed) < options.Times.IdleTimeout * StallTimeoutsMax)
         {
-            Show(PeerProblemKind.Stalled, address, "", outbox);
+            Show(PeerProblemKind.Stalled, peer.ListenAddress, $"{peer.Instance}", outbox);
+        }
+    }
+
+    /// <summary>
+    /// A peer that hears nothing closes the connection after its idle timeout, often before its
+    /// goodbye is written. The session began there a little earlier or later than here.
+    /// </summary>
+    private void ShowEarlyClose(ClockReading now, Outbox outbox)
+    {
+        if (_liveness.SinceOpened(now.Elapsed) / options.Times.IdleTimeout is > 0.9 and < 2)
+        {
+            ShowGoodbye(GoodbyeCode.TooSlow, "", now, outbox);
         }
     }
 

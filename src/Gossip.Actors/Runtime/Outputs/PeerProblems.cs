@@ -31,7 +31,10 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
         {
             var key = (problem.Peer, problem.Kind);
             var count = 1;
-            if (_seen.TryGetValue(key, out var last) && Age(last) < Lifetime)
+
+            // A peer that keeps crashing has another process each time, and has not stalled.
+            if (_seen.TryGetValue(key, out var last) && Age(last) < Lifetime
+                && last.Problem.Detail == problem.Detail)
             {
                 // The two sessions of one connection end together, and count once.
                 count = last.Count + (Age(last) > times.IdleTimeout / 2 ? 1 : 0);

@@ -1,0 +1,79 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Wire;
+using Gossip.Tests.Protocol;
+
+namespace Gossip.Tests.Runtime;
+
+/// <summary>When a problem with a peer is reported, and when it is forgotten.</summary>
+public sealed class PeerProblemsTests
+{
+    private static readonly Did Peer = Some.Author(2);
+
+    private readonly Clock _clock = new();
+    private readonly PeerProblems _problems;
+
+    public PeerProblemsTests() => _problems = new(new(), _clock);
+
+    [Theory]
+    [InlineData(9, 1UL, true)]
+    [InlineData(9, 2UL, false)]
+    [InlineData(1, 1UL, false)]
+    [InlineData(60, 1UL, false)]
+    public void Only_one_process_that_closes_twice_after_the_idle_timeout_has_stalled(
+        int seconds, ulong secondProcess, bool hasStalled)
+    {
+        Close(seconds, 1);
+        Assert.Empty(_problems.Current([]));
+
+        Close(seconds, secondProcess);
+
+        Assert.Equal(hasStalled ? 1 : 0, _problems.Current([]).Length);
+    }
+
+    [Fact]
+    public void A_problem_ends_when_it_is_solved_or_does_not_recur()
+    {
+        PeerView connected = new($"{Peer}", "b:1", "connected", 0, 0, 1, null);
+        _problems.Note(new(Peer, "b:1", PeerProblemKind.WrongNetwork));
+        _problems.Note(new(Peer, "b:1", PeerProblemKind.DifferentSecret) { IsRefusal = false });
+        _problems.ClearRefusals(Peer);
+        Assert.Equal(PeerProblemKind.DifferentSecret, Assert.Single(_problems.Current([])).Kind);
+
+        _clock.Elapsed += TimeSpan.FromHours(1);
+        Assert.Empty(_problems.Current([]));
+        Assert.Single(_problems.Current([connected]));
+
+        _problems.ClearSecret(Peer);
+        Assert.Empty(_problems.Current([connected]));
+    }
+
+    /// <summary>Runs a session that the peer closes after some time.</summary>
+    private void Close(int seconds, ulong process)
+    {
+        var (link, outbox, options) = (new Link(1), new Outbox(), new GossipOptions());
+        var session = new PeerSession(
+            link, Peer, null, new(1), new(Some.Author(1), 1, "test", ""), options);
+        var hello = Handshake.Own(new(Peer, process, "test", "b:1"), new(2), options);
+        session.Handle(new Signal.Started(), new(_clock.Elapsed, 1), outbox);
+        session.Handle(
+            new Signal.Frame(link, MessageCodec.Encode(hello, null)), new(_clock.Elapsed, 1),
+            outbox);
+        _clock.Elapsed += TimeSpan.FromSeconds(seconds);
+        session.Handle(new Signal.LinkClosed(link, "closed"), new(_clock.Elapsed, 1), outbox);
+        foreach (var shown in outbox.Drain().OfType<Effect.Show>())
+        {
+            _problems.Note(Assert.IsType<StatusView.Problem>(shown.View).Seen);
+        }
+    }
+
+    private sealed class Clock : TimeProvider
+    {
+        public TimeSpan Elapsed { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Elapsed.Ticks;
+    }
+}
