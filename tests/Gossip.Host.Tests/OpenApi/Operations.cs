@@ -36,12 +36,14 @@ internal static class Operations
         new($"GET {Topic}/stream", "streamMessages", "Streams stored messages, then new ones.")
         {
             Details = "A payload event is a message, and an end event is an entry without "
-                + "messages. A start event begins a stream with cursors, and a caught-up event "
-                + "ends a stream that does not follow. The id of an event is where to resume.",
+                + "messages. A passed event moves past messages that a filter left out. A start "
+                + "event begins a stream with cursors, and a caught-up event ends a stream that "
+                + "does not follow. The id of an event is where to resume.",
             Events =
             [
                 ("payload", typeof(StreamShape)), ("end", typeof(StreamShape)),
-                (StreamEvents.Start, null), (StreamEvents.CaughtUp, null),
+                (StreamEvents.Passed, typeof(StreamShape)), (StreamEvents.Start, null),
+                (StreamEvents.CaughtUp, null),
             ],
         },
         new("GET /entries/{id}", "getEntry", "Reads one entry."),

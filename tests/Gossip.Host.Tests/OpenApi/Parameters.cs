@@ -44,7 +44,7 @@ internal static class Parameters
         ["reader"] = "Identifies the reader of a named subscription.",
         ["Last-Event-ID"] = "Resume after the event with this id.",
         ["public"] = "Join the public topic, although an owned topic has this label.",
-        ["force"] = "Delete messages although this node may have their only copy.",
+        ["force"] = "Proceed even if no connected peer or reader has some of the messages.",
         ["prefix"] = "Only keys that begin with this text.",
         ["after-key"] = "Start after this key, which is next in the previous page.",
         ["slot"] = "The last slot to skip: LOG#SEQ.",
