@@ -71,17 +71,24 @@ internal sealed class CursorTrail(
             return seen;
         }
 
+        // The entries of a log mostly follow each other, also where several logs alternate.
         var ranges = new List<MessageRange>();
-        while (next < entry)
+        foreach (var (log, seq, _, _) in _entries.AsSpan(next..entry))
         {
-            var (log, first, _, _) = _entries[next++];
-            var end = first + 1;
-            while (next < entry && _entries[next].Seq == end && _entries[next].Log == log)
+            var at = ranges.Count - 1;
+            while (at >= 0 && ranges[at].Log != log)
             {
-                (next, end) = (next + 1, end + 1);
+                at--;
             }
 
-            ranges.Add(new(log, new(first, 0), new(end, 0)));
+            if (at >= 0 && ranges[at].To.Seq == seq)
+            {
+                ranges[at] = ranges[at] with { To = new(seq + 1, 0) };
+            }
+            else
+            {
+                ranges.Add(new(log, new(seq, 0), new(seq + 1, 0)));
+            }
         }
 
         return (_folded = new(entry, seen.Union(MessageFrontier.Of(ranges)))).Seen;
