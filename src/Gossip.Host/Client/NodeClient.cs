@@ -45,6 +45,9 @@ internal sealed class NodeClient : IDisposable
         }
     }
 
+    /// <summary>The address of the node in use.</summary>
+    public Uri Address => new(_root);
+
     /// <summary>Whether requests may go to different nodes.</summary>
     public bool FailsOver => _nodes.Roots.Count > 1;
 
