@@ -18,6 +18,9 @@ internal sealed class NodeClient : IDisposable
     /// <summary>Three keep-alive comments of a stream in a row have not arrived.</summary>
     public static readonly TimeSpan SilenceMax = 3 * ServerSentEventWriter.KeepAlive;
 
+    /// <summary>Marks a change that takes effect once, also if several nodes get it.</summary>
+    private static readonly HttpRequestOptionsKey<bool> Repeatable = new("repeatable");
+
     private readonly HttpClient _http;
     private readonly ApiFailover _nodes;
 
@@ -148,19 +151,29 @@ internal sealed class NodeClient : IDisposable
             content.Headers.ContentType = MediaTypeHeaderValue.Parse(type);
         }
 
-        return SendAsync<ReceiptsShape>(
-            new(HttpMethod.Post, Path(topic, $"/entries{terms}")) { Content = content }, stop);
+        var request = new HttpRequestMessage(HttpMethod.Post, Path(topic, $"/entries{terms}"))
+        {
+            Content = content,
+        };
+        if (terms.MessageId is not null)
+        {
+            request.Options.Set(Repeatable, true);
+        }
+
+        return SendAsync<ReceiptsShape>(request, stop);
     }
 
     /// <summary>
     /// Sends a request; returns any status. The caller disposes the response. With several
-    /// addresses it tries each once, but never repeats a change that may have been made.
+    /// addresses it tries each once, but repeats a change that may have been made only if it has a
+    /// message id.
     /// </summary>
     public async Task<HttpResponseMessage> OpenAsync(
         HttpRequestMessage request, CancellationToken stop)
     {
         var roots = _nodes.InTurn;
         var isRead = request.Method == HttpMethod.Get;
+        var mayRepeat = isRead || request.Options.TryGetValue(Repeatable, out _);
         for (var i = 0; ; i++)
         {
             var (root, hasNext) = (_root = roots[i], i + 1 < roots.Count);
@@ -174,7 +187,7 @@ internal sealed class NodeClient : IDisposable
                 }
 
                 _nodes.Leave(root);
-                if (!hasNext || !(isRead || code == "not-started"))
+                if (!hasNext || !(mayRepeat || code == "not-started"))
                 {
                     return response;
                 }
@@ -187,7 +200,7 @@ internal sealed class NodeClient : IDisposable
                 // A connection that is reset as soon as it is made comes as a bare SocketException.
                 var failure = Unreachable(e);
                 if (!hasNext || failure.ExitCode != ExitCode.Unreachable
-                    || !(isRead || WasNotSent(e)))
+                    || !(mayRepeat || WasNotSent(e)))
                 {
                     throw failure;
                 }

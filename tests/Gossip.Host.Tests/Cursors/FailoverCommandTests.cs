@@ -90,7 +90,7 @@ public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNode
     [Theory]
     [InlineData("")]
     [InlineData("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")]
-    public async Task A_read_is_repeated_at_the_next_node_but_a_change_that_was_sent_is_not(
+    public async Task A_request_that_was_sent_is_repeated_at_the_next_node_only_if_that_is_safe(
         string answer)
     {
         using var broken = new TcpListener(IPAddress.Loopback, 0);
@@ -106,6 +106,13 @@ public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNode
 
         Assert.True(StreamRetry.IsTemporary(failure));
         Assert.Equal(2, await nodes.A.CountAsync(Cluster.Topic, 0));
+
+        await nodes.A.PublishAsync("retries", "joins the topic");
+        using var retrier = new NodeClient(new(nodes.ApiOfA), new(addresses));
+        var terms = PublishQueryString.None with { MessageId = $"id-{answer.Length}" };
+        Assert.Single(
+            (await retrier.PublishAsync("retries", "once"u8.ToArray(), null, terms, default))
+            .Receipts);
 
         async Task AnswerAsync()
         {
