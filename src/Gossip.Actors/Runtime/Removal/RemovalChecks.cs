@@ -71,6 +71,11 @@ internal sealed class RemovalChecks(
             var reasons = await LossesAsync(topic, stop).ConfigureAwait(false);
             reasons.AddRange(actors.OthersIn(topic.Name)
                 .Select(actor => $"topic actor '{actor}' could not read them again"));
+            if (EntityIndexFiles.Of(node.Options.DataDirectory, topic.Id).Length > 0)
+            {
+                reasons.Add("kv keys or entities that were used in it would no longer work here");
+            }
+
             ThrowIfAny(reasons, topic.Name, "purged");
         }
     }

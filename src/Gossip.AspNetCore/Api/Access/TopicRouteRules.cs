@@ -41,6 +41,7 @@ internal static class TopicRouteRules
             $"{Topic}/subscriptions", $"{Topic}/groups", Group, $"{Group}/dead-letters",
             $"{Topic}/keys/{{key}}", $"{Topic}/counters/{{key}}", $"{Topic}/sets/{{key}}",
             $"{Topic}/watch/{{key}}", $"{Topic}/entities/{{type}}/{{id}}",
+            $"{Topic}/keys", $"{Topic}/counters", $"{Topic}/sets",
         ]),
         (TopicRule.InPath, "POST",
         [
