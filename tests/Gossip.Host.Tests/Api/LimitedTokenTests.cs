@@ -129,6 +129,8 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
 
         using var named = await client.GetAsync("/topics/news/stream?name=new");
         Assert.Equal(HttpStatusCode.Forbidden, named.StatusCode);
+        using var key = await client.GetAsync($"/topics/{Uri.EscapeDataString(owned)}/keys/k");
+        Assert.Equal(HttpStatusCode.Forbidden, key.StatusCode);
         Assert.Equal(before, await StateAsync());
 
         async Task<string[]> StateAsync() =>

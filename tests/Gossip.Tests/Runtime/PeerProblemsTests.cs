@@ -20,7 +20,7 @@ public sealed class PeerProblemsTests
     [InlineData(9, 1UL, true)]
     [InlineData(9, 2UL, false)]
     [InlineData(1, 1UL, false)]
-    [InlineData(60, 1UL, false)]
+    [InlineData(25, 1UL, false)]
     public void Only_one_process_that_closes_twice_after_the_idle_timeout_has_stalled(
         int seconds, ulong secondProcess, bool hasStalled)
     {
