@@ -217,7 +217,10 @@ internal sealed class NodeClient : IDisposable
         return e.InnerException is AuthenticationException doubt ? Doubtful(doubt) : new(
             ExitCode.Unreachable, "unreachable",
             $"No node is reachable at {_root} ({e.Message}). Start one with gossip seed, or "
-            + "specify its API with --api, --data or GOSSIP_API.",
+            + "specify its API with --api, --data or GOSSIP_API."
+            + (_root.StartsWith("http:", StringComparison.Ordinal) && !WasNotSent(e)
+                ? " If the API has a certificate, use https://."
+                : ""),
             e);
     }
 
@@ -297,6 +300,13 @@ internal sealed class NodeClient : IDisposable
                 "refused",
                 $"The server answered with HTTP status {status}, but not as a Gossip node. If it "
                 + "is a proxy, check that the node behind it is running.");
+        }
+
+        // The web server answers this itself, before the API sees the request.
+        if (status == StatusCodes.Status414UriTooLong)
+        {
+            return new(ExitCode.Refused, "refused",
+                "The request's URL is too long (HTTP status 414). Use a shorter name or key.");
         }
 
         // An application that embeds a node answers these itself, often with a sign-in redirect.

@@ -59,6 +59,16 @@ public sealed class TypingTests
     }
 
     [Fact]
+    public async Task A_name_that_is_too_long_for_a_URL_is_named_as_the_cause()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var (_, _, error) = await InProcess.RunAsync(
+            "topics", "show", new string('a', 20_000), "--api", rig.Server.Address);
+
+        Assert.Contains("URL is too long", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Peers_list_is_the_same_as_peers_and_the_probes_answer_HEAD()
     {
         await using var rig = await ApiRig.StartAsync(new());
