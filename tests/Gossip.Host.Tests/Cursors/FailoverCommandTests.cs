@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
-using Gossip.Actors;
 using Gossip.Host.Client;
 using Gossip.Host.Commands;
 using Gossip.Host.Output;

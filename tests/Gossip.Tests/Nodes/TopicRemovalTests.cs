@@ -1,7 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
-using Gossip.TestKit.Contracts;
 using Gossip.Tests.Storage;
 using static Gossip.Tests.Nodes.LeaveTopicSuite;
 

@@ -124,7 +124,11 @@ internal sealed class QuicChannel(QuicConnection connection, QuicStream stream, 
         // goes first because disposing a stream waits for the peer.
         await connection.CloseAsync(0).AsTask()
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await (stream?.DisposeAsync() ?? default).ConfigureAwait(false);
+        if (stream is not null)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+        }
+
         await connection.DisposeAsync().ConfigureAwait(false);
     }
 
