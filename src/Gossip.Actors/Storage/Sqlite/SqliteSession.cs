@@ -55,7 +55,8 @@ internal sealed class SqliteSession : SqlSession
         SqliteOpenMode.ReadWriteCreate,
         "PRAGMA page_size=4096; PRAGMA journal_mode=wal; PRAGMA synchronous=FULL; "
         + "PRAGMA cache_size=-4000; PRAGMA wal_autocheckpoint=4000; "
-        + "PRAGMA journal_size_limit=67108864; PRAGMA secure_delete=1;");
+        + "PRAGMA journal_size_limit=67108864; PRAGMA secure_delete=1; "
+        + SqliteTemporaryFiles.Pragma);
 
     public static SqliteSession OpenReader(string file) =>
         Open(file, SqliteOpenMode.ReadWrite, "PRAGMA query_only=1; PRAGMA cache_size=-4000;");

@@ -80,10 +80,20 @@ internal sealed class TailTable(SqlSession session)
 
     /// <summary>Overwrites all records, so that no copy of a message outlives its erasure.
     /// </summary>
-    public void Clear() => session.Run(
-        "UPDATE tail SET continues = 0, records = zeroblob(?1) "
-        + "WHERE continues != 0 OR records != zeroblob(?1)",
-        RowBytes);
+    public void Clear()
+    {
+        // One statement for all rows would first copy their pages to a temporary file.
+        foreach (var number in session
+            .Rows(
+                "SELECT number FROM tail WHERE continues IS NOT 0 OR records IS NOT zeroblob(?1)",
+                RowBytes)
+            .Select(row => row.GetInt64(0)).ToList())
+        {
+            session.Run(
+                "UPDATE tail SET continues = 0, records = zeroblob(?2) WHERE number = ?1",
+                number, RowBytes);
+        }
+    }
 
     /// <summary>Starts at the first row again. Call it when <see cref="Clear"/> is committed.
     /// </summary>
