@@ -144,7 +144,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             !(erasure.Dot.Seq >= _host.Log.Delivery?.EndOf(erasure.Dot.Log))))
         {
             // Anybody can write that an entry is erased: it is, if the topic has erased it.
-            if (await _host.Node.FindAsync(erasure.Entry, stop).ConfigureAwait(true)
+            if (await _host.Log.FindTargetAsync(erasure, stop).ConfigureAwait(true)
                 is { IsErased: true } erased)
             {
                 Update(_replica.Erase(erased));

@@ -51,6 +51,19 @@ internal sealed class EntityTopic(
     /// </summary>
     public Task<T> AskStoreAsync<T>(Func<Task<T>> ask) => storage.AskAsync(_ => ask());
 
+    /// <summary>
+    /// Finds the entry that an erasure names, by its slot. Any writer can name unknown ids, and
+    /// the search for such an id takes longer the more entries the store has.
+    /// </summary>
+    public async Task<Entry?> FindTargetAsync(Erasure erasure, CancellationToken stop)
+    {
+        var (log, seq) = erasure.Dot;
+        var found = await storage
+            .AskAsync(store => store.ReadAsync(_id, log, new(seq, seq), 1, int.MaxValue, stop))
+            .ConfigureAwait(false);
+        return found.FirstOrDefault(entry => entry.Id == erasure.Entry);
+    }
+
     public Task<DeliveryHistory> HistoryAsync(CancellationToken stop) =>
         storage.AskAsync(store => store.HistoryAsync(_id, stop));
 
