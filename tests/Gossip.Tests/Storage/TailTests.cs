@@ -220,28 +220,101 @@ public sealed class TailTests : SqliteTestBase
     [Theory]
     [InlineData("UPDATE tail SET records = CAST(x'ff' || substr(records, 2) AS BLOB)")]
     [InlineData("UPDATE tail SET records = zeroblob(4000)")]
-    public async Task A_damaged_tail_is_refused_and_a_repair_saves_the_intact_rest(string damage)
+    public async Task A_start_and_a_repair_both_save_the_intact_rest_of_a_damaged_tail(
+        string damage)
     {
-        string copy;
+        string[] copies;
         await using (var store = await FilledAsync(40))
         {
-            copy = Copy("damaged");
+            copies = [Copy("started"), Copy("repaired")];
         }
 
-        using (var session = SqliteSession.OpenWriter(GossipStoreFile.In(copy)))
-        {
-            session.Execute($"{damage} WHERE number = 2");
-        }
-
-        Assert.NotNull(GossipStoreFile.Verify(copy, null, Go).Problem);
-        var failure = await OpeningFailsAsync(StoreFault.Corrupt, copy);
-        Assert.Contains("store repair", failure.Message, StringComparison.Ordinal);
-        var repair = GossipStoreFile.Repair(copy, force: false, null, Go);
+        Array.ForEach(copies, copy => Edit(copy, $"{damage} WHERE number = 2"));
+        Assert.NotNull(GossipStoreFile.Verify(copies[0], null, Go).Problem);
+        var repair = GossipStoreFile.Repair(copies[1], force: false, null, Go);
         Assert.InRange(repair.Missing, 1, 12);
         Assert.Equal(40, repair.Entries + repair.Missing);
-        await using var repaired = await OpenAsync(copy);
-        var log = Assert.Single((await repaired.LoadAsync(Topic, 1, Go)).Logs);
-        Assert.Equal((40, repair.Missing), (log.Head, log.Lost.Slots));
+        foreach (var copy in copies)
+        {
+            await using var store = await OpenAsync(copy);
+            var topic = await store.LoadAsync(Topic, 1, Go);
+            var log = Assert.Single(topic.Logs);
+            Assert.Equal((40, 40, repair.Missing), (log.Head, log.Delivered, log.Lost.Slots));
+            Assert.Equal(41, Assert.Single(topic.PositionGaps).First);
+            Assert.Equal(new(repair.Entries, 0, null), GossipStoreFile.Verify(copy, null, Go));
+        }
+    }
+
+    [Fact]
+    public async Task Damage_in_the_tail_of_a_closed_store_counts_as_a_possible_loss_once()
+    {
+        await (await FilledAsync(5)).DisposeAsync();
+        Edit("UPDATE tail SET records = CAST(zeroblob(3999) || x'01' AS BLOB)");
+        await using var store = await OpenAsync();
+
+        Assert.Contains("newest commits", store.MovedReason, StringComparison.Ordinal);
+        Assert.True(store.ShowsLoss);
+        Assert.Equal(new(5, 0, null), GossipStoreFile.Verify(Directory, null, Go));
+    }
+
+    [Fact]
+    public async Task Topic_actors_begin_again_if_the_last_entry_of_a_log_is_lost()
+    {
+        string[] copies;
+        await using (var store = await OpenAsync())
+        {
+            // Each of these entries gets a row of its own.
+            var other = new TestLog(Topic, 2) { PayloadBytes = Log.PayloadBytes = 2500 };
+            await store.CommitAsync(Log.Append(1, 1, 1), 1, Go);
+            await store.CommitAsync(other.Append(1, 1, 2), 1, Go);
+            await store.CommitAsync(other.Append(2, 2, 3), 1, Go);
+            await store.CommitAsync(Log.Append(2, 2, 4), 1, Go);
+            copies = [Copy("started"), Copy("repaired")];
+        }
+
+        Array.ForEach(copies, copy => Edit(copy, "DELETE FROM tail WHERE number = 1"));
+        GossipStoreFile.Repair(copies[1], force: false, null, Go);
+        foreach (var copy in copies)
+        {
+            await using var store = await OpenAsync(copy);
+            var page = await store.ReadDeliveredAsync(Log.Topic, 0, 9, int.MaxValue, Go);
+            Assert.Equal([1L, 2, 4], page.Select(entry => entry.Position));
+            Assert.Equal(1, (await store.HistoryAsync(Log.Topic, Go)).TakenBack);
+        }
+    }
+
+    [Fact]
+    public async Task A_start_does_not_drop_an_intact_commit_that_the_tables_refuse()
+    {
+        await using var store = await FilledAsync(5);
+        var copy = Copy("damaged");
+        Edit(copy, "UPDATE topics SET position = 3");
+
+        var failure = await OpeningFailsAsync(StoreFault.Corrupt, copy);
+        Assert.Contains("store repair", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(5, GossipStoreFile.Verify(copy, null, Go).Entries);
+    }
+
+    [Fact]
+    public async Task A_merge_that_meets_a_full_disk_loses_nothing()
+    {
+        await using var store = await FilledAsync(40);
+        await LimitPagesAsync(1);
+        var next = Log.Append(41, 41, 41) with { OwnIncarnation = 1 };
+        var failure = await Assert.ThrowsAsync<StoreException>(
+            () => store.CommitAsync(next, 1, Go));
+        Assert.Equal(StoreFault.Full, failure.Fault);
+        await using (var crashed = await OpenAsync(Copy("crashed")))
+        {
+            Assert.Equal(40, (await crashed.StatisticsAsync(Log.Topic, Go)).Entries);
+        }
+
+        await LimitPagesAsync(int.MaxValue);
+        await store.CommitAsync(Log.Append(41, 41, 41), 1, Go);
+        Assert.Equal(new(41, 0, null), GossipStoreFile.Verify(Directory, null, Go));
+
+        Task LimitPagesAsync(int pages) => store.Writer.WithAsync(
+            (session, _) => session.Scalar($"PRAGMA max_page_count={pages}"), _ => false, Go);
     }
 
     [Fact]
@@ -299,7 +372,13 @@ public sealed class TailTests : SqliteTestBase
         await using (var store = await FilledAsync(5))
         {
             var entry = Log.Add([new Payload(secret)], 2000);
-            await store.CommitAsync(Log.Append(6, 6, 6), 1, Go);
+
+            // The table outgrows its first page, so SQLite moves the row with the secret.
+            for (var seq = 6; seq < 40; seq++)
+            {
+                await store.CommitAsync(Log.Append(seq, seq, seq), 1, Go);
+            }
+
             Assert.Equal(1L, CountRows());
             var erasure = new Erasure(entry.Dot, entry.Id, Log.Id.Author, new byte[64]);
             await store.CommitAsync(Log.Batch() with { Erased = [erasure] }, 1, Go);
@@ -349,6 +428,12 @@ public sealed class TailTests : SqliteTestBase
 
         Assert.Equal(1L, CountRows());
         return store;
+    }
+
+    private static void Edit(string directory, string sql)
+    {
+        using var session = SqliteSession.OpenWriter(GossipStoreFile.In(directory));
+        session.Execute(sql);
     }
 
     private object? CountRows()

@@ -18,7 +18,7 @@ namespace Gossip.Actors.Storage;
 /// these times too. One that was taken while the node ran looks like a loss of power, so both count
 /// as a restore. Other snapshots, and a rollback without a reboot, are not detected.
 /// </remarks>
-internal sealed class CloneDetector(SqlSession session, string file)
+internal sealed class CloneDetector(SqliteSession session, string file)
 {
     private readonly EpochFile _epochs = new(Path.GetDirectoryName(file)!);
 
@@ -54,7 +54,11 @@ internal sealed class CloneDetector(SqlSession session, string file)
         session.Transact(() =>
         {
             // The positions to skip begin after those in the tail.
-            TailReplay.Recover(session);
+            if (!TailReplay.Recover(session))
+            {
+                (reason, ShowsLoss) = ("the record of its newest commits is damaged", true);
+            }
+
             if (reason is not null)
             {
                 StoreLoss.Assume(session);

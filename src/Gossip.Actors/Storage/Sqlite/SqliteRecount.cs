@@ -86,9 +86,7 @@ internal sealed class SqliteRecount(SqliteSession session)
         Scan(session, Policies).Select(row => row.Entry!).Where(entry => entry.Header.IsPolicy)
             .ToList().ForEach(Restore);
         TailReplay.Salvage(session);
-        var missing = session.Rows($"SELECT number, {SqlRowMapper.RecordColumns} FROM logs")
-            .Select(row => (Number: row.GetInt64(0), Record: SqlRowMapper.Record(row, 1)))
-            .ToList().Sum(log => Lower(log.Number, log.Record));
+        var missing = LowerLogs(_ => true);
         session.Execute(Tallies);
 
         // A retry must not get the receipt of a message that is lost.
@@ -97,6 +95,13 @@ internal sealed class SqliteRecount(SqliteSession session)
             + "WHERE e.log = m.log AND e.seq = m.seq AND e.id = m.id)");
         return Math.Max(missing, dropped.Count);
     }
+
+    /// <summary>Corrects the records of some logs; returns how many slots they lack.</summary>
+    public long LowerLogs(Predicate<long> isChosen) => session
+        .Rows($"SELECT number, {SqlRowMapper.RecordColumns} FROM logs")
+        .Where(row => isChosen(row.GetInt64(0)))
+        .Select(row => (Number: row.GetInt64(0), Record: SqlRowMapper.Record(row, 1)))
+        .ToList().Sum(log => Lower(log.Number, log.Record));
 
     /// <summary>
     /// Whether an entry stands in its topic and log. What it proves is written again: the row of

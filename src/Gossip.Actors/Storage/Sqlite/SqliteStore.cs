@@ -98,7 +98,7 @@ public sealed class SqliteStore : SqlStore
 
     private protected override async Task CloseAsync()
     {
-        await Writer.CloseAsync(session => new CloneDetector(session, _file).Leave())
+        await Writer.CloseAsync(session => new CloneDetector((SqliteSession)session, _file).Leave())
             .ConfigureAwait(false);
         if (Watch.Fault is null)
         {

@@ -7,15 +7,40 @@ namespace Gossip.Actors.Storage;
 /// <summary>Writes commits of the tail to the tables. Call it in a transaction.</summary>
 internal static class TailReplay
 {
-    /// <summary>Merges the commits that a crash or a backup has left in the tail.</summary>
-    /// <exception cref="FormatException">The tail is damaged.</exception>
-    public static void Recover(SqlSession session)
+    /// <summary>
+    /// Merges the commits that a crash or a backup has left in the tail. Returns false if some may
+    /// be lost to damage. The tail holds nothing but entries, which peers can send again.
+    /// </summary>
+    /// <exception cref="FormatException">An intact commit does not fit the tables.</exception>
+    public static bool Recover(SqliteSession session)
     {
-        if (ReadIntact(session) is [_, ..] commits)
+        var (commits, topics) = (TailTable.Read(session), new SqlTopicCache(session));
+        var isIntact = IsIntact(session, commits);
+        List<TailCommit> readable = [.. commits.OfType<TailCommit>()];
+        try
         {
-            Apply(session, new(session), commits);
-            new TailTable(session).Clear();
+            if (isIntact)
+            {
+                Apply(session, topics, readable);
+            }
+            else
+            {
+                readable.ForEach(commit => ApplyAfterDamage(session, topics, commit));
+                var logs = readable
+                    .SelectMany(commit => commit.Entries.Select(
+                        entry => topics.Find(commit.Topic)!.Logs[entry.Header.Log].Number))
+                    .ToHashSet();
+                new SqliteRecount(session).LowerLogs(logs.Contains);
+            }
         }
+        catch (Exception e) when (IsRefusal(e))
+        {
+            // Only a repair may drop an intact commit, because it keeps the old file.
+            throw Damaged();
+        }
+
+        new TailTable(session).Clear();
+        return isIntact;
     }
 
     /// <summary>
@@ -24,16 +49,14 @@ internal static class TailReplay
     public static void Salvage(SqlSession session)
     {
         var topics = new SqlTopicCache(session);
-        var tables = new SqlCommit(session, topics);
         foreach (var commit in TailTable.Read(session).OfType<TailCommit>())
         {
             session.Run("SAVEPOINT salvage");
             try
             {
-                tables.Apply(commit.ToCommit());
+                ApplyAfterDamage(session, topics, commit);
             }
-            catch (Exception e) when (e is InvariantException
-                or SqliteException { SqliteErrorCode: raw.SQLITE_CONSTRAINT })
+            catch (Exception e) when (IsRefusal(e))
             {
                 // Its topic is lost, or damage has brought back a commit that was merged.
                 session.Run("ROLLBACK TO salvage");
@@ -92,6 +115,25 @@ internal static class TailReplay
                 log.Number, head.Header.Seq, head.Id.Hash.ToArray());
         }
     }
+
+    /// <summary>Writes a commit whose predecessors may be lost, but not the heads of its logs.
+    /// </summary>
+    private static void ApplyAfterDamage(
+        SqlSession session, SqlTopicCache topics, TailCommit commit)
+    {
+        if (topics.Find(commit.Topic) is { } topic && commit.Position > topic.Position + 1)
+        {
+            // Topic actors begin again: they would count twice what peers send again. A recount
+            // cannot tell, if the lost entries were the last of their log.
+            session.Run(
+                "UPDATE topics SET taken_back = taken_back + 1 WHERE number = ?1", topic.Number);
+        }
+
+        new SqlCommit(session, topics).Apply(commit.ToCommit());
+    }
+
+    private static bool IsRefusal(Exception e) =>
+        e is InvariantException or SqliteException { SqliteErrorCode: raw.SQLITE_CONSTRAINT };
 
     private static FormatException Damaged() => new("one of the newest commits is damaged");
 }
