@@ -15,7 +15,8 @@ public sealed partial class GossipNode
     /// <param name="topic">The name of a joined topic.</param>
     /// <param name="force">
     /// Leaves even if no connected peer holds some of its entries, a durable subscription has not
-    /// acknowledged all of them, or this node owns the topic.
+    /// acknowledged all of them, or this node owns the topic. Only cluster members and invited
+    /// writers count as peers.
     /// </param>
     /// <param name="cancellationToken">Cancels the checks; not the deletion.</param>
     /// <exception cref="GossipException">
@@ -40,7 +41,8 @@ public sealed partial class GossipNode
     /// <param name="topic">The name of a joined topic.</param>
     /// <param name="force">
     /// Purges even if no connected peer holds some of the entries, a durable subscription has not
-    /// acknowledged all of them, or a topic actor reads the topic.
+    /// acknowledged all of them, a consumer group has not handled them, or a topic actor reads the
+    /// topic.
     /// </param>
     /// <param name="cancellationToken">Cancels the purge. Deleted messages stay deleted.</param>
     /// <exception cref="GossipException">

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Storage;
@@ -20,6 +21,9 @@ internal interface ITopicRemovalStore
     /// joined again before <see cref="DeleteLeftAsync"/> has ended, the join deletes the rest.
     /// </summary>
     Task LeaveAsync(TopicRef topic, CancellationToken stop);
+
+    /// <summary>The names of the topics that were left and not joined again.</summary>
+    Task<ImmutableArray<TopicName>> LeftAsync(CancellationToken stop);
 
     /// <summary>Deletes the data of all topics that were left, also before a crash.</summary>
     Task DeleteLeftAsync(CancellationToken stop);

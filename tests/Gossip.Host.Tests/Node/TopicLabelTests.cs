@@ -33,6 +33,24 @@ public sealed class TopicLabelTests
     }
 
     [Fact]
+    public async Task After_leaving_a_topic_its_name_does_not_reach_the_other_topic_of_that_name()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var owned = await rig.Node.Policies.CreateAsync("plans", new(), default);
+        await rig.Node.JoinPublicAsync(Plans);
+        string[] leave = ["topics", "leave", "plans", "--force"];
+
+        Assert.Equal(ExitCode.Done, (await RunAsync(rig, leave)).Code);
+        Assert.Equal(ExitCode.Refused, (await RunAsync(rig, leave)).Code);
+        await rig.Node.LeaveTopicAsync(owned.Name.Value, force: true);
+        var (code, _, error) = await RunAsync(rig, "publish", "plans", "--message", "secret");
+
+        Assert.Equal(ExitCode.Refused, code);
+        Assert.Contains($"left the owned topic '{owned.Name}'", error, StringComparison.Ordinal);
+        Assert.Null(rig.Node.Find(Plans));
+    }
+
+    [Fact]
     public async Task Commands_refuse_a_label_of_two_topics_and_print_the_full_names()
     {
         await using var rig = await ApiRig.StartAsync(new());

@@ -107,6 +107,7 @@ public abstract class LeaveTopicSuite : IAsyncLifetime
         Assert.Equal(1, (await node.LeaveTopicAsync($"{plans}", force: true)).Messages);
         await Nodes.StopAsync(node);
         node = await StartAsync(peer);
+        await RefusedAsync("topic-ambiguous", () => node.PublishAsync("plans", "not public"));
         await node.JoinAsync(News);
         await node.JoinAsync(plans);
 
@@ -203,18 +204,22 @@ public abstract class LeaveTopicSuite : IAsyncLifetime
         return refusal.Message;
     }
 
+    /// <summary>Makes a node a cluster member, whose copies count.</summary>
+    internal static Func<GossipOptions, GossipOptions> Member(Cluster nodes) =>
+        options => options with { MemberSecretFile = nodes.DirectoryOf("member.secret") };
+
     private static async Task<TopicStatus> StatusAsync(GossipNode node, TopicRef topic) =>
         (await node.TopicsAsync()).Single(status => status.Id == topic.Id);
 
     private async Task<GossipNode> StartAsync(params GossipNode[] peers)
     {
         await (_store?.DisposeAsync() ?? ValueTask.CompletedTask);
-        return await Nodes.StartAsync("node", null, _store = await OpenAsync(), peers);
+        return await Nodes.StartAsync("node", Member(Nodes), _store = await OpenAsync(), peers);
     }
 
     private async Task<(GossipNode Node, GossipNode Peer)> StartBothAsync()
     {
-        var peer = await Nodes.StartAsync("peer", null);
+        var peer = await Nodes.StartAsync("peer", Member(Nodes));
         var node = await StartAsync(peer);
         await Task.WhenAll(node.JoinAsync(News), peer.JoinAsync(News));
         return (node, peer);

@@ -81,9 +81,11 @@ public sealed class TopicRemovalTests : IDisposable
                 await crashed.JoinAsync(topic, null, default);
                 var log = new TestLog(topic.Name, 1) { PayloadBytes = 1 };
                 await crashed.CommitAsync(log.Append(1, topic == Orders ? 9300 : 5), 1, default);
+                await ((IGroupStore)crashed).WriteGroupAsync(new(topic.Id, "mail"), [1], default);
                 await ((ITopicRemovalStore)crashed).LeaveAsync(topic, default);
             }
 
+            Assert.Empty(await ((IGroupStore)crashed).ReadGroupsAsync(default));
             await crashed.Writer.DoAsync(
                 (session, cache) => session.Transact(
                     () => SqlLeftTopics.DeleteSome(session, cache, topics[0].Id)),
@@ -171,6 +173,61 @@ public sealed class TopicRemovalTests : IDisposable
     }
 
     [Fact]
+    public async Task Of_two_nodes_that_purge_at_the_same_time_one_keeps_the_entries()
+    {
+        await using var nodes = new Cluster(new(), onDisk: false);
+        var (node, peer) = await StartBothAsync(nodes);
+        await node.PublishAsync("orders", "one", new() { Acks = Acks.Peers(1) });
+        await Cluster.UntilAsync(
+            async () => await peer.CountAsync(Orders, 0) == 1, () => "not delivered");
+
+        Task both = Task.WhenAll(node.PurgeTopicAsync("orders"), peer.PurgeTopicAsync("orders"));
+
+        await RefusedAsync("force-required", () => both);
+        Assert.NotEqual(0, await node.CountAsync(Orders, 0) + await peer.CountAsync(Orders, 0));
+    }
+
+    [Fact]
+    public async Task The_copy_of_a_stranger_counts_only_if_it_is_an_invited_writer()
+    {
+        await using var nodes = new Cluster(new(), onDisk: false);
+        var stranger = await nodes.StartAsync("stranger", null);
+        var node = await nodes.StartAsync("node", Member(nodes), stranger);
+        var plans = await node.Policies.CreateAsync("plans", new(), default);
+        await node.Policies.InviteAsync(plans.Name, stranger.Did, new(), default);
+        await Task.WhenAll(stranger.JoinAsync(Orders), stranger.JoinAsync(plans));
+        await node.PublishAsync("orders", "one", new() { Acks = Acks.Peers(1) });
+        await node.PublishAsync(plans.Name.Value, "one", new() { Acks = Acks.Peers(1) });
+
+        await RefusedAsync("force-required", () => node.LeaveTopicAsync("orders"));
+        await RefusedAsync("force-required", () => node.PurgeTopicAsync("orders"));
+        await node.PurgeTopicAsync(plans.Name.Value);
+    }
+
+    [Fact]
+    public async Task A_group_that_is_behind_stops_a_purge_and_its_dead_letters_go_with_the_topic()
+    {
+        await using var nodes = new Cluster(new(), onDisk: false);
+        var (node, _) = await StartBothAsync(nodes);
+        var letters = $"dead-letters/mail/{node.GetTopic(Orders).Id}";
+        await using (await node.Groups.JoinAsync("orders", "mail", Quick))
+        {
+            await Cluster.UntilAsync(
+                () => Task.FromResult(node.Find(new(letters)) is not null), () => "no group");
+        }
+
+        await node.PublishAsync("orders", "one", new() { Acks = Acks.Peers(1) });
+        await node.PublishAsync(letters, "failed", new() { Acks = Acks.Peers(1) });
+
+        Assert.Contains(
+            "consumer group 'mail' has not handled 1",
+            await RefusedAsync("force-required", () => node.PurgeTopicAsync("orders")),
+            StringComparison.Ordinal);
+        await node.LeaveTopicAsync("orders");
+        Assert.Equal(Cluster.Topic, Assert.Single(await node.TopicsAsync()).Name);
+    }
+
+    [Fact]
     public async Task A_publish_that_races_with_leaving_is_refused_or_survives()
     {
         await using var nodes = new Cluster(new(), onDisk: false);
@@ -217,7 +274,7 @@ public sealed class TopicRemovalTests : IDisposable
             () => Task.FromResult(!node.Status().Partitions.IsEmpty), () => "no alarm");
 
         await node.LeaveTopicAsync("orders");
-        await (await nodes.StartAsync("node", null, node)).JoinAsync(Orders);
+        await (await nodes.StartAsync("node", Member(nodes), node)).JoinAsync(Orders);
 
         await Cluster.UntilAsync(
             () => Task.FromResult(node.Status().Partitions.IsEmpty), () => "the alarm stays");
@@ -249,8 +306,8 @@ public sealed class TopicRemovalTests : IDisposable
 
     private static async Task<(GossipNode Node, GossipNode Peer)> StartBothAsync(Cluster nodes)
     {
-        var peer = await nodes.StartAsync("peer", null);
-        var node = await nodes.StartAsync("node", null, peer);
+        var peer = await nodes.StartAsync("peer", Member(nodes));
+        var node = await nodes.StartAsync("node", Member(nodes), peer);
         await Task.WhenAll(node.JoinAsync(Orders), peer.JoinAsync(Orders));
         return (node, peer);
     }

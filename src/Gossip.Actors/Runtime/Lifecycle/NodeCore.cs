@@ -99,7 +99,7 @@ internal sealed class NodeCore : IAsyncDisposable
 
         Removal = new(
             node, Storage, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
-            Actors, Groups, new(tracer, Calls));
+            Actors, Groups, new(node, Outputs.Facts, Topics, tracer, Calls));
 
         var parts = new ActorParts
         {
@@ -262,6 +262,7 @@ internal sealed class NodeCore : IAsyncDisposable
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
         await _keyRecovery.BeginAsync(_ground.HasNewKey, remembered.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);
+        await Removal.Leaving.BeginAsync(stop).ConfigureAwait(false);
         await TopicAdministration.CarryAllAsync(remembered, Trust.Topics, stop)
             .ConfigureAwait(false);
         await Actors.Stored.BeginAsync(Context.Stopping).ConfigureAwait(false);

@@ -81,6 +81,11 @@ internal sealed class CarriedTopics
 
     public TopicScope ScopeOf(TopicId id) => ReportOf(id).Scope;
 
+    /// <summary>The writers that the owner has admitted; for dead letters, to their source.
+    /// </summary>
+    public ReadAccess WritersOf(TopicId id) =>
+        _topics.GetValueOrDefault(GroupId.SourceOf(NameOf(id)) ?? id)?.Writers ?? ReadAccess.Nobody;
+
     public int Count => _topics.Count;
 
     public bool Has(TopicId id) => _topics.ContainsKey(id);
@@ -100,14 +105,16 @@ internal sealed class CarriedTopics
         : throw new GossipException(
             "topic-unknown",
             name == default ? "The topic name has no value."
-                : Labels.IsLabel(name) ? Labels.Advice(name)
+                : IsOnlyLabel(name) ? Labels.Advice(name)
                 : $"This node has not joined topic '{name}'. Join it first (JoinAsync, --topic, or "
                     + $"POST /topics/{Uri.EscapeDataString(name.Value)}/join): "
                     + ShellCommand.Format(
                         "gossip topics join", [name.IsPublic ? name.Value : $"{name}/ID"]));
 
-    /// <summary>Whether a name is the label of an owned topic, and of no public one here.</summary>
-    public bool IsOnlyLabel(TopicName name) => Labels.IsLabel(name) && !_ids.ContainsKey(name);
+    /// <summary>Whether a name is or was an owned topic's label, and names no public one here.
+    /// </summary>
+    public bool IsOnlyLabel(TopicName name) =>
+        (Labels.IsLabel(name) || Labels.WasLabel(name)) && !_ids.ContainsKey(name);
 
     /// <summary>The warning for a name of both a public topic and a label here, or null.</summary>
     public string? WarningFor(TopicName name) =>

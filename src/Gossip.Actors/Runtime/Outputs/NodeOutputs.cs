@@ -46,6 +46,8 @@ internal sealed class NodeOutputs
 
     public ReplayHolds ReplayHolds { get; }
 
+    public RunningPurges Purges { get; } = new();
+
     /// <summary>Publishes that wait for peers.</summary>
     public ReplicationAcks ReplicationAcks { get; }
 

@@ -18,6 +18,12 @@ internal sealed class TopicLabels
 
     private readonly ConcurrentDictionary<string, ImmutableSortedSet<string>> _owned = new();
 
+    /// <summary>
+    /// The last owned topic with each label that was left. A script that still uses the label must
+    /// not join the public topic of that name, and publish to everyone.
+    /// </summary>
+    private readonly ConcurrentDictionary<string, TopicName> _left = new();
+
     /// <summary>Records a topic that this node has joined.</summary>
     public void Add(TopicName name)
     {
@@ -28,11 +34,12 @@ internal sealed class TopicLabels
         }
     }
 
-    /// <summary>Forgets a topic that this node has left.</summary>
+    /// <summary>Records a topic that this node has left.</summary>
     public void Remove(TopicName name)
     {
         if (!name.IsPublic)
         {
+            _left[name.Label] = name;
             _owned.AddOrUpdate(name.Label, _ => None, (_, names) => names.Remove(name.Value));
         }
     }
@@ -44,11 +51,17 @@ internal sealed class TopicLabels
     /// <summary>Whether a name has no owner, and is the label of an owned topic here.</summary>
     public bool IsLabel(TopicName name) => name != default && !NamesOf(name).IsEmpty;
 
+    /// <summary>Whether a name is the label of an owned topic that this node has left.</summary>
+    public bool WasLabel(TopicName name) => name != default && _left.ContainsKey(name.Value);
+
     /// <summary>Says what to write instead of a label whose public topic is not joined.</summary>
     public string Advice(TopicName label) =>
-        $"'{label}' is only the label of an owned topic on this node. Use the full name: "
-        + $"{FullNames(label)}. To use the public topic '{label}', which any node can read, join "
-        + "it explicitly (JoinPublicAsync, or POST with ?public=true): "
+        (!IsLabel(label) && _left.TryGetValue(label.Value, out var left)
+            ? $"This node has left the owned topic '{left}'. To use it, join it by its reference."
+            : $"'{label}' is only the label of an owned topic on this node. Use the full name: "
+                + $"{FullNames(label)}.")
+        + $" To use the public topic '{label}', which any node can read, join it explicitly "
+        + "(JoinPublicAsync, or POST with ?public=true): "
         + ShellCommand.Format("gossip topics join", [label.Value], " --public");
 
     /// <summary>The warning for a label whose public topic is joined too.</summary>

@@ -4,9 +4,11 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Finds out whether connected peers hold a topic's entries. It asks them about each log: equal
-/// roots do not show what a peer has purged, and a peer that is leaving too gives no report.
+/// roots do not show what a peer has purged, and a peer that is leaving or purging too reports no
+/// entries. A report proves nothing, so only cluster members and invited writers are asked.
 /// </summary>
-internal sealed class PeerCopies(EntryTracer tracer, MachineCalls calls)
+internal sealed class PeerCopies(
+    NodeContext node, NodeFacts facts, CarriedTopics topics, EntryTracer tracer, MachineCalls calls)
 {
     /// <summary>The slots of each log that are delivered and still stored.</summary>
     public static Dictionary<LogId, IntervalSet> SlotsOf(StatusView.Delivery? delivery) =>
@@ -40,7 +42,10 @@ internal sealed class PeerCopies(EntryTracer tracer, MachineCalls calls)
     public async Task<long> CountUncopiedAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
     {
-        var (peers, count) = (tracer.Peers.ToList(), 0L);
+        var (writers, now) = (topics.WritersOf(topic), node.Now.UnixMilliseconds);
+        var peers = tracer.Peers
+            .Where(peer => facts.Members.Includes(peer, now) || writers.Allow(peer)).ToList();
+        var count = 0L;
         foreach (var (log, held) in slots)
         {
             var uncopied = held;

@@ -5,7 +5,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Decides whether a topic may be left or purged, and says why not.</summary>
 internal sealed class RemovalChecks(
-    NodeContext node, StoreAccess storage, NodeOutputs outputs, GroupDirectory groups,
+    NodeContext node, StoreAccess storage, NodeOutputs outputs, GroupParts groups,
     OnDemandActors actors, PeerCopies copies)
 {
     /// <summary>Throws unless a topic may be left together with its dead-letter topics.</summary>
@@ -13,7 +13,7 @@ internal sealed class RemovalChecks(
     public async Task CheckLeaveAsync(TopicRef[] topics, bool force, CancellationToken stop)
     {
         var name = topics[0].Name;
-        if (groups.All.FirstOrDefault(group =>
+        if (groups.Directory.All.FirstOrDefault(group =>
             group.View.State.Exists && group.Id.DeadLetterTopic.Name == name) is { } group)
         {
             throw Refused(name, "left",
@@ -69,6 +69,7 @@ internal sealed class RemovalChecks(
         if (!force)
         {
             var reasons = await LossesAsync(topic, stop).ConfigureAwait(false);
+            reasons.AddRange(UnhandledIn(topic.Id));
             reasons.AddRange(actors.OthersIn(topic.Name)
                 .Select(actor => $"topic actor '{actor}' could not read them again"));
             if (EntityIndexFiles.Of(node.Options.DataDirectory, topic.Id).Length > 0)
@@ -86,7 +87,7 @@ internal sealed class RemovalChecks(
         string[] users =
         [
             .. actors.OthersIn(topic.Name).Select(actor => $"topic actor '{actor}'"),
-            .. groups.Workers.Where(worker => worker.Id.Topic == topic.Id)
+            .. groups.Directory.Workers.Where(worker => worker.Id.Topic == topic.Id)
                 .Select(worker => $"a worker of consumer group '{worker.Id.Name}'"),
         ];
         if (users.Length > 0)
@@ -106,7 +107,11 @@ internal sealed class RemovalChecks(
 
     private static List<string> Uncopied(long entries) => entries == 0
         ? []
-        : [$"no connected peer holds {entries} of its entries, which may be lost for good"];
+        :
+        [
+            $"no connected peer holds {entries} of its entries, which may be lost for good (only "
+                + "cluster members and invited writers count)",
+        ];
 
     private static void ThrowIfAny(List<string> reasons, TopicName topic, string verb)
     {
@@ -131,6 +136,15 @@ internal sealed class RemovalChecks(
             throw Refused(topic, verb, reason);
         }
     }
+
+    /// <summary>A worker reads only its own node, so a copy on a peer may never be handled.
+    /// </summary>
+    private IEnumerable<string> UnhandledIn(TopicId topic) =>
+        from view in groups.Directory.All.Select(known => known.View)
+        where view.Id.Topic == topic && view.State.Exists
+        let lag = groups.Reader.Readable(topic).Except(view.State.Progress).CountEntries()
+        where lag > 0
+        select $"consumer group '{view.Id.Name}' has not handled {lag} of its entries";
 
     /// <summary>Describes what would be lost with the topic's entries.</summary>
     private async Task<List<string>> LossesAsync(TopicRef topic, CancellationToken stop)

@@ -9,11 +9,11 @@ internal sealed class RemovalParts
         Publisher publisher, TopicActors actors, GroupParts groups, PeerCopies copies)
     {
         OnDemand = new(actors);
-        var checks = new RemovalChecks(node, storage, outputs, groups.Directory, OnDemand, copies);
+        var checks = new RemovalChecks(node, storage, outputs, groups, OnDemand, copies);
         Leaving = new(
             node, storage, outputs, topics, router, machines, administration, groups,
             actors.Stored, OnDemand, checks);
-        Purge = new(node, storage, outputs.Facts, publisher, actors, checks);
+        Purge = new(node, storage, outputs, publisher, actors, checks);
     }
 
     public OnDemandActors OnDemand { get; }

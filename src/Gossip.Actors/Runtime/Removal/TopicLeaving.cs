@@ -13,7 +13,7 @@ internal sealed class TopicLeaving(
     SignalRouter router, SupervisedMachines machines, TopicAdministration administration,
     GroupParts groups, StoredActorNames actorNames, OnDemandActors onDemand, RemovalChecks checks)
 {
-    /// <summary>Leaves a topic, and then the dead-letter topics of its consumer groups.</summary>
+    /// <summary>Leaves a topic and the dead-letter topics of its consumer groups.</summary>
     /// <exception cref="GossipException">
     /// topic-unknown, removal-refused, topic-in-use, force-required, store-…, stopped.
     /// </exception>
@@ -22,19 +22,19 @@ internal sealed class TopicLeaving(
         TopicRef[] deadLetters =
             [.. topics.All.Where(other => GroupId.SourceOf(other.Name) == topic.Id)];
         await checks.CheckLeaveAsync([topic, .. deadLetters], force, stop).ConfigureAwait(false);
-        var removal = await topics
-            .ChangeAsync(topic.Id, () => LeaveOneAsync(topic, force, stop), stop)
-            .ConfigureAwait(false);
-        foreach (var other in deadLetters)
-        {
-            // Peers cannot be asked again: dead letters are shared only beside their source.
-            await topics
-                .ChangeAsync(
-                    other.Id, () => LeaveOneAsync(other, force: true, node.Stopping), node.Stopping)
-                .ConfigureAwait(false);
-        }
+        return await LeaveInTurnAsync([topic, .. deadLetters], force, stop).ConfigureAwait(false);
+    }
 
-        return removal;
+    /// <summary>Restores the labels of the owned topics that earlier runs have left.</summary>
+    public async Task BeginAsync(CancellationToken stop)
+    {
+        if (storage.Store is ITopicRemovalStore store)
+        {
+            foreach (var name in await store.LeftAsync(stop).ConfigureAwait(false))
+            {
+                topics.Labels.Remove(name);
+            }
+        }
     }
 
     /// <summary>Deletes the data of the topics that were left, also in an earlier run.</summary>
@@ -54,8 +54,17 @@ internal sealed class TopicLeaving(
         }
     }
 
-    private async Task<TopicRemoval> LeaveOneAsync(
-        TopicRef topic, bool force, CancellationToken stop)
+    /// <summary>
+    /// Stops and checks the first topic, leaves the others, and then leaves the first. So nothing
+    /// is deleted unless every check passes, and dead letters never outlive their source, without
+    /// which peers cannot be asked about them.
+    /// </summary>
+    private Task<TopicRemoval> LeaveInTurnAsync(
+        TopicRef[] all, bool force, CancellationToken stop) =>
+        topics.ChangeAsync(all[0].Id, () => LeaveFirstAsync(all[0], all[1..], force, stop), stop);
+
+    private async Task<TopicRemoval> LeaveFirstAsync(
+        TopicRef topic, TopicRef[] others, bool force, CancellationToken stop)
     {
         if (topics.Find(topic.Name) != topic)
         {
@@ -78,8 +87,14 @@ internal sealed class TopicLeaving(
             held = await storage.AskAsync(store => store.StatisticsAsync(topic.Id, stop))
                 .ConfigureAwait(false);
             held = TopicPurge.WithoutPolicy(held, record.Policies);
+            if (others.Length > 0)
+            {
+                await LeaveInTurnAsync(others, force, stop).ConfigureAwait(false);
+            }
+
             DeleteIndexes(topic.Id);
-            await storage.DoAsync(store => ((ITopicRemovalStore)store).LeaveAsync(topic, stop))
+            await storage
+                .DoAsync(store => ((ITopicRemovalStore)store).LeaveAsync(topic, node.Stopping))
                 .ConfigureAwait(false);
         }
         catch (Exception) when (!storage.IsStopping)

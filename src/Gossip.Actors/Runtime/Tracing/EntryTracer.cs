@@ -107,10 +107,13 @@ internal sealed class EntryTracer(
                 return;
             }
 
+            // Read first: a purge that begins later finds that the peer is removing the entries.
+            var isPurging = other is null && outputs.Purges.Includes(topic);
             var stop = node.Stopping;
             var trace = other is null
                 ? await TraceHereAsync(topic, id, dot, stop).ConfigureAwait(false)
                 : await PassOnAsync(other, topic, id, dot, stop).ConfigureAwait(false);
+            trace = isPurging ? trace with { Log = null } : trace;
             router.Tell(
                 new Signal.Send(link, new GossipMessage.EntryReport(topic, request, trace)));
         }

@@ -8,15 +8,17 @@ internal sealed class MemoryLeftTopics
 {
     private static readonly SeqRange AllSlots = new(1, Dot.SeqMax);
 
-    private readonly HashSet<TopicId> _left = [];
+    private readonly Dictionary<TopicId, TopicName> _left = [];
 
     /// <summary>The highest position that readers may hold, by the name that they use.</summary>
     private readonly Dictionary<TopicName, long> _used = [];
 
+    public IEnumerable<TopicName> Names => _left.Values;
+
     /// <summary>Returns what remains of a topic.</summary>
     public MemoryTopic Leave(TopicRef topic, MemoryTopic held)
     {
-        _left.Add(topic.Id);
+        _left[topic.Id] = topic.Name;
         _used[topic.Name] = Math.Max(held.Load().Position, held.PositionGaps.Last);
         return RemainsOf(topic, held);
     }

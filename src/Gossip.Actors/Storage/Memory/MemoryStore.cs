@@ -58,6 +58,9 @@ public sealed class MemoryStore
         },
         stop);
 
+    Task<ImmutableArray<TopicName>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
+        Do(() => _left.Names.ToImmutableArray(), stop);
+
     Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) => Task.CompletedTask;
 
     Task<ImmutableArray<(GroupId Group, byte[] State)>> IGroupStore.ReadGroupsAsync(

@@ -33,9 +33,19 @@ internal static class SqlLeftTopics
     /// <summary>The topics that were not left, by name.</summary>
     public static ImmutableArray<TopicRef> Joined(SqlSession session)
     {
-        var left = Marks(session).Select(mark => mark.Topic).ToHashSet();
+        var left = Ids(session);
         return SqlQueries.Topics(session).RemoveAll(topic => left.Contains(topic.Id));
     }
+
+    /// <summary>The ids of the topics that were left.</summary>
+    public static HashSet<TopicId> Ids(SqlSession session) =>
+        [.. Marks(session).Select(mark => mark.Topic)];
+
+    /// <summary>The names of the topics that were left.</summary>
+    public static ImmutableArray<TopicName> Names(SqlSession session) =>
+        Ids(session) is { Count: > 0 } left
+            ? [.. SqlQueries.Topics(session).Where(t => left.Contains(t.Id)).Select(t => t.Name)]
+            : [];
 
     /// <summary>The topics that were left, and still have rows to delete.</summary>
     public static TopicId[] Undeleted(SqlSession session) =>

@@ -58,6 +58,9 @@ public abstract class SqlStore
     Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop) =>
         new SqlTopicRemoval(this, _reads, _cache).LeaveAsync(topic, stop);
 
+    Task<ImmutableArray<TopicName>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
+        _reads.ReadBesideTailAsync(SqlLeftTopics.Names, stop);
+
     Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) =>
         new SqlTopicRemoval(this, _reads, _cache).DeleteLeftAsync(stop);
 

@@ -5,7 +5,8 @@ namespace Gossip.AspNetCore.Api;
 
 /// <summary>
 /// Replaces a label in the path by the full name of its owned topic, if no other topic on this node
-/// has that label or name. It runs before authorization, which must judge the real topic.
+/// has that label or name. It runs before authorization, which must judge the real topic. A forced
+/// deletion needs the full name: repeated for a public topic, it would hit the owned one.
 /// </summary>
 internal sealed class LabelResolver(GossipNode node)
 {
@@ -13,6 +14,7 @@ internal sealed class LabelResolver(GossipNode node)
     {
         var values = context.Request.RouteValues;
         if (values.ContainsKey("name")
+            && (string?)context.Request.Query["force"] is null or "false"
             && (string?)context.Request.Query["public"] is null or "false"
             && RequestParameters.TopicText(context) is var text && TopicName.Refusal(text) is null
             && node.ResolveLabel(new(text)) is { } topic)

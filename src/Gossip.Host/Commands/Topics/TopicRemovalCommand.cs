@@ -24,7 +24,7 @@ internal static class TopicRemovalCommand
             "They do not come back from peers, and the node goes on replicating new messages. In "
             + "an owned topic, the last entry of each log stays.",
             "gossip topics purge news")),
-        HttpMethod.Post, "/purge", "a topic actor reads the topic",
+        HttpMethod.Post, "/purge", "a consumer group or a topic actor still needs them",
         purged => $"deleted {Amount(purged)} of topic '{purged.Topic}' on this node"
             + (purged.RemainingMessages == 0
                 ? ""
