@@ -230,7 +230,14 @@ public sealed class TopicRemovalTests : IDisposable
     [Fact]
     public async Task A_publish_that_races_with_leaving_is_refused_or_survives()
     {
-        await using var nodes = new Cluster(new(), onDisk: false);
+        // A round that meets the stopped topic ends by its timeout.
+        await using var nodes = new Cluster(new(), onDisk: false)
+        {
+            Tune = (_, options) => options with
+            {
+                Times = options.Times with { RoundTimeout = TimeSpan.FromSeconds(2) },
+            },
+        };
         var (node, peer) = await StartBothAsync(nodes);
         for (var round = 0; round < 4; round++)
         {
