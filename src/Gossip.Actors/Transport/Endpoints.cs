@@ -11,6 +11,13 @@ internal static class Endpoints
             ? [address]
             : await Dns.GetHostAddressesAsync(host, stop).ConfigureAwait(false);
 
+    /// <summary>
+    /// Names the protocol, because only then does .NET on Linux let a TCP socket bind a port at
+    /// which connections of an earlier process remain.
+    /// </summary>
+    public static Socket NewSocket(IPAddress host, SocketType type) => new(
+        host.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
+
     /// <summary>Binds all addresses at one port, since peers may dial any of them.</summary>
     public static List<Socket> Bind(IPAddress[] hosts, int port, SocketType type)
     {
@@ -18,7 +25,7 @@ internal static class Endpoints
         var failure = new SocketException((int)SocketError.HostNotFound);
         foreach (var host in hosts.Distinct())
         {
-            var socket = new Socket(host.AddressFamily, type, ProtocolType.Unspecified);
+            var socket = NewSocket(host, type);
             try
             {
                 socket.Bind(new IPEndPoint(host, port));

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gossip.Actors;
+using Gossip.Actors.Transport;
 using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 
@@ -41,9 +42,8 @@ internal static class NetworkCheck
             var host = IPAddress.TryParse(address.DnsSafeHost, out var ip)
                 ? ip
                 : Dns.GetHostAddresses(address.DnsSafeHost)[0];
-            using var socket = new Socket(
-                host.AddressFamily, isUdp ? SocketType.Dgram : SocketType.Stream,
-                ProtocolType.Unspecified);
+            using var socket =
+                Endpoints.NewSocket(host, isUdp ? SocketType.Dgram : SocketType.Stream);
             socket.Bind(new IPEndPoint(host, address.Port));
             return new(check, FindingLevel.Ok, $"{text} is free.");
         }
