@@ -14,11 +14,20 @@ internal static class HandOff
     /// <summary>After this time, a thread leaves the next item to the pool, for fairness.</summary>
     private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>
+    /// The context in which the pool runs an item; null until it has run one. The caller's context
+    /// would pass its trace and its logging scopes on to unrelated actors.
+    /// </summary>
+    private static ExecutionContext? _emptyContext;
+
     [ThreadStatic]
     private static bool _isInTurn;
 
     [ThreadStatic]
     private static IThreadPoolWorkItem? _next;
+
+    /// <summary>Whether work that began at a <see cref="Stopwatch"/> time may go on.</summary>
+    public static bool HasTimeLeft(long start) => Stopwatch.GetElapsedTime(start) < TurnMax;
 
     /// <summary>Runs an item after the current one on this thread, or else in the pool.</summary>
     public static void Schedule(IThreadPoolWorkItem work)
@@ -60,10 +69,11 @@ internal static class HandOff
         try
         {
             action(state);
-            while (_next is { } work && Stopwatch.GetElapsedTime(start) < TurnMax)
+            while (_next is { } work && _emptyContext is { } context && HasTimeLeft(start))
             {
                 _next = null;
-                work.Execute();
+                ExecutionContext.Run(
+                    context, static item => ((IThreadPoolWorkItem)item!).Execute(), work);
             }
         }
         finally
@@ -78,6 +88,10 @@ internal static class HandOff
 
     private sealed class Turn(IThreadPoolWorkItem first) : IThreadPoolWorkItem
     {
-        public void Execute() => Run(static work => work.Execute(), first);
+        public void Execute()
+        {
+            _emptyContext ??= ExecutionContext.Capture();
+            Run(static work => work.Execute(), first);
+        }
     }
 }

@@ -6,8 +6,10 @@ public sealed class HandOffTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    private static readonly AsyncLocal<string?> Scope = new();
+
     [Fact]
-    public async Task A_thread_continues_with_the_item_that_it_has_scheduled()
+    public async Task A_thread_continues_with_its_item_and_does_not_pass_on_its_context()
     {
         // A thread that is interrupted for long gives the item up, so there are several attempts.
         var isKept = false;
@@ -16,7 +18,10 @@ public sealed class HandOffTests
             isKept = await Task.Run(() =>
             {
                 var item = new Item();
+                Scope.Value = "request";
                 HandOff.Run(HandOff.Schedule, item);
+                Assert.Equal("request", Scope.Value);
+                Assert.Null(item.SeenScope);
                 return item.ThreadId == Environment.CurrentManagedThreadId;
             });
         }
@@ -79,7 +84,13 @@ public sealed class HandOffTests
 
         public int ThreadId => _threadId;
 
-        public void Execute() => _threadId = Environment.CurrentManagedThreadId;
+        public string? SeenScope { get; private set; }
+
+        public void Execute()
+        {
+            (SeenScope, Scope.Value) = (Scope.Value, "item");
+            _threadId = Environment.CurrentManagedThreadId;
+        }
 
         public bool HasRun() => SpinWait.SpinUntil(() => _threadId != 0, Patience);
     }
