@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -37,6 +38,9 @@ internal sealed class Association : AssociationHandle
     private readonly CancellationTokenSource _stop = new();
     private Task _reading = Task.CompletedTask;
     private bool _hasReportedParts;
+
+    /// <summary>The <see cref="Stopwatch"/> time when the reader last waited for a frame.</summary>
+    private long _caughtUpAt;
 
     private readonly Lock _gate = new();
     private ImmutableHashSet<PeerLink> _links = [];
@@ -221,10 +225,8 @@ internal sealed class Association : AssociationHandle
     {
         try
         {
-            while (await _connection.ReceiveAsync(_stop.Token).ConfigureAwait(false) is { } read)
+            while (await ReceiveUnitAsync().ConfigureAwait(false) is var (frame, pdu))
             {
-                var frame = _envelopes.Expand(read);
-                var pdu = RemotePdu.Read(frame);
                 var isAllowed = _filter.Allows(pdu);
                 RefuseUnread(pdu);
                 var bodyBytes = pdu.IsSessionMessage
@@ -236,8 +238,10 @@ internal sealed class Association : AssociationHandle
                 {
                     _connections.CountDropped();
                 }
-                else if (bodyBytes <= HandOffBytesMax)
+                else if (bodyBytes <= HandOffBytesMax && HandOff.HasTimeLeft(_caughtUpAt))
                 {
+                    // Only while the reader keeps up. Otherwise the topics of this connection would
+                    // share one thread, and a slow topic would get its entries one at a time.
                     HandOff.Run<IHandleEvent>(listener.Notify, payload);
                 }
                 else
@@ -261,6 +265,27 @@ internal sealed class Association : AssociationHandle
         {
             return "this node closed the connection";
         }
+    }
+
+    /// <summary>Reads the next unit of Akka.Remote; null at the end of the connection.</summary>
+    private async ValueTask<(ReadOnlyMemory<byte> Frame, RemotePdu Pdu)?> ReceiveUnitAsync()
+    {
+        var receiving = _connection.ReceiveAsync(_stop.Token);
+        var waits = !receiving.IsCompleted;
+        if (await receiving.ConfigureAwait(false) is not { } read)
+        {
+            return null;
+        }
+
+        _caughtUpAt = waits ? Stopwatch.GetTimestamp() : _caughtUpAt;
+        var frame = _envelopes.Expand(read);
+        var pdu = RemotePdu.Read(frame);
+
+        // Only a session's messages count against the window. With other units, two bytes would
+        // put a kilobyte into a mailbox of Akka.Remote, without any limit.
+        return pdu.IsSessionMessage || !EnvelopeTable.NamesSlot(read.Span)
+            ? (frame, pdu)
+            : throw new FormatException("Only the envelope of a session message may use a slot.");
     }
 
     /// <summary>Reads the body that follows a session's message, and returns its length.</summary>

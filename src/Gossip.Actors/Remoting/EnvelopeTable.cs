@@ -19,6 +19,8 @@ internal sealed class EnvelopeTable
     private readonly byte[]?[] _envelopes = new byte[Slots][];
     private int _next;
 
+    public static bool NamesSlot(ReadOnlySpan<byte> frame) => frame is [Marker, ..];
+
     /// <summary>Returns the frame to send in place of an envelope.</summary>
     public ReadOnlyMemory<byte> Shorten(ReadOnlyMemory<byte> envelope)
     {
@@ -44,7 +46,7 @@ internal sealed class EnvelopeTable
     /// <exception cref="FormatException">The slot is invalid or empty.</exception>
     public ReadOnlyMemory<byte> Expand(ReadOnlyMemory<byte> frame)
     {
-        if (frame.Span is not [Marker, ..])
+        if (!NamesSlot(frame.Span))
         {
             return frame;
         }

@@ -2,6 +2,7 @@ using Akka.Remote.Transport;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Hostile;
 using ActorRefs = Akka.Actor.ActorRefs;
@@ -70,8 +71,29 @@ public sealed class AssociationTests
         await session.IsFrameComplete.WaitAsync(TimeSpan.FromSeconds(20));
     }
 
+    [Fact]
+    public async Task A_reader_that_is_behind_does_not_wait_for_the_actors_that_it_wakes()
+    {
+        // A thread that is interrupted for long leaves the actor to the pool anyway.
+        for (var attempt = 0; attempt < 5; attempt++)
+        {
+            var actor = new BlockedActor();
+            try
+            {
+                var (_, _, listener) = await StartAsync(actor).WaitAsync(TimeSpan.FromSeconds(30));
+
+                Assert.Equal(["Associate", "Goodbye"], listener.Heard);
+            }
+            finally
+            {
+                actor.Unblock();
+            }
+        }
+    }
+
     /// <summary>Returns when the association has read what the peer sends at first.</summary>
-    private static async Task<(Association, Connection, Listener)> StartAsync()
+    private static async Task<(Association, Connection, Listener)> StartAsync(
+        IThreadPoolWorkItem? woken = null)
     {
         using var keys = P256Signer.Generate();
         using var peerKeys = P256Signer.Generate();
@@ -85,7 +107,7 @@ public sealed class AssociationTests
             Allowance = connections.Counts.Enter(peerKeys.Self, true, out _)!,
             IsAccepted = true,
         };
-        var listener = new Listener();
+        var listener = new Listener(woken);
         association.Start();
         association.ReadHandlerSource.SetResult(listener);
         await connection.IsRead;
@@ -158,7 +180,17 @@ public sealed class AssociationTests
         }
     }
 
-    private sealed class Listener : IHandleEventListener
+    private sealed class BlockedActor : IThreadPoolWorkItem
+    {
+        private volatile bool _isBlocked = true;
+
+        public void Execute() => SpinWait.SpinUntil(() => !_isBlocked);
+
+        public void Unblock() => _isBlocked = false;
+    }
+
+    /// <summary>Records what it is told, and wakes an actor for each message.</summary>
+    private sealed class Listener(IThreadPoolWorkItem? woken) : IHandleEventListener
     {
         private readonly TaskCompletionSource _disassociated = new();
 
@@ -174,6 +206,10 @@ public sealed class AssociationTests
                 Heard.Add(pdu.Kind == RemotePduKind.Envelope
                     ? System.Text.Encoding.UTF8.GetString(pdu.Manifest.Span)
                     : pdu.Kind.ToString());
+                if (pdu.IsSessionMessage && woken is not null)
+                {
+                    HandOff.Schedule(woken);
+                }
             }
             else
             {

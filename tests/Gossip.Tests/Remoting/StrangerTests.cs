@@ -117,6 +117,34 @@ public sealed class StrangerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_envelope_in_a_slot_is_filtered_each_time_that_it_is_used()
+    {
+        await using var stranger = await OpenAsync(P256Signer.Generate());
+        var envelope = RemotePduWriter.Envelope(At("/user/probe"), stranger.Self, "Hello");
+
+        await stranger.SendRawAsync([0, 7, .. envelope], [1], [0, 7], [1]);
+
+        await IsServedAsync(stranger);
+        Assert.Equal(2, _node.Status().Counters["messages-dropped"]);
+        Assert.False(_told.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_peer_that_puts_a_heartbeat_into_a_slot_is_disconnected()
+    {
+        await using var stranger = await OpenAsync(P256Signer.Generate());
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+
+        // The node would answer the ping, if it read that far.
+        await stranger.SendRawAsync(
+            [0, 7, 0x12, 0x02, 0x08, 0x03],
+            RemotePduWriter.Envelope(stranger.Recipient, stranger.Self, "Ping"),
+            MessageCodec.Encode(new GossipMessage.Ping(1), null));
+
+        Assert.Null(await stranger.ReceiveAsync(patience.Token));
+    }
+
+    [Fact]
     public async Task Nobody_speaks_in_the_name_of_another_node()
     {
         await using var stranger = await OpenAsync(P256Signer.Generate());
