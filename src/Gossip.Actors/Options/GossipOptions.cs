@@ -4,7 +4,6 @@ using System.Text.Json.Serialization;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Microsoft.Extensions.Configuration;
-using Npgsql;
 
 namespace Gossip.Actors;
 
@@ -294,25 +293,8 @@ public sealed record GossipOptions
     };
 
     /// <summary>Why a connection string cannot be used; empty when it can.</summary>
-    private static string[] RefusalsOf(string key, string database)
-    {
-        try
-        {
-            return new NpgsqlConnectionStringBuilder(database) switch
-            {
-                { Password: not null } =>
-                    [$"{key}: must not contain a password; put it in a file and add Passfile=…"],
-                { Host: null or "" } => [$"{key}: must specify the server with Host=…"],
-                _ => [],
-            };
-        }
-        catch (ArgumentException)
-        {
-            // The driver's message quotes the text, which may hold a password.
-            return [$"{key}: must be a PostgreSQL connection string, such as "
-                + "Host=…;Database=…;Username=…"];
-        }
-    }
+    private static string[] RefusalsOf(string key, string database) =>
+        PostgresConnectionString.RefusalOf(database) is { } why ? [$"{key}: {why}"] : [];
 }
 
 /// <summary>What carries the mutual TLS between nodes.</summary>

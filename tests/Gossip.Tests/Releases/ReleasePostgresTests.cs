@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Actors.Storage;
 using Gossip.Tests.Storage;
 using Npgsql;
 
@@ -10,6 +11,47 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
     [StoreFact]
     public Task The_database_of_50a6274_has_everything_that_it_read_back() =>
         CompareAsync("50a6274/postgres");
+
+    /// <summary>
+    /// Behind PgBouncer, that release wrote to public. Connected directly, it then created an empty
+    /// store in gossip. The application has a table of its own, and rows in Akka's journal.
+    /// </summary>
+    [ShellFact(PgBouncer.Probe)]
+    public async Task Tables_of_50a6274_in_public_are_moved_through_PgBouncer()
+    {
+        const string Name = "50a6274/postgres";
+        using var fixture = new ReleaseFixture(Name);
+        var database = await server.CreateDatabaseAsync();
+        await LoadAsync(new(database), fixture.FileOf("dump.sql"));
+        await PostgresServer.QueryAsync(database, """
+            DROP SCHEMA public; ALTER SCHEMA gossip RENAME TO public;
+            CREATE SCHEMA gossip;
+            CREATE TABLE public.message_ids(own text); INSERT INTO public.message_ids VALUES('own');
+            INSERT INTO public.journal(created, deleted, persistence_id, sequence_number, message)
+                VALUES(1, false, 'order-17', 1, '');
+            """);
+        foreach (var table in PostgresSchema.TablesOf(1))
+        {
+            await PostgresServer.QueryAsync(
+                database, $"CREATE TABLE gossip.{table}(LIKE public.{table})");
+        }
+
+        await PostgresServer.QueryAsync(database, "INSERT INTO gossip.meta VALUES('schema', '1')");
+        using var pooler = await PgBouncer.StartAsync(database);
+        fixture.Database = pooler.Url;
+
+        await ReleaseComparison.RunAsync(fixture, ReleaseFixture.ReportOf(Name));
+
+        Assert.Equal(
+            "journal message_ids snapshot tags | order-17 | 0 | own",
+            await PostgresServer.QueryAsync(database, """
+                SELECT concat_ws(' | ',
+                    (SELECT string_agg(tablename, ' ' ORDER BY tablename) FROM pg_tables
+                        WHERE schemaname = 'public'),
+                    (SELECT string_agg(persistence_id, ' ') FROM public.journal),
+                    (SELECT count(*) FROM public.snapshot), (SELECT own FROM public.message_ids))
+                """));
+    }
 
     private async Task CompareAsync(string name)
     {

@@ -178,7 +178,7 @@ public sealed class PostgresFaultTests(PostgresServer server)
         await server.KillAsync();
         await server.StartAsync();
 
-        Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM journal"));
+        Assert.Equal(1L, await QueryAsync("SELECT count(*) FROM gossip.journal"));
     }
 
     [StoreFact]

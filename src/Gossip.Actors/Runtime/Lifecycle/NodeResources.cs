@@ -161,6 +161,11 @@ internal sealed class NodeResources : IAsyncDisposable
             logger.StoreMoved(moved);
         }
 
+        if (Store is PostgresStore { PlacementNotice: { } notice })
+        {
+            logger.TablesPlaced(notice);
+        }
+
         if (HasLostKey)
         {
             logger.KeyLost(KeyFile.Name);

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Gossip.Actors.Storage;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
@@ -22,32 +23,48 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     /// <summary>Stays open: SQLite deletes its log when the last connection closes.</summary>
     private SqliteConnection? _sqlite;
 
+    private PostgresActorTables? _tables;
     private string[] _watched = [];
     private bool _isReady;
 
     /// <summary>Whether the plugins have answered once, and so have finished starting.</summary>
     public bool HasStarted { get; set; }
 
-    private string? Postgres => options.ActorDatabase ?? options.Database;
+    /// <summary>Whether each actor must wait for <see cref="PrepareServerAsync"/>.</summary>
+    public bool HasServer => Postgres is not null;
 
+    private string? Postgres { get; } = (options.ActorDatabase ?? options.Database) is { } database
+        ? PostgresConnectionString.Parse(database).ConnectionString
+        : null;
+
+    /// <summary>Configures the plugins, unless that needs an answer from a server.</summary>
     /// <exception cref="GossipException">store-…: the file cannot be opened.</exception>
     public void Prepare()
     {
-        lock (_gate)
+        if (!HasServer)
         {
-            if (!_isReady)
-            {
-                system.Settings.InjectTopLevelFallback(Configure());
-                _isReady = true;
-            }
+            ConfigureOnce();
         }
     }
+
+    /// <summary>Puts an actor's rows where the plugins read them, and configures those.</summary>
+    /// <exception cref="StoreException">Says what is wrong and what to do.</exception>
+    public Task PrepareServerAsync(
+        string persistenceId, ILogger logger, CancellationToken stop) => Task.Run(
+        () =>
+        {
+            LazyInitializer.EnsureInitialized(ref _tables, () => new(new(Postgres!), logger))
+                .Prepare(persistenceId);
+            ConfigureOnce();
+        },
+        stop);
 
     /// <summary>Completes when an event that the journal has written is durable.</summary>
     public Task ConfirmAsync(string persistenceId, long sequenceNr) =>
         files.CheckFolders() is { } fault ? Task.FromException(new IOException(fault))
         : Postgres is { } database
-            ? PostgresEventFlush.RunAsync(database, persistenceId, sequenceNr, default)
+            ? PostgresEventFlush.RunAsync(
+                database, _tables?.Schema, persistenceId, sequenceNr, default)
         : Task.CompletedTask;
 
     /// <summary>Closes the pooled connections to the file.</summary>
@@ -62,11 +79,23 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         }
     }
 
+    private void ConfigureOnce()
+    {
+        lock (_gate)
+        {
+            if (!_isReady)
+            {
+                system.Settings.InjectTopLevelFallback(Configure());
+                _isReady = true;
+            }
+        }
+    }
+
     private Config Configure()
     {
         if (Postgres is { } postgres)
         {
-            return Sql("PostgreSQL.15", postgres, writers: 3);
+            return Sql("PostgreSQL.15", postgres, _tables!.Schema, writers: 3);
         }
 
         if (options.DataDirectory is not { } directory)
@@ -90,7 +119,7 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         command.ExecuteNonQuery();
         _watched = [file, file + "-wal", file + "-shm"];
         Array.ForEach(_watched, path => files.Add(path));
-        return Sql("SQLite.MS", settings, writers: 1);
+        return Sql("SQLite.MS", settings, schema: null, writers: 1);
     }
 
     /// <summary>
@@ -98,7 +127,7 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     /// writer and drops its events. The circuit breakers reset after 3 s instead of 30 s, so that
     /// actors return soon after their database; one log line for each try is enough.
     /// </summary>
-    private static Config Sql(string provider, string connection, int writers) =>
+    private static Config Sql(string provider, string connection, string? schema, int writers) =>
         ConfigurationFactory.ParseString(
             $$"""
             {{Journal}} {
@@ -106,6 +135,7 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
               plugin-id = "{{Journal}}"
               provider-name = "{{provider}}"
               connection-string = {{Quote(connection)}}
+              {{SchemaSetting(schema)}}
               parallelism = {{writers}}
               replay-filter.mode = off
               recovery-event-timeout = 10s
@@ -117,10 +147,14 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
               plugin-id = "{{Snapshots}}"
               provider-name = "{{provider}}"
               connection-string = {{Quote(connection)}}
+              {{SchemaSetting(schema)}}
               initialization-retry-delay = 3s
               circuit-breaker.reset-timeout = 3s
             }
             """);
+
+    private static string SchemaSetting(string? schema) =>
+        schema is null ? "" : $"default.schema-name = {schema}";
 
     private static string Quote(string text) => System.Text.Json.JsonSerializer.Serialize(text);
 }

@@ -13,12 +13,15 @@ internal static class PostgresEventFlush
     /// Locking the row writes to the server's log, so this synchronous commit flushes the log,
     /// including the earlier commit of the event. No row means that a crash has lost the event.
     /// </summary>
-    private const string Flush = "SELECT set_config('synchronous_commit', 'on', true) FROM journal "
+    private static string Flush(string? schema) =>
+        "SELECT set_config('synchronous_commit', 'on', true) "
+        + $"FROM {(schema is null ? "" : $"{schema}.")}journal "
         + "WHERE persistence_id = $1 AND sequence_number = $2 FOR UPDATE";
 
     /// <exception cref="NpgsqlException">The event may not be durable.</exception>
     public static async Task RunAsync(
-        string database, string persistenceId, long sequenceNr, CancellationToken stop)
+        string database, string? schema, string persistenceId, long sequenceNr,
+        CancellationToken stop)
     {
         using var connection = new NpgsqlConnection(database);
         await connection.OpenAsync(stop).ConfigureAwait(false);
@@ -29,7 +32,7 @@ internal static class PostgresEventFlush
         }
 
         using var transaction = await connection.BeginTransactionAsync(stop).ConfigureAwait(false);
-        using var flush = new NpgsqlCommand(Flush, connection, transaction);
+        using var flush = new NpgsqlCommand(Flush(schema), connection, transaction);
         flush.Parameters.Add(new NpgsqlParameter { Value = persistenceId });
         flush.Parameters.Add(new NpgsqlParameter { Value = sequenceNr });
         if (await flush.ExecuteScalarAsync(stop).ConfigureAwait(false) is null)

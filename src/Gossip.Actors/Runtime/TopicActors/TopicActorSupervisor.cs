@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Reaction = Gossip.Actors.Runtime.FailureSeries.Reaction;
 
 namespace Gossip.Actors.Runtime;
@@ -36,6 +37,7 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     private Action? _afterEnd;
 
     private long _born;
+    private bool _isPrepared;
     private bool _isOpen;
     private bool _isStopping;
 
@@ -100,6 +102,9 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
             case BeginDue when _living.Count == 0:
                 Begin();
                 break;
+            case Prepared prepared when !_isPrepared:
+                EndPreparation(prepared.Fault);
+                break;
             case TopicActorMessage.CaughtUp when _living.Count == 2 && _afterEnd is null:
                 _isOpen = true;
                 Stash.UnstashAll();
@@ -153,6 +158,19 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
             Unpark();
         }
 
+        if (!_isPrepared && _parts.Persistence.HasServer)
+        {
+            var preparing =
+                _parts.Persistence.PrepareServerAsync(_progress.PersistenceId, _node.Logger, _stop);
+            preparing.PipeTo(
+                Self,
+                success: () => new Prepared(null),
+                failure: fault => new Prepared(fault is AggregateException all
+                    ? all.InnerExceptions[0]
+                    : fault));
+            return;
+        }
+
         var beginning = _beginning;
         _feed = Context.Watch(Context.ActorOf(
             ActorProps.Of<TopicActorFeed>(() => new(_parts, _progress, beginning)), "feed"));
@@ -161,6 +179,31 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
             Props.CreateBy(_context).WithMailbox(Mailbox), "actor"));
         _living.UnionWith([_feed, _actor]);
         _feed.Tell(new TopicActorMessage.Start(_actor));
+    }
+
+    private void EndPreparation(Exception? fault)
+    {
+        _isPrepared = fault is null;
+        if (fault is null)
+        {
+            _progress.Now = _progress.Now with { Error = null, Exception = null };
+            Begin();
+            return;
+        }
+
+        if (_progress.Now.Error != fault.Message && !_stop.IsCancellationRequested)
+        {
+            _node.Logger.ActorDatabaseUnusable(Registration.Name, fault.Message);
+        }
+
+        _progress.Now = new(TopicActorState.Restarting, 0, null, fault.Message)
+        {
+            Exception = fault,
+            IsWaiting = true,
+        };
+
+        // The time of the attempt does not count as time in which the actor ran.
+        BeginAfter(_backoff.After(TimeSpan.Zero));
     }
 
     private void BeginWith(TopicActorBeginning beginning)
@@ -408,6 +451,8 @@ internal sealed class TopicActorSupervisor : UntypedActor, IWithUnboundedStash, 
     }
 
     private sealed record BeginDue : TopicActorMessage;
+
+    private sealed record Prepared(Exception? Fault) : TopicActorMessage;
 
     /// <summary>The result of a copy to the dead-letter topic.</summary>
     private sealed record Moved(TopicActorFault Fault, Exception? Refusal) : TopicActorMessage;

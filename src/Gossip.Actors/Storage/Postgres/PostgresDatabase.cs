@@ -8,14 +8,12 @@ namespace Gossip.Actors.Storage;
 /// </summary>
 internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
 {
-    /// <summary>Sessions keep their connections: a pool would keep the writer's lock.</summary>
-    private readonly NpgsqlConnectionStringBuilder _settings = new(connectionString)
-    {
-        Pooling = false,
-        Enlist = false,
-        MaxAutoPrepare = 100,
-        SearchPath = PostgresSchema.Name,
-    };
+    private const string Unusable = "cannot be used. Check its server and the connection string";
+
+    private readonly NpgsqlConnectionStringBuilder _settings = Unpooled(connectionString);
+
+    /// <summary>The schema of the store; see <see cref="PostgresPlacement"/>.</summary>
+    public string Schema { get; set; } = PostgresSchema.Name;
 
     public string Name =>
         $"{_settings.Host}:{_settings.Port}/{_settings.Database ?? _settings.Username}";
@@ -27,11 +25,12 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
 
     public NpgsqlConnection Connect(Action<NpgsqlConnection> prepare)
     {
-        var connection = new NpgsqlConnection(_settings.ConnectionString);
+        var connection = Open();
         try
         {
-            connection.Open();
-            using var standby = new NpgsqlCommand("SELECT pg_is_in_recovery()", connection);
+            // Poolers refuse or ignore a search path that is sent as a start-up parameter.
+            using var standby = new NpgsqlCommand(
+                $"SET search_path TO {Schema}; SELECT pg_is_in_recovery()", connection);
             if (standby.ExecuteScalar() is true)
             {
                 // It would grant the lock, and answer reads with the past.
@@ -68,13 +67,16 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
             "is locked by another node or program. Each node needs its own database", e),
         PostgresException { SqlState: PostgresErrorCodes.DiskFull } =>
             Explain(StoreFault.Full, "is out of space. Free space on its server", e),
+        PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction } =>
+            Explain(StoreFault.ReadOnly, "does not accept writes. Connect to the primary", e),
         PostgresException
         {
-            SqlState: PostgresErrorCodes.ReadOnlySqlTransaction
-                or PostgresErrorCodes.InsufficientPrivilege,
+            SqlState: PostgresErrorCodes.InsufficientPrivilege
+                or PostgresErrorCodes.InvalidSchemaName,
         } => Explain(
             StoreFault.ReadOnly,
-            "does not accept writes. Connect to the primary, as the owner of the database", e),
+            "refuses this role, which must own the schema gossip and the node's tables. "
+            + PostgresPlacement.HowToCreate, e),
         PostgresException
         {
             SqlState: PostgresErrorCodes.DataCorrupted or PostgresErrorCodes.IndexCorrupted,
@@ -83,10 +85,53 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
             StoreFault.Corrupt,
             "is damaged. Start the node on an empty database, and it fetches the entries from its "
             + "peers", e),
-        NpgsqlException or SocketException or TimeoutException => Explain(
-            StoreFault.Io, "cannot be used. Check its server and the connection string", e),
+        NpgsqlException or SocketException or TimeoutException =>
+            Explain(StoreFault.Io, Unusable, e),
         _ => e,
     };
+
+    /// <summary>Sessions keep their connections: a pool would keep the writer's lock.</summary>
+    private static NpgsqlConnectionStringBuilder Unpooled(string connectionString)
+    {
+        const string Multiplexing = "Multiplexing";
+        var settings = PostgresConnectionString.Parse(connectionString);
+        (settings.Pooling, settings.Enlist) = (false, false);
+        settings.MaxAutoPrepare = 100;
+        if (settings.ContainsKey(Multiplexing))
+        {
+            settings.Remove(Multiplexing);
+        }
+
+        return settings;
+    }
+
+    /// <summary>What fails here is a setting or the network, and never damaged data.</summary>
+    private NpgsqlConnection Open()
+    {
+        NpgsqlConnection? connection = null;
+        try
+        {
+            connection = new(_settings.ConnectionString);
+            connection.Open();
+            return connection;
+        }
+        catch (NpgsqlException)
+        {
+            connection?.Dispose();
+            throw;
+        }
+        catch (Exception e)
+        {
+            connection?.Dispose();
+            throw Explain(
+                StoreFault.Io,
+                e is FormatException
+                    ? "cannot be used. Check the connection string, and that each line of the "
+                        + "password file is host:port:database:user:password"
+                    : Unusable,
+                e);
+        }
+    }
 
     private StoreException Explain(StoreFault fault, string advice, Exception e) =>
         new(fault, $"The database '{Name}' {advice} ({e.Message.Split('\n')[0]}).", inner: e);

@@ -151,24 +151,49 @@ internal static class PostgresSchema
         UnconfirmedKeys, ConsumerGroups, SegmentTimes, MessageIds,
     ];
 
-    /// <summary>Migrates in one transaction, under the writer's lock.</summary>
-    public static void Migrate(PostgresWriterSession session, string database) =>
+    /// <summary>Moves and migrates in one transaction, under the writer's lock.</summary>
+    /// <returns>What the operator should know about the place of the tables, or null.</returns>
+    public static string? Migrate(
+        PostgresWriterSession session, PostgresDatabase database, string? epoch)
+    {
+        string? notice = null;
         session.Transact(() =>
         {
-            // IF NOT EXISTS would need the right to create it, also where it exists.
-            if (session.Scalar("SELECT current_schema()") is null)
+            (database.Schema, notice) = PostgresPlacement.Settle(session, database.Name, epoch);
+            var version = VersionIn(session, database.Schema, database.Name);
+            if (version == 0)
             {
-                session.Execute($"CREATE SCHEMA {Name}");
-            }
-
-            session.Execute("CREATE TABLE IF NOT EXISTS meta(key text PRIMARY KEY, value text)");
-            var version = int.Parse(session.GetMeta("schema") ?? "0", CultureInfo.InvariantCulture);
-            if (version > Migrations.Length)
-            {
-                throw StoreException.Newer(database, version, Migrations.Length);
+                session.Execute(
+                    "CREATE TABLE IF NOT EXISTS meta(key text PRIMARY KEY, value text)");
             }
 
             Array.ForEach(Migrations[version..], session.Execute);
             session.SetMeta("schema", $"{Migrations.Length}");
         });
+        return notice;
+    }
+
+    /// <summary>Reads the version of the store in a schema; 0 if there is none.</summary>
+    /// <exception cref="StoreException">The store is newer than this build.</exception>
+    public static int VersionIn(SqlSession session, string schema, string database)
+    {
+        var text = session.Scalar("SELECT to_regclass(?1) IS NULL", $"{schema}.meta") is true
+            ? null
+            : (string?)session.Scalar($"SELECT value FROM {schema}.meta WHERE key = 'schema'");
+        var version = int.Parse(text ?? "0", CultureInfo.InvariantCulture);
+        return version <= Migrations.Length
+            ? version
+            : throw StoreException.Newer(database, version, Migrations.Length);
+    }
+
+    /// <summary>Lists the tables that a store of a version has.</summary>
+    public static string[] TablesOf(int version) => version == 0
+        ? []
+        :
+        [
+            "meta",
+            .. Migrations[..version]
+                .SelectMany(sql => sql.Split("CREATE TABLE ").Skip(1))
+                .Select(definition => definition.Split('(')[0]),
+        ];
 }

@@ -32,8 +32,11 @@ public sealed class PostgresStore : SqlStore
 
     public override string Description { get; }
 
+    /// <summary>What the operator should know about the schema of the tables, or null.</summary>
+    internal string? PlacementNotice { get; private init; }
+
     /// <summary>Opens the store, and creates or migrates its tables.</summary>
-    /// <param name="connectionString">Npgsql's; its timeouts are the store's.</param>
+    /// <param name="connectionString">Npgsql's, or a URL; its timeouts are the store's.</param>
     /// <param name="dataDirectory">The node's; null: it writes in new logs after each start.
     /// </param>
     /// <param name="stop">Ends the wait before the opening begins.</param>
@@ -71,13 +74,14 @@ public sealed class PostgresStore : SqlStore
                     StoreFault.Io, $"Create the database '{database.Name}' with ENCODING UTF8.");
             }
 
-            PostgresSchema.Migrate(session, database.Name);
+            var notice = PostgresSchema.Migrate(session, database, epochs?.Fingerprint);
             var loss = FindLoss(session, epochs, hasRunBefore);
             var moved = Enter(session, epochs, database.Name, loss ?? FindDoubt(session, epochs));
             session.RunMark?.Write(session);
             return new(database, session, epochs, session.Scalar("SHOW server_version"), moved)
             {
                 ShowsLoss = loss is not null,
+                PlacementNotice = notice,
             };
         }
         catch (Exception e)

@@ -1,0 +1,140 @@
+using System.Data.Common;
+using Npgsql;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// Reads the address of a PostgreSQL database: a connection string of Npgsql, or a URL of libpq
+/// such as <c>postgres://user@host:5432/database?sslmode=verify-full</c>.
+/// </summary>
+/// <remarks>No error quotes a value, because it may be a password.</remarks>
+internal static class PostgresConnectionString
+{
+    private const string Expected = "must be a PostgreSQL connection string, such as "
+        + "Host=…;Database=…;Username=…, or a URL, such as postgres://USER@HOST/DATABASE";
+
+    private const string HasPassword = "must not contain a password; set PGPASSWORD, or add "
+        + "Passfile=FILE and write the line host:port:database:user:password into that file";
+
+    private const string TargetSession = "Target Session Attributes";
+
+    /// <summary>The parameters of libpq that have another name in Npgsql.</summary>
+    private static readonly Dictionary<string, string> Names = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["user"] = "Username",
+        ["dbname"] = "Database",
+        ["connect_timeout"] = "Timeout",
+        ["application_name"] = "Application Name",
+        ["channel_binding"] = "Channel Binding",
+        ["sslrootcert"] = "Root Certificate",
+        ["sslcert"] = "SSL Certificate",
+        ["target_session_attrs"] = TargetSession,
+    };
+
+    /// <summary>Returns why a setting cannot have this value, or null if it can.</summary>
+    public static string? RefusalOf(string text)
+    {
+        try
+        {
+            // Checked first: the rest of a password with a semicolon would be named as a key.
+            return PairsOf(text).Any(IsPassword) ? HasPassword
+                : Parse(text) switch
+                {
+                    { Password: not null } => HasPassword,
+                    { Host: null or "" } => "must specify the server with Host=…",
+                    _ => null,
+                };
+        }
+        catch (ArgumentException e)
+        {
+            return e.Message;
+        }
+
+        static bool IsPassword((string Key, string Value) pair) => pair.Value.Length > 0
+            && pair.Key.ToUpperInvariant() is "PASSWORD" or "PWD" or "PSW";
+    }
+
+    /// <exception cref="ArgumentException">The text is neither form, or a key is wrong.</exception>
+    public static NpgsqlConnectionStringBuilder Parse(string text)
+    {
+        var settings = new NpgsqlConnectionStringBuilder();
+        foreach (var (key, value) in PairsOf(text))
+        {
+            var name = Names.GetValueOrDefault(key, key);
+            if (!settings.ContainsKey(name))
+            {
+                throw new ArgumentException($"has the key '{key}', which Npgsql does not know");
+            }
+
+            try
+            {
+                // libpq writes verify-full where Npgsql has VerifyFull.
+                settings[name] = key.Equals("sslmode", StringComparison.OrdinalIgnoreCase)
+                    ? value.Replace("-", "", StringComparison.Ordinal)
+                    : value;
+            }
+            catch (ArgumentException)
+            {
+                throw new ArgumentException($"has an invalid value for '{key}'");
+            }
+        }
+
+        // Npgsql refuses this key unless there are several hosts to choose from.
+        if (settings.Host?.Contains(',', StringComparison.Ordinal) != true)
+        {
+            settings.Remove(TargetSession);
+        }
+
+        return settings;
+    }
+
+    private static List<(string Key, string Value)> PairsOf(string text)
+    {
+        if (text.Trim().Split("://", 2) is ["postgres" or "postgresql", var url])
+        {
+            return PairsOfUrl(url);
+        }
+
+        try
+        {
+            var pairs = new DbConnectionStringBuilder { ConnectionString = text };
+            return text.Split('=')[0].Contains("://", StringComparison.Ordinal)
+                ? throw new ArgumentException(Expected)
+                : [.. pairs.Keys.Cast<string>().Select(key => (key, $"{pairs[key]}"))];
+        }
+        catch (ArgumentException)
+        {
+            throw new ArgumentException(Expected);
+        }
+    }
+
+    /// <summary><see cref="Uri"/> accepts neither several hosts nor an encoded folder.</summary>
+    private static List<(string Key, string Value)> PairsOfUrl(string url)
+    {
+        var (address, query) = Cut(url, '?');
+        var at = address.LastIndexOf('@');
+        var (user, password) = Cut(address[..Math.Max(at, 0)], ':');
+        var (hosts, database) = Cut(address[(at + 1)..], '/');
+        var colon = hosts.LastIndexOf(':');
+        var hasOnePort =
+            colon > hosts.LastIndexOf(']') && !hosts.Contains(',', StringComparison.Ordinal);
+        var host = hasOnePort ? hosts[..colon] : hosts;
+        (string Key, string Value)[] pairs =
+        [
+            ("user", user),
+            ("password", password),
+            ("host", host.Contains(',', StringComparison.Ordinal) ? host : host.Trim('[', ']')),
+            ("port", hasOnePort ? hosts[(colon + 1)..] : ""),
+            ("dbname", database),
+            .. query.Split('&').Select(parameter => Cut(parameter, '=')),
+        ];
+        return
+        [
+            .. pairs.Where(pair => pair.Value.Length > 0)
+                .Select(pair => (pair.Key, Uri.UnescapeDataString(pair.Value))),
+        ];
+    }
+
+    private static (string Before, string After) Cut(string text, char separator) =>
+        text.Split(separator, 2) is [var before, var after] ? (before, after) : (text, "");
+}
