@@ -13,6 +13,9 @@ internal static class WebSocketUpgrade
     /// <summary>Longest head of a request: what nginx passes on in one buffer.</summary>
     public const int HeadBytesMax = 8 * 1024;
 
+    /// <summary>The only version; a refusal names it (RFC 6455, 4.4).</summary>
+    private const string Version = "13";
+
     private const string Salt = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
     /// <exception cref="TransportException">It is no node that opens a WebSocket.</exception>
@@ -20,7 +23,8 @@ internal static class WebSocketUpgrade
     {
         var key = KeyIn(await ReadHeadAsync(socket, stop).ConfigureAwait(true));
         var answer = key is null
-            ? "400 Bad Request\r\nConnection: close\r\nContent-Length: 0"
+            ? "400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n"
+                + $"Sec-WebSocket-Version: {Version}"
             : "101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
                 + $"Sec-WebSocket-Accept: {Accepting(key)}";
         await socket.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {answer}\r\n\r\n"), stop)
@@ -38,7 +42,7 @@ internal static class WebSocketUpgrade
         var fields = head.Split("\r\n").Skip(1).Select(line => line.Split(':', 2))
             .ToLookup(f => f[0], f => f[^1].Trim(), StringComparer.OrdinalIgnoreCase);
         return fields["Upgrade"].Contains("websocket", StringComparer.OrdinalIgnoreCase)
-            && fields["Sec-WebSocket-Version"].Contains("13") && !fields.Contains("Origin")
+            && fields["Sec-WebSocket-Version"].Contains(Version) && !fields.Contains("Origin")
                 ? fields["Sec-WebSocket-Key"].FirstOrDefault()
                 : null;
     }
