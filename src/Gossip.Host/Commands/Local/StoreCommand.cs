@@ -24,7 +24,7 @@ internal static class StoreCommand
 
     private static readonly string CompactHelp = CommandHelp.Of(
         "Returns the space of deleted entries to the file system.",
-        "The node must be stopped, and the disk needs room for a copy of the entries.",
+        "The node must be stopped, and the disk needs free space of twice the size of gossip.db.",
         "gossip store compact --data DIR");
 
     private static readonly string VerifyHelp = CommandHelp.Of(
