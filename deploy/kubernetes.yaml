@@ -42,22 +42,6 @@ spec:
         # Otherwise each start makes the node key readable by the group, and the node refuses it.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
-      # Kubernetes makes a mounted secret readable by the group, and the node refuses such a file.
-      initContainers:
-        - name: member-secret
-          image: gossip:0.2.0
-          command: [install, -D, -m, "600", /secret/member.secret,
-                    /var/lib/gossip/secrets/member.secret]
-          resources:
-            requests: { cpu: 10m, memory: 16Mi }
-            limits: { memory: 64Mi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/gossip }
-            - { name: secret, mountPath: /secret, readOnly: true }
       containers:
         - name: gossip
           image: gossip:0.2.0
@@ -70,13 +54,14 @@ spec:
             - { name: GOSSIP_TOPICS, value: news }
             - { name: GOSSIP_NODE_NAME, value: "$(POD_NAME)" }
             - { name: GOSSIP_MEMBERS_ONLY, value: "true" }
-            - { name: GOSSIP_MEMBER_SECRET_FILE, value: /var/lib/gossip/secrets/member.secret }
+            - { name: GOSSIP_MEMBER_SECRET_FILE, value: /etc/gossip/member/member.secret }
             - { name: GOSSIP_DISCOVERY_MULTICAST, value: "false" }
             # Replication does not need the Akka cluster. See docs/akka.md.
             - { name: GOSSIP_CLUSTER, value: "false" }
           ports:
             - { name: peers, containerPort: 7700 }
           # The API listens on loopback, so probes run inside the container (0.4 CPU-seconds each).
+          # kubernetes-api.yaml opens the API with tokens and TLS, and replaces these probes.
           readinessProbe:
             exec: { command: [gossip, status] }
             periodSeconds: 30
@@ -95,7 +80,9 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/gossip }
+            - { name: secret, mountPath: /etc/gossip/member, readOnly: true }
       volumes:
+        # The files belong to root and the fsGroup. The node refuses the default mode, 0644.
         - name: secret
           secret: { secretName: gossip, defaultMode: 0440 }
   volumeClaimTemplates:

@@ -8,7 +8,8 @@ public sealed class FileExposedException(string message) : IOException(message);
 
 /// <summary>
 /// Reads and writes files with secrets, for their owner only (0600). A file with wider permissions
-/// is not read, nor one in a folder where other users could replace it.
+/// is not read, nor one in a folder where other users could replace it. On Linux, a file that
+/// root owns may also be readable by its group, as Kubernetes and systemd provide secrets.
 /// </summary>
 public static class PrivateFile
 {
@@ -43,7 +44,7 @@ public static class PrivateFile
         using var file = File.OpenHandle(path);
         if (!OperatingSystem.IsWindows())
         {
-            RefuseExposed(path, File.GetUnixFileMode(file));
+            RefuseExposed(path, File.GetUnixFileMode(file), FileOwner.Of(file));
         }
 
         using var stream = new FileStream(file, FileAccess.Read, bufferSize: 0);
@@ -99,9 +100,21 @@ public static class PrivateFile
     internal static bool IsDiskFull(Exception e) =>
         e.HResult is 28 or 122 or unchecked((int)0x80070070);
 
-    private static void RefuseExposed(string path, UnixFileMode file)
+    private static void RefuseExposed(string path, UnixFileMode file, FileOwner? owner)
     {
-        if ((file & Others) != 0)
+        // Root chose who may read it. The group's bit also shows for an access control list, by
+        // which systemd gives a credential of root:root to a service.
+        var isProvided = owner is { User: FileOwner.Root, Group: var group }
+            && (group != FileOwner.Root || !Environment.IsPrivilegedProcess);
+        if (isProvided && (file & Others & ~UnixFileMode.GroupRead) != 0)
+        {
+            throw new FileExposedException(
+                $"{path} is accessible to users other than its owner. Run: "
+                + $"{ShellCommand.Format("chmod 640", [path])}. For a Kubernetes Secret, set "
+                + "defaultMode: 0440 and an fsGroup.");
+        }
+
+        if (!isProvided && (file & Others) != 0)
         {
             throw new FileExposedException(
                 $"{path} is accessible to users other than its owner. Run: "

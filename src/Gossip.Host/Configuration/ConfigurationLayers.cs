@@ -62,7 +62,7 @@ internal static class ConfigurationLayers
             applied.Origins, InOrder(reader.Errors), applied.Notes);
     }
 
-    /// <summary>The akka section as JSON. Akka itself reports unknown keys at its start.</summary>
+    /// <summary>The akka section as JSON. Akka.NET ignores keys that it does not know.</summary>
     private static string AkkaOf(
         HoconNode.Object root, HoconValue.Field? gossip, HoconReader reader,
         IReadOnlyDictionary<string, string> environment)
@@ -70,6 +70,7 @@ internal static class ConfigurationLayers
         var akka = Resolver.Resolve(
             root, ["akka"], name => environment.GetValueOrDefault(name), reader.Add);
         RuntimeSetting.CheckCertificate(gossip, akka, reader.Add);
+        AkkaLogLevels.Check(akka, reader.Add);
         return akka is null
             ? ""
             : new JsonObject

@@ -65,7 +65,7 @@ internal static class RuntimeSetting
         return akka;
     }
 
-    private static HoconValue.Field? FieldAt(HoconValue.Field? root, string path) =>
+    public static HoconValue.Field? FieldAt(HoconValue.Field? root, string path) =>
         path.Split('.').Aggregate(
             root,
             (field, key) => (field?.Value as HoconValue.Object)?.Fields.GetValueOrDefault(key));

@@ -71,7 +71,14 @@ internal static class NodeProcess
             terminal.Note($"{e.Message} The node keeps running.");
         }
 
+        var systemd = SystemdNotifier.OfProcess(terminal);
+        systemd.Ready();
         await Task.WhenAny(stop.AsTask(), RemovedAsync(node, settings.Options));
+        if (stop.IsCancellationRequested)
+        {
+            systemd.Stopping();
+        }
+
         telemetry?.SendMetrics();
         var ended = await StopAsync(node, api, settings.Options.Times.StopTimeout, time);
         if (File.Exists(addressFile))

@@ -13,6 +13,7 @@ public sealed partial class DeploymentTests
     [InlineData("gossip.service", 1)]
     [InlineData("Dockerfile", 2)]
     [InlineData("kubernetes.yaml", 5)]
+    [InlineData("kubernetes-api.yaml", 3)]
     public void Every_variable_is_a_setting_with_a_right_value(string file, int countMin)
     {
         var variables = Variables(file);
@@ -32,6 +33,16 @@ public sealed partial class DeploymentTests
         var command = SourceTree.Read("deploy/gossip.service").Split('\n')
             .Single(line => line.StartsWith("ExecStart=", StringComparison.Ordinal));
         Assert.Empty(GossipCommand.Create().Parse(command.Split(' ', 2)[1]).Errors);
+    }
+
+    /// <summary>systemd 257 mounts the state directory of a dynamic user with noexec.</summary>
+    [Fact]
+    public void The_system_service_unpacks_its_libraries_where_it_may_execute_them()
+    {
+        var unit = SourceTree.Read("deploy/gossip.service");
+        var folder = unit.Split("DOTNET_BUNDLE_EXTRACT_BASE_DIR=")[1].Split('\n')[0];
+        Assert.StartsWith(unit.Split("ExecPaths=")[1].Split('\n')[0] + "/", folder);
+        Assert.DoesNotContain("/var/lib", folder);
     }
 
     [Theory]

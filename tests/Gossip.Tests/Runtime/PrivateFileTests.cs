@@ -48,6 +48,30 @@ public sealed class PrivateFileTests : IDisposable
         Assert.Equal("one", PrivateFile.Read(FilePath, 100));
     }
 
+    /// <summary>As Kubernetes mounts a Secret for a pod with an fsGroup.</summary>
+    [ShellFact("[ $(uname) = Linux ] && [ $(id -u) = 0 ]")]
+    public void A_group_may_read_a_file_only_if_root_owns_it()
+    {
+        PrivateFile.Write(FilePath, "one", replaces: false);
+        Provide("0:7700", "440");
+        Assert.Equal("one", PrivateFile.Read(FilePath, 100));
+
+        Provide("0:7700", "444");
+        AssertExposed("defaultMode: 0440");
+        Provide("0:7700", "460");
+        AssertExposed("chmod 640");
+        Provide("7700:7700", "440");
+        AssertExposed("chmod 600");
+
+        void Provide(string owner, string mode)
+        {
+            using var shell = System.Diagnostics.Process.Start(
+                "sh", ["-c", $"chown {owner} \"$0\" && chmod {mode} \"$0\"", FilePath]);
+            shell.WaitForExit();
+            Assert.Equal(0, shell.ExitCode);
+        }
+    }
+
     /// <summary>Who may write in the folder may put another file there; not so in /tmp.</summary>
     [UnixTheory]
     [InlineData(UnixFileMode.GroupWrite, false)]

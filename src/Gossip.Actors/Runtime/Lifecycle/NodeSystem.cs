@@ -48,12 +48,22 @@ internal sealed class NodeSystem : IAsyncDisposable
         .WithFallback(RemotingOf(options));
 
     /// <summary>Starts a system of the node's own.</summary>
-    /// <exception cref="GossipException">options-invalid: the HOCON cannot be read.</exception>
+    /// <exception cref="GossipException">options-invalid: Akka.NET refuses the HOCON.</exception>
     public static ActorSystem Start(GossipSetup setup, ILogger logger)
     {
         var config = ConfigOf(setup.Options, setup.Parts.Akka);
-        var system = ActorSystem.Create(
-            RemoteAddress.SystemName, BootstrapSetup.Create().WithConfig(config).And(setup));
+        ActorSystem system;
+        try
+        {
+            system = ActorSystem.Create(
+                RemoteAddress.SystemName, BootstrapSetup.Create().WithConfig(config).And(setup));
+        }
+        catch (Exception e) when (setup.Parts.Akka.Length > 0 && e is not GossipException)
+        {
+            // Akka.NET has no single type of exception for a value that it cannot use.
+            throw Invalid(e.GetBaseException());
+        }
+
         system.ActorOf(AkkaLog.Of(logger), "gossip-log");
         return system;
     }
@@ -128,9 +138,12 @@ internal sealed class NodeSystem : IAsyncDisposable
         }
         catch (Exception e) when (e is FormatException or ConfigurationException)
         {
-            // After its first line the message contains the whole text, with passwords.
-            var what = e.Message.Split('\n')[0].TrimEnd(' ', '\r', ':');
-            throw new GossipException("options-invalid", $"akka {{ … }}: {what}");
+            throw Invalid(e);
         }
     }
+
+    /// <summary>After its first line a message may contain the whole text, with passwords.
+    /// </summary>
+    private static GossipException Invalid(Exception e) => new(
+        "options-invalid", $"akka {{ … }}: {e.Message.Split('\n')[0].TrimEnd(' ', '\r', ':')}");
 }

@@ -33,6 +33,13 @@ internal static class CommandRun
                 // A full disk, a missing right: no fault of the program, and no stack trace.
                 return terminal.Fail(CommandException.Failed("file-unusable", e.Message));
             }
+            catch (Exception e) when (e.GetBaseException() is DllNotFoundException missing)
+            {
+                return terminal.Fail(CommandException.Failed("file-unusable",
+                    $"{missing.Message.Split(". ")[0]}. The program needs glibc 2.34 or later, and "
+                    + "its libraries must not be on a file system with noexec. The single file "
+                    + "unpacks them into the directory in DOTNET_BUNDLE_EXTRACT_BASE_DIR."));
+            }
             catch (OperationCanceledException) when (interrupt.Token.IsCancellationRequested)
             {
                 return terminal.Fail(

@@ -1,0 +1,35 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gossip.Actors.Storage;
+
+/// <summary>The user and the group that own a file. .NET has no API for them.</summary>
+internal readonly record struct FileOwner(uint User, uint Group)
+{
+    public const uint Root = 0;
+
+    /// <summary>Reads the owner of an open file. Returns null except on Linux.</summary>
+    public static FileOwner? Of(SafeFileHandle file)
+    {
+        // The structure of statx has what is known at byte 0, the user at 20 and the group at 24.
+        const int EmptyPath = 0x1000;
+        const uint Wanted = 0x8 | 0x10;
+        var buffer = new byte[256];
+        try
+        {
+            return OperatingSystem.IsLinux()
+                && Statx((int)file.DangerousGetHandle(), [0], EmptyPath, Wanted, buffer) == 0
+                && (BitConverter.ToUInt32(buffer, 0) & Wanted) == Wanted
+                ? new(BitConverter.ToUInt32(buffer, 20), BitConverter.ToUInt32(buffer, 24))
+                : null;
+        }
+        catch (Exception e) when (e is EntryPointNotFoundException or DllNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    [DllImport("libc", EntryPoint = "statx")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Statx(int file, byte[] path, int flags, uint mask, byte[] buffer);
+}
