@@ -51,3 +51,56 @@ jobs:
             artifacts/*.log
             artifacts/extended
             artifacts/test-results
+
+  # The other tests need Linux: its signals, its file identities, network namespaces or a shell.
+  systems:
+    name: ${{ matrix.os }}
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 40
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - name: Build
+        run: dotnet build GossipActors.sln -c Release
+      - name: Run the demo
+        run: dotnet run --project src/Gossip.Host -c Release --no-build -- demo
+      - name: Test the library
+        if: ${{ !cancelled() }}
+        run: |
+          filter=FullyQualifiedName~Gossip.Tests.Platform.
+          for tests in Protocol. SetReconciliation. Trust. Wire. Storage.MemoryStoreTests. \
+            Storage.SqliteStoreTests. Transport.CertificatesTests.; do
+            filter+="|FullyQualifiedName~Gossip.Tests.$tests"
+          done
+          dotnet test tests/Gossip.Tests -c Release --no-build --filter "$filter"
+      - name: Test the command
+        if: ${{ !cancelled() }}
+        run: >-
+          dotnet test tests/Gossip.Host.Tests -c Release --no-build
+          --filter FullyQualifiedName~Gossip.Host.Tests.Platform.
+      - name: Start and stop a node as a Windows service
+        if: ${{ !cancelled() && runner.os == 'Windows' }}
+        shell: pwsh
+        run: |
+          $PSNativeCommandUseErrorActionPreference = $true
+          dotnet publish src/Gossip.Host -c Release -r win-x64 --self-contained -p:PublishReadyToRun=false -o C:\gossip
+          New-Item -ItemType Directory C:\ProgramData\Gossip
+          sc.exe create gossip obj= 'NT SERVICE\gossip' binPath= 'C:\gossip\gossip.exe member --data C:\ProgramData\Gossip\node'
+          icacls C:\ProgramData\Gossip /inheritance:r /grant '*S-1-5-18:(OI)(CI)F' '*S-1-5-32-544:(OI)(CI)F' 'NT SERVICE\gossip:(OI)(CI)F'
+          Start-Service gossip
+          curl.exe --fail --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:7780/readyz
+          Stop-Service gossip
+          if ((Get-CimInstance Win32_Service -Filter "Name = 'gossip'").ExitCode -ne 0) {
+            throw 'The node did not shut down cleanly.'
+          }
