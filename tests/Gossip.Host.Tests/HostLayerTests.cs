@@ -25,7 +25,7 @@ public sealed partial class HostLayerTests
         "Configuration",
         "Configuration/Hocon",
         "Output",
-        "Contracts",
+        "Contracts Platform",
     ];
 
     private static readonly string[] Package =

@@ -19,8 +19,6 @@ public static class GossipBackup
     /// <summary>Hashes of the other files, as <c>sha256sum --check</c> reads them.</summary>
     private const string Hashes = "SHA256SUMS";
 
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     /// <summary>
     /// Topic actors' state comes first: copied after the entries, it could be ahead of them.
     /// </summary>
@@ -236,16 +234,7 @@ public static class GossipBackup
     private static ShareOf? Share(string what, IProgress<string>? progress) =>
         progress is null ? null : new(what, progress);
 
-    private static FileStream Create(string path)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = OwnerOnly;
-        }
-
-        return new(path, options);
-    }
+    private static FileStream Create(string path) => OwnerOnlyFiles.Create(path, FileMode.Create);
 
     private sealed class ShareOf(string what, IProgress<string> progress) : IProgress<double>
     {

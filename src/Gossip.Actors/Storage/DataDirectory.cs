@@ -30,7 +30,7 @@ public sealed class DataDirectory : IDisposable
                 FileAccess.ReadWrite,
                 FileShare.None));
         }
-        catch (IOException e) when (IsHeldByAnother(e))
+        catch (IOException e) when (FileErrors.Current.IsLocked(e))
         {
             throw new GossipException(
                 "directory-in-use",
@@ -50,8 +50,4 @@ public sealed class DataDirectory : IDisposable
     }
 
     public void Dispose() => _lock.Dispose();
-
-    /// <summary>EWOULDBLOCK of Linux, of macOS, and Windows' sharing violation.</summary>
-    private static bool IsHeldByAnother(IOException e) =>
-        e.HResult is 11 or 35 or unchecked((int)0x80070020);
 }

@@ -1,6 +1,4 @@
-using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using System.Text;
 
 namespace Gossip.Actors.Storage;
 
@@ -18,7 +16,7 @@ internal static class ExclusiveFile
         {
             // On Unix, File.Move checks and then renames, which can replace another process's file.
             // It remains for file systems without hard links, and fails if the file exists.
-            if (OperatingSystem.IsWindows() || Link(Native(draft), Native(path)) != 0)
+            if (!NativeFile.TryLink(draft, path))
             {
                 File.Move(draft, path);
             }
@@ -35,10 +33,4 @@ internal static class ExclusiveFile
             File.Delete(draft);
         }
     }
-
-    private static byte[] Native(string path) => [.. Encoding.UTF8.GetBytes(path), 0];
-
-    [DllImport("libc", EntryPoint = "link")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Link(byte[] existing, byte[] path);
 }

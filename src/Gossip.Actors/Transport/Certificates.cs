@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Keys;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Transport;
@@ -31,22 +32,8 @@ internal static class Certificates
     {
         using var key = keys.CopyKey();
         var request = new CertificateRequest("CN=gossip", key, HashAlgorithmName.SHA256);
-        var certificate = request.CreateSelfSigned(Begin, End);
-        var usable = OperatingSystem.IsWindows() ? Reload(certificate) : certificate;
+        var usable = KeyStore.ForTls(request.CreateSelfSigned(Begin, End));
         return Task.Run(() => SslStreamCertificateContext.Create(usable, null, offline: true));
-    }
-
-    /// <summary>
-    /// Loads the certificate anew, for Windows: it takes none whose key was only made in memory.
-    /// Source: github.com/dotnet/runtime/issues/23749.
-    /// </summary>
-    internal static X509Certificate2 Reload(X509Certificate2 certificate)
-    {
-        using (certificate)
-        {
-            return X509CertificateLoader.LoadPkcs12(
-                certificate.Export(X509ContentType.Pkcs12), password: null);
-        }
     }
 
     /// <summary>Reads the DID; null unless it is an uncompressed P-256 key.</summary>

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Transport;
 
@@ -60,8 +61,7 @@ internal static class Endpoints
                 $"{address} is in use. Stop the program that listens there, or listen on another "
                 + "port.",
             SocketError.AccessDenied =>
-                $"Permission to listen on {address} was denied. Ports below 1024 require "
-                + "privileges.",
+                $"Permission to listen on {address} was denied. {PortAdvice.Denied}",
             _ =>
                 $"Cannot listen on {address}: {e.Message}. Check that the address belongs to this "
                 + "machine.",

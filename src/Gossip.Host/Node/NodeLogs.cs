@@ -1,9 +1,10 @@
 using Gossip.Host.Output;
+using Gossip.Host.Platform;
 using Microsoft.Extensions.Logging.Console;
 
 namespace Gossip.Host.Node;
 
-/// <summary>Configures logging, always to standard error: standard output is for results.</summary>
+/// <summary>Configures logging to standard error: standard output is for results.</summary>
 internal static class NodeLogs
 {
     /// <summary>Creates the loggers. Those of ASP.NET log requests at level trace only.</summary>
@@ -18,6 +19,12 @@ internal static class NodeLogs
         // A failed start also throws, and is reported in one line.
         logging.AddFilter(
             "Microsoft.Extensions.Hosting", level == LogLevel.Trace ? level : LogLevel.Critical);
+        if (WindowsService.IsCurrent)
+        {
+            logging.AddEventLog(); // A service has no standard error.
+            return;
+        }
+
         logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
         if (isJson)
         {

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Gossip.Host.Platform;
 
 namespace Gossip.Host.Output;
 
@@ -20,7 +21,7 @@ internal sealed class OutputPipe : IDisposable
     public OutputPipe(CancellationToken stop)
     {
         _closed = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        if (Console.IsOutputRedirected && !OperatingSystem.IsWindows())
+        if (Console.IsOutputRedirected)
         {
             new Thread(Watch) { IsBackground = true, Name = "output pipe" }.Start();
         }
@@ -30,9 +31,7 @@ internal sealed class OutputPipe : IDisposable
     public CancellationToken Token => _closed.Token;
 
     /// <summary>Whether the reader has gone. It may not have read what was written last.</summary>
-    public static bool IsClosed => Console.IsOutputRedirected
-        && !OperatingSystem.IsWindows()
-        && IsClosedWithin(0);
+    public static bool IsClosed => Console.IsOutputRedirected && IsClosedWithin(0);
 
     public void Dispose() => _closed.Cancel();
 
@@ -51,11 +50,17 @@ internal sealed class OutputPipe : IDisposable
             {
                 _closed.Cancel();
             }
+            else if (OperatingSystem.IsWindows())
+            {
+                _closed.Token.WaitHandle.WaitOne(PatienceMilliseconds);
+            }
         }
     }
 
-    private static bool IsClosedWithin(int milliseconds) =>
-        (Poll(StandardOutput, 0, milliseconds) & (Error | HungUp)) != 0;
+    /// <summary>Windows cannot wait for this, and answers at once.</summary>
+    private static bool IsClosedWithin(int milliseconds) => OperatingSystem.IsWindows()
+        ? WindowsConsole.IsPipeClosed(StandardOutput)
+        : (Poll(StandardOutput, 0, milliseconds) & (Error | HungUp)) != 0;
 
     [StructLayout(LayoutKind.Sequential)]
     private struct PollDescriptor

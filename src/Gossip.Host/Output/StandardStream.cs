@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
+using Gossip.Host.Platform;
 
 namespace Gossip.Host.Output;
 
@@ -20,6 +21,11 @@ internal static class StandardStream
     /// </summary>
     public static bool IsClosed(int stream) =>
         !OperatingSystem.IsWindows() && (Native.Fcntl(stream, GetFlags) & CloseOnExec) != 0;
+
+    /// <summary>Whether standard output or error is a terminal with escape sequences.</summary>
+    public static bool TakesEscapes(int stream) =>
+        !(stream == Output ? Console.IsOutputRedirected : Console.IsErrorRedirected)
+        && (!OperatingSystem.IsWindows() || WindowsConsole.TryEnableEscapes(stream));
 
     /// <summary>
     /// Makes standard output and error UTF-8. The encoding of the locale would replace characters

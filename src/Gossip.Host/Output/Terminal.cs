@@ -18,8 +18,7 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
 
     /// <summary>Whether standard error may show colors.</summary>
     public static readonly bool MayColour =
-        !Console.IsErrorRedirected
-        && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
+        IsLive && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
 
     private readonly HashSet<string> _warnings = [];
 
@@ -32,7 +31,7 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
     public Func<CountedPipe?> OpenPipe { get; init; } = () => null;
 
     /// <summary>Whether a line on standard error may be rewritten in place.</summary>
-    public static bool IsLive => !Console.IsErrorRedirected;
+    public static bool IsLive => StandardStream.TakesEscapes(StandardStream.Error);
 
     public static Terminal Of(bool isJson) => new(
         StandardStream.IsClosed(StandardStream.Output) ? null : Console.Out, Console.Error, isJson)
@@ -43,9 +42,10 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
             : CountedPipe.Open(StandardStream.Output),
     };
 
+    /// <summary>Prints a line. It ends with LF on all systems, so payloads gain no CR.</summary>
     /// <exception cref="CommandException">Standard output cannot be written.</exception>
     public void Print(string line) =>
-        Write($"{(IsScreen ? ControlCharacters.Escape(line) : line)}{Environment.NewLine}");
+        Write($"{(IsScreen ? ControlCharacters.Escape(line) : line)}\n");
 
     /// <summary>Writes to standard output as it is, without a line's end.</summary>
     /// <exception cref="CommandException">Standard output cannot be written.</exception>

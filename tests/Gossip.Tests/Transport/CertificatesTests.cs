@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
@@ -14,7 +15,8 @@ public sealed class CertificatesTests
         var made = new CertificateRequest("CN=gossip", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue);
         var did = Certificates.DidOf(made);
-        using var loaded = Certificates.Reload(made);
+        using var store = new KeyStore();
+        var loaded = store.Import(made);
         Assert.NotNull(did);
         Assert.Equal(did, Certificates.DidOf(loaded));
         Assert.True(loaded.HasPrivateKey);

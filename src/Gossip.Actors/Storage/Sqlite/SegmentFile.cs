@@ -64,7 +64,7 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
             return bytes;
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException
-            or EndOfStreamException || IsDamage(e))
+            or EndOfStreamException || FileErrors.Current.IsDamage(e))
         {
             return [];
         }
@@ -102,8 +102,4 @@ internal readonly record struct SegmentFile(string Folder, long Log, long Segmen
             RandomAccess.SetLength(file, end);
         }
     }
-
-    /// <summary>EIO, EBADMSG, EUCLEAN; on Windows ERROR_CRC and ERROR_FILE_CORRUPT.</summary>
-    private static bool IsDamage(IOException e) =>
-        unchecked((uint)e.HResult) is 5 or 74 or 117 or 0x80070017 or 0x80070570;
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Gossip.Host.Contracts;
+using Gossip.Host.Platform;
 
 namespace Gossip.Host.Commands;
 
@@ -14,16 +15,30 @@ internal sealed class Interrupt : IDisposable
     /// </summary>
     private static readonly TimeSpan RepeatMin = TimeSpan.FromMilliseconds(100);
 
-    private readonly CancellationTokenSource _source = new();
+    private readonly CancellationTokenSource _source;
     private readonly PosixSignalRegistration[] _registrations;
+    private readonly Action? _hold;
+    private volatile bool _isHolding;
     private long _firstAt;
 
-    public Interrupt() => _registrations =
-    [
-        PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
-        PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
-        PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal),
-    ];
+    public Interrupt()
+        : this(ConsoleClosing.Hold, WindowsService.Stopping)
+    {
+    }
+
+    /// <param name="hold">Blocks the handler of SIGTERM and SIGHUP, where that is needed.</param>
+    /// <param name="stop">The service manager's request to stop.</param>
+    internal Interrupt(Action? hold, CancellationToken stop)
+    {
+        _source = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        _hold = hold;
+        _registrations =
+        [
+            PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal),
+            PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal),
+            PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal),
+        ];
+    }
 
     public CancellationToken Token => _source.Token;
 
@@ -37,6 +52,12 @@ internal sealed class Interrupt : IDisposable
 
     public void Dispose()
     {
+        if (_isHolding)
+        {
+            // Removing a console handler can wait for the one that is running.
+            return;
+        }
+
         foreach (var registration in _registrations)
         {
             registration.Dispose();
@@ -45,11 +66,17 @@ internal sealed class Interrupt : IDisposable
         _source.Dispose();
     }
 
-    private void OnSignal(PosixSignalContext context)
+    internal void OnSignal(PosixSignalContext context)
     {
         context.Cancel = true;
 
-        if (context.Signal != PosixSignal.SIGHUP)
+        if (_hold is not null && context.Signal != PosixSignal.SIGINT)
+        {
+            _isHolding = true;
+            TryStop();
+            _hold();
+        }
+        else if (context.Signal != PosixSignal.SIGHUP)
         {
             Raise();
         }

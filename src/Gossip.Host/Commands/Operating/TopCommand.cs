@@ -27,7 +27,7 @@ internal static class TopCommand
             "gossip top"))
         .Follows(async (_, connect, terminal, stop) =>
         {
-            if (Console.IsOutputRedirected)
+            if (!StandardStream.TakesEscapes(StandardStream.Output))
             {
                 await ReadAsync(connect, monitor => Once(monitor, terminal), stop);
                 return;

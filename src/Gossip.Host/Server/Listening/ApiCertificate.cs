@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Storage;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;
@@ -26,14 +27,8 @@ internal static class ApiCertificate
             var pem = File.ReadAllText(path);
             var all = new X509Certificate2Collection();
             all.ImportFromPem(pem);
-            all[0] = X509Certificate2.CreateFromPem(pem, PrivateFile.Read(keyPath, BytesMax));
-            if (OperatingSystem.IsWindows())
-            {
-                // It takes no key that was never loaded: github.com/dotnet/runtime/issues/23749.
-                all[0] = X509CertificateLoader.LoadPkcs12(
-                    all[0].Export(X509ContentType.Pkcs12), password: null);
-            }
-
+            all[0] = KeyStore.ForTls(
+                X509Certificate2.CreateFromPem(pem, PrivateFile.Read(keyPath, BytesMax)));
             return all;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException

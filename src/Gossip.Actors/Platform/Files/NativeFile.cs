@@ -19,7 +19,8 @@ internal static class NativeFile
         {
             RandomAccess.FlushToDisk(file);
         }
-        else if (Fsync(file) != 0 && Marshal.GetLastPInvokeError() != Einval)
+        else if (!(OperatingSystem.IsMacOS() && MacFlush.TryFlush(file, path))
+            && Fsync(file) != 0 && Marshal.GetLastPInvokeError() != Einval)
         {
             throw LastError($"{path} cannot be flushed");
         }
@@ -29,14 +30,22 @@ internal static class NativeFile
     /// <exception cref="IOException">It may not be on the disk.</exception>
     public static void FlushFolder(string folder)
     {
-        if (!OperatingSystem.IsWindows())
+        if (OperatingSystem.IsWindows())
         {
-            using var open = Open([.. Encoding.UTF8.GetBytes(folder), 0], 0) is >= 0 and var number
+            _ = WindowsFolder.TryFlush(folder);
+        }
+        else
+        {
+            using var open = Open(Native(folder), 0) is >= 0 and var number
                 ? new SafeFileHandle(number, ownsHandle: true)
                 : throw LastError($"{folder} cannot be opened");
             Flush(open, folder);
         }
     }
+
+    /// <summary>Gives a file a second name; false if that name exists, or on Windows.</summary>
+    public static bool TryLink(string existing, string path) =>
+        !OperatingSystem.IsWindows() && Link(Native(existing), Native(path)) == 0;
 
     /// <summary>Gives the space of a range of bytes back, where the system can.</summary>
     public static void PunchHole(SafeFileHandle file, long start, long length)
@@ -58,11 +67,16 @@ internal static class NativeFile
         return IsLinux64 && direct != 0 && Fcntl(file, SetFlags, isOn ? direct : 0) == 0;
     }
 
-    private static IOException LastError(string what)
-    {
-        var errno = Marshal.GetLastPInvokeError();
-        return new($"{what} ({Marshal.GetPInvokeErrorMessage(errno)}).", errno);
-    }
+    public static IOException Error(string what, int errno) =>
+        new($"{what} ({Marshal.GetPInvokeErrorMessage(errno)}).", errno);
+
+    private static IOException LastError(string what) => Error(what, Marshal.GetLastPInvokeError());
+
+    private static byte[] Native(string path) => [.. Encoding.UTF8.GetBytes(path), 0];
+
+    [DllImport("libc", EntryPoint = "link")]
+    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
+    private static extern int Link(byte[] existing, byte[] path);
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -1,0 +1,39 @@
+namespace Gossip.Actors.Storage;
+
+/// <summary>Creates files and folders that other users cannot open at any time.</summary>
+internal static class OwnerOnlyFiles
+{
+    private const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    /// <summary>Creates a file for writing. A file that exists keeps its permissions.</summary>
+    public static FileStream Create(
+        string path, FileMode mode, FileOptions options = FileOptions.None, int bufferSize = 4096)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return WindowsAcl.CreateFile(path, mode, options, bufferSize);
+        }
+
+        return new(path, new FileStreamOptions
+        {
+            Mode = mode,
+            Access = FileAccess.Write,
+            Options = options,
+            BufferSize = bufferSize,
+            UnixCreateMode = ReadWrite,
+        });
+    }
+
+    /// <summary>Creates a folder if it is missing.</summary>
+    public static void CreateFolder(string folder)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            WindowsAcl.CreateFolder(folder);
+        }
+        else
+        {
+            Directory.CreateDirectory(folder, ReadWrite | UnixFileMode.UserExecute);
+        }
+    }
+}
