@@ -207,7 +207,10 @@ internal sealed class SqliteSession : SqlSession
         try
         {
             session._connection.Open();
-            session.Execute($"PRAGMA busy_timeout={BusySeconds * 1000}; {pragmas}");
+
+            // Only macOS uses fullfsync. Without it, commits stay in the cache of the drive.
+            session.Execute(
+                $"PRAGMA busy_timeout={BusySeconds * 1000}; PRAGMA fullfsync=1; {pragmas}");
             return session;
         }
         catch
