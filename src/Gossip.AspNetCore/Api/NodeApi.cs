@@ -49,7 +49,7 @@ internal sealed class NodeApi(
         CancellationToken stopping)
     {
         var histograms = _histograms = new(node);
-        var pump = new ServerSentEventWriter(time, stopping);
+        var pump = new ServerSentEventWriter(time, Caller.IsStillAdmitted, stopping);
         var entities = new BuiltInEntities(node);
         _ = Task.Run(
             () => entities.KeepResumingAsync(options, entitiesAfter, time, stopping), stopping);

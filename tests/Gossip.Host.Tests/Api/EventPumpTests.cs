@@ -30,7 +30,7 @@ public sealed class EventPumpTests
         await using var reader = new StuckReader();
         var context = new DefaultHttpContext();
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(reader));
-        var pump = new ServerSentEventWriter(TimeProvider.System, stop.Token).RunAsync(
+        var pump = new ServerSentEventWriter(TimeProvider.System, _ => true, stop.Token).RunAsync(
             context, "from now on", node.WatchAsync,
             happened => $"data: {EventMapper.Shape(happened, 0).Event} "
                 + $"{(happened as NodeEvent.Missed)?.Events}\n\n");

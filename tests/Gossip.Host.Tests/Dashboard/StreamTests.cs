@@ -107,10 +107,13 @@ public sealed class StreamTests : IDisposable
         await using var events = await EventsAsync(rig.Client(tokens["read"]));
         Assert.Equal("{\"publish\":false,\"admin\":false}", (await NextAsync(events)).GetRawText());
         new TokenFile(path).Remove("read");
+        var last = "";
         while (await events.MoveNextAsync())
         {
-            Assert.Equal("message", events.Current.EventType);
+            last = events.Current.EventType;
         }
+
+        Assert.Equal("error", last);
     }
 
     [Fact]

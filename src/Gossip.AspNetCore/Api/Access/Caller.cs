@@ -31,6 +31,11 @@ internal sealed class Caller(Func<Scope> scopes)
     public static Scope ScopesOf(HttpContext context) =>
         context.Features.Get<Caller>()?.Scopes ?? Scope.Open;
 
+    /// <summary>Whether the caller still has the scope that its route needs.</summary>
+    public static bool IsStillAdmitted(HttpContext context) =>
+        context.GetEndpoint() is { } route && Contracts.Scopes.Of(route) is { } need
+        && ScopesOf(context).Admit(need);
+
     /// <inheritdoc cref="Topics"/>
     public static IReadOnlyList<string>? TopicsOf(HttpContext context) =>
         context.Features.Get<Caller>()?.Topics;

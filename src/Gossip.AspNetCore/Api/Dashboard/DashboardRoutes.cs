@@ -26,7 +26,7 @@ internal sealed class DashboardRoutes(
 
     /// <summary>
     /// Server-sent events: <c>access</c> when the token's scopes change, and a message for each
-    /// view. Ends when the token no longer permits reading.
+    /// view.
     /// </summary>
     private async IAsyncEnumerable<string> ChangesAsync(
         HttpContext context, [EnumeratorCancellation] CancellationToken stop)
@@ -39,11 +39,6 @@ internal sealed class DashboardRoutes(
                 ? whole
                 : whole.Of(topic => TopicLimit.Allows(context, topic));
             var scopes = Caller.ScopesOf(context);
-            if (!scopes.Admit(Scope.Read))
-            {
-                yield break;
-            }
-
             var access = new AccessShape(
                 scopes.HasFlag(Scope.Publish), scopes.HasFlag(Scope.Admin));
             if (access != before)

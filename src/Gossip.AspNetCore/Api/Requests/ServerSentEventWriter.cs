@@ -9,12 +9,19 @@ namespace Gossip.AspNetCore.Api;
 /// Writes items as server-sent events until the reader disconnects, and a comment when there are
 /// none for a while, so that no proxy closes the connection.
 /// </summary>
-internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken stopping)
+/// <param name="time">Measures the silence.</param>
+/// <param name="isAdmitted">Whether a caller still has access; asked before each write.</param>
+/// <param name="stopping">Ends all streams.</param>
+internal sealed class ServerSentEventWriter(
+    TimeProvider time, Func<HttpContext, bool> isAdmitted, CancellationToken stopping)
 {
     private const string MediaType = "text/event-stream";
 
     /// <summary>Proxies and clients give a silent connection up after 30 s or more.</summary>
     public static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(15);
+
+    private static readonly ErrorShape Revoked =
+        new("token-unknown", "The token was revoked or changed while this stream was open.");
 
     /// <summary>Whether a request is that of a browser's <c>EventSource</c>, or like it.</summary>
     public static bool IsWanted(HttpRequest request) =>
@@ -31,9 +38,9 @@ internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken
     }
 
     /// <summary>
-    /// Runs until the source ends, the reader disconnects or the node stops. The first comment is
-    /// written once the source has been started: no event after it is missed. The opening, if
-    /// there is one, is written together with it.
+    /// Runs until the source ends, the reader disconnects or loses its access, or the node stops.
+    /// The first comment is written once the source has been started: no event after it is missed.
+    /// The opening, if there is one, is written together with it.
     /// </summary>
     public async Task RunAsync<T>(
         HttpContext context, string comment, Func<CancellationToken, IAsyncEnumerable<T>> source,
@@ -45,7 +52,7 @@ internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken
         try
         {
             await PumpAsync(
-                context, $": {comment}\n\n{opening}", source(ended.Token), write, ended.Token);
+                context, $": {comment}\n\n{opening}", source(ended.Token), write, ended);
         }
         catch (GossipException e) when (context.Response.HasStarted)
         {
@@ -73,8 +80,9 @@ internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken
 
     private async Task PumpAsync<T>(
         HttpContext context, string first, IAsyncEnumerable<T> items, Func<T, string> write,
-        CancellationToken stop)
+        CancellationTokenSource ended)
     {
+        var stop = ended.Token;
         await using var source = items.GetAsyncEnumerator(stop);
         var next = source.MoveNextAsync().AsTask();
         try
@@ -84,7 +92,15 @@ internal sealed class ServerSentEventWriter(TimeProvider time, CancellationToken
             {
                 using var waited = CancellationTokenSource.CreateLinkedTokenSource(stop);
                 var silence = Task.Delay(KeepAlive, time, waited.Token);
-                if (await Task.WhenAny(next, silence) == silence)
+                var isSilent = await Task.WhenAny(next, silence) == silence;
+                if (!isAdmitted(context))
+                {
+                    await ended.CancelAsync();
+                    await WriteAsync(context, ErrorEvent(Revoked), context.RequestAborted);
+                    return;
+                }
+
+                if (isSilent)
                 {
                     await WriteAsync(context, ": still here\n\n", stop);
                     continue;

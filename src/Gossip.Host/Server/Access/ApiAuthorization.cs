@@ -93,10 +93,13 @@ internal sealed class ApiAuthorization(
             ? header[Scheme.Length..].Trim()
             : null;
 
+    /// <summary>A token whose topics have changed loses the requests that it began before.
+    /// </summary>
     private Caller CallerOf(string? given, AccessToken? token) => new(() =>
         tokens is null ? Caller.Everything
-        : given is null ? Scope.Open
-        : tokens.Find(given)?.Scopes ?? Scope.Open)
+        : given is not null && tokens.Find(given) is { } now
+            && (now.Topics ?? []).SequenceEqual(token?.Topics ?? []) ? now.Scopes
+        : Scope.Open)
     {
         Topics = token?.Topics,
     };
