@@ -6,11 +6,16 @@ RUN apt-get update \
     && install -d -o 7700 -g 7700 -m 700 /var/lib/gossip
 COPY gossip /usr/local/bin/
 
+# Only nodes that have the member secret can connect. The first node creates it. These settings are
+# in a file, because variables would override the file that a user passes with --config.
+RUN printf '%s\n' \
+    'gossip.members-only = on' \
+    'gossip.member-secret-file = "/var/lib/gossip/secrets/member.secret"' \
+    > /usr/local/etc/gossip.conf
+
 # The executable unpacks its SQLite library into the volume, so everything else can be read-only.
-# Only nodes that have the member secret can connect. The first node creates it.
 ENV GOSSIP_LISTEN=0.0.0.0:7700 \
-    GOSSIP_MEMBERS_ONLY=true \
-    GOSSIP_MEMBER_SECRET_FILE=/var/lib/gossip/secrets/member.secret \
+    GOSSIP_CONFIG=/usr/local/etc/gossip.conf \
     GOSSIP_DATA_DIRECTORY=/var/lib/gossip/node \
     DOTNET_BUNDLE_EXTRACT_BASE_DIR=/var/lib/gossip/.net
 USER 7700:7700

@@ -16,7 +16,7 @@ internal static partial class EnvironmentAndFlags
     private static readonly string[] NotSettings =
     [
         EnvironmentNames.Api, EnvironmentNames.Token, EnvironmentNames.TokenFile,
-        EnvironmentNames.Authority, EnvironmentNames.Passphrase,
+        EnvironmentNames.Authority, EnvironmentNames.Passphrase, EnvironmentNames.Config,
     ];
 
     public static HoconNode.Object OfFlags(IEnumerable<Flag> flags)

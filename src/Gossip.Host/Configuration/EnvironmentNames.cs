@@ -9,6 +9,9 @@ internal static class EnvironmentNames
     public const string TokenFile = "GOSSIP_TOKEN_FILE";
     public const string Authority = "GOSSIP_CA";
 
+    /// <summary>The configuration file of a command that has no <c>--config</c>.</summary>
+    public const string Config = "GOSSIP_CONFIG";
+
     /// <summary>Variable with the passphrase, which no settings file or flag may hold.</summary>
     public const string Passphrase = "GOSSIP_KEY_PASSPHRASE";
 

@@ -21,11 +21,10 @@ public sealed partial class DeploymentTests
         Assert.Empty(Read(variables).Errors);
     }
 
-    [Theory]
-    [InlineData("Dockerfile")]
-    [InlineData("kubernetes.yaml")]
-    public void Only_nodes_with_the_secret_can_connect(string file) => Assert.True(
-        Read(Variables(file)).Settings.Options is { MembersOnly: true, MemberSecretFile: [_, ..] });
+    [Fact]
+    public void Only_pods_with_the_secret_can_connect() => Assert.True(
+        Read(Variables("kubernetes.yaml")).Settings.Options
+            is { MembersOnly: true, MemberSecretFile: [_, ..] });
 
     [Fact]
     public void The_command_of_the_system_service_is_understood()

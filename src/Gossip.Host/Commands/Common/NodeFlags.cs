@@ -53,7 +53,9 @@ internal sealed class NodeFlags(NodeRole role)
 
     /// <summary>Reads all layers, as a node of this role would start with them.</summary>
     public ConfigurationResult Read(NodeRole role, ParseResult result) => ConfigurationLayers.Read(
-        role, result.GetValue(_config)?.ToString(), ConfigurationLayers.Environment, Given(result));
+        role,
+        result.GetValue(_config)?.ToString() ?? EnvironmentNames.Read(EnvironmentNames.Config),
+        ConfigurationLayers.Environment, Given(result));
 
     private IEnumerable<Flag> Given(ParseResult result) => _settings
         .Select(setting => new Flag(
