@@ -30,6 +30,29 @@ public sealed class CursorReaderTests
         Assert.InRange(((CountingStore)store).Entries, 12, 100);
     }
 
+    [Fact]
+    public async Task A_start_at_a_time_does_not_cover_deleted_messages_that_may_be_later()
+    {
+        TestLog busy = new(Topic, 1), idle = new(Topic, 2), old = new(Topic, 3);
+        Entry[] entries = [.. busy.Range(1, 6), .. idle.Range(1, 4), .. old.Range(1, 2)];
+        var first = await Replica.OpenAsync(new MemoryStore(), Topic);
+        var second = await Replica.OpenAsync(new MemoryStore(), Topic);
+        await first.DeliverAsync(entries);
+        await second.DeliverAsync(entries);
+        await first.TrimAsync(busy.Id, 5);
+        await first.TrimAsync(idle.Id, 5);
+        await first.TrimAsync(old.Id, 2);
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(busy[3].Header.Time);
+        var reader = await first.ReadAsync(StartAt.Time(time));
+
+        var (read, _) = await ReadAllAsync(await second.ReadAsync(StartAt.After(reader.Cursor)));
+
+        Assert.Equal([.. busy.Range(1, 6), .. idle.Range(1, 4)], read);
+        var left = await reader.ReadAsync(10, default);
+        Assert.Equal(busy.Range(5, 6), left.Select(each => each.Entry));
+        Assert.All(left, each => Assert.Null(each.Missed));
+    }
+
     [Theory]
     [InlineData(170, null)]
     [InlineData(180, "cursor-other-node")]

@@ -25,7 +25,9 @@ internal sealed class StartFinder(TopicRef topic, TopicReader reader, TopicFront
                 return new(await BeforeEndAsync(messages, stop).ConfigureAwait(false));
             case StartAt.AtTime(var time):
                 var earlier = await frontiers.BeforeAsync(time, stop).ConfigureAwait(false);
-                return await AfterAsync(new(earlier, MessageFrontier.Empty), stop)
+
+                // What is already deleted is not reported as missed, because it may be older.
+                return await AfterAsync(new(earlier, frontiers.Missing), stop)
                     .ConfigureAwait(false);
             case StartAt.AfterCursor(var text):
                 var cursor = CursorFormat.Decode(topic.Id, text);

@@ -73,15 +73,20 @@ internal sealed class TopicFrontiers(
             : before;
     }
 
-    /// <summary>Returns what each log has before its first entry of a time or later.</summary>
+    /// <summary>
+    /// Returns what each log has before its first entry of a time or later. The times of deleted
+    /// entries are unknown, so they count only if an earlier entry of their log is still here.
+    /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<MessageFrontier> BeforeAsync(DateTimeOffset time, CancellationToken stop)
     {
         var past = Delivery is { } delivery ? PastOf(delivery) : MessageFrontier.Empty;
         var first = await storage.AskAsync(store => IOrderIndex.Of(store)
             .FirstSinceAsync(topic, time.ToUnixTimeMilliseconds(), stop)).ConfigureAwait(false);
-        return past.Except(MessageFrontier.Of(first.Select(
+        var earlier = past.Except(MessageFrontier.Of(first.Select(
             dot => MessageRange.Of(LogKey.Of(dot.Log), new SeqRange(dot.Seq, Dot.SeqMax)))));
+        var held = earlier.Except(Missing).Logs.Select(log => log.Log).ToHashSet();
+        return new(earlier.Logs.RemoveAll(log => !held.Contains(log.Log)));
     }
 
     /// <summary>
