@@ -114,6 +114,30 @@ public sealed class GroupSelectionTests
     }
 
     [Fact]
+    public async Task A_handler_that_skips_finished_items_still_publishes_those_with_other_keys()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var unsent = new Queue<string>(["first", "second"]);
+        await node.Groups.JoinAsync<string>("orders", "billing", HandleAsync, GroupRig.Options);
+        await node.PublishAsync("orders", "x");
+        await GroupRig.UntilAsync(() => unsent.Count == 0, () => "the handler has not finished");
+
+        Assert.Equal(["first", "second"], await Cluster.ReadAllAsync(node));
+
+        async Task HandleAsync(Message<string> input, CancellationToken token)
+        {
+            var item = unsent.Peek();
+            var options = new PublishOptions { PartitionKey = item };
+            await node.PublishAsync("news", item, options, token);
+            unsent.Dequeue();
+
+            // The first run fails between the two items.
+            Assert.Empty(unsent);
+        }
+    }
+
+    [Fact]
     public async Task While_filters_differ_no_worker_passes_over_a_message()
     {
         await using var cluster =

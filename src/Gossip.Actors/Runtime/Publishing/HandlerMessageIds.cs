@@ -8,8 +8,8 @@ namespace Gossip.Actors.Runtime;
 /// <summary>
 /// Gives ids to the messages that a consumer group's handler publishes, so that a second run for
 /// the same input repeats the ids of the first. Messages are numbered separately for each topic,
-/// type and subject, because a run that reports a success must not be taken for one that reported
-/// a failure. Thread-safe.
+/// type, subject and partition key, because a run that reports a success must not be taken for one
+/// that reported a failure, nor a message about one item for that about another. Thread-safe.
 /// </summary>
 internal sealed class HandlerMessageIds : IDisposable
 {
@@ -72,7 +72,7 @@ internal sealed class HandlerMessageIds : IDisposable
         }
 
         var kind = $"{topic}\n{ContentTypes.Of(payload)}\n"
-            + payload.HeaderOf(Payload.SubjectHeader);
+            + $"{payload.HeaderOf(Payload.SubjectHeader)}\n{payload.HeaderOf(Buckets.KeyHeader)}";
         var number = state.Counts[kind] = state.Counts.GetValueOrDefault(kind) + 1;
         var source = $"{_group.Name}\n{_entry}\n{_index}\n{number}\n{kind}";
         return $"{Hash.Of("gossip/handler-message/1", Encoding.UTF8.GetBytes(source)).Prefix:x32}";
