@@ -25,6 +25,7 @@ internal sealed class GroupClient(
 
     private readonly string _path = Path(topic, group);
     private NodeClient? _node;
+    private Uri? _joinedAt;
 
     public string Topic => topic;
 
@@ -37,15 +38,39 @@ internal sealed class GroupClient(
         : NodeClient.Path(topic, $"/groups/{Uri.EscapeDataString(group)}");
 
     /// <summary>Joins the topic. Unlike later calls, it fails if the node is unreachable.</summary>
-    public Task OpenAsync(CancellationToken stop) =>
-        (_node = connect()).JoinIfMayAsync(topic, terminal, stop);
+    public async Task OpenAsync(CancellationToken stop)
+    {
+        var node = _node ??= connect();
+        await new StreamRetry(terminal, time)
+            .BeginAsync(() => node.JoinIfMayAsync(topic, terminal, stop), stop);
+        _joinedAt = node.Address;
+    }
 
     public async Task<FetchedMessageShape[]> FetchAsync(
         int max, TimeSpan wait, CancellationToken stop)
     {
-        var request = new FetchRequestShape(max, wait.TotalSeconds, AckTimeout.TotalSeconds);
-        var verb = FilterQuery.AddTo("fetch", Filter);
-        return (await RetryAsync<FetchedShape>(() => Post(verb, request), stop)).Messages;
+        while (true)
+        {
+            try
+            {
+                return (await RetryAsync<FetchedShape>(Request, stop)).Messages;
+            }
+            catch (CommandException e) when (e.Code == "topic-unknown"
+                && _node!.Address != _joinedAt)
+            {
+                // The command has failed over to a node that does not replicate the topic yet.
+                await OpenAsync(stop);
+            }
+        }
+
+        HttpRequestMessage Request()
+        {
+            var request = Post(
+                FilterQuery.AddTo("fetch", Filter),
+                new FetchRequestShape(max, wait.TotalSeconds, AckTimeout.TotalSeconds));
+            request.Options.Set(NodeClient.LikeRead, true);
+            return request;
+        }
     }
 
     public Task<GroupShape> StatusAsync(CancellationToken stop) =>

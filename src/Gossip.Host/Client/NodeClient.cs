@@ -18,6 +18,12 @@ internal sealed class NodeClient : IDisposable
     /// <summary>Three keep-alive comments of a stream in a row have not arrived.</summary>
     public static readonly TimeSpan SilenceMax = 3 * ServerSentEventWriter.KeepAlive;
 
+    /// <summary>
+    /// Marks a request that fails over like a read: it does no harm at a second node, and a running
+    /// node answers it within <see cref="SilenceMax"/>.
+    /// </summary>
+    public static readonly HttpRequestOptionsKey<bool> LikeRead = new("like-read");
+
     /// <summary>Marks a change that takes effect once, also if several nodes get it.</summary>
     private static readonly HttpRequestOptionsKey<bool> Repeatable = new("repeatable");
 
@@ -104,8 +110,9 @@ internal sealed class NodeClient : IDisposable
     {
         try
         {
-            var joined = await SendAsync<JoinShape>(
-                new(HttpMethod.Post, Path(topic, "/join")), stop);
+            var request = new HttpRequestMessage(HttpMethod.Post, Path(topic, "/join"));
+            request.Options.Set(LikeRead, true);
+            var joined = await SendAsync<JoinShape>(request, stop);
             if (joined.Joined)
             {
                 terminal.Note($"joined topic '{topic}', which this node did not replicate before"
@@ -172,7 +179,8 @@ internal sealed class NodeClient : IDisposable
         HttpRequestMessage request, CancellationToken stop)
     {
         var roots = _nodes.InTurn;
-        var isRead = request.Method == HttpMethod.Get;
+        var isRead =
+            request.Method == HttpMethod.Get || request.Options.TryGetValue(LikeRead, out _);
         var mayRepeat = isRead || request.Options.TryGetValue(Repeatable, out _);
         for (var i = 0; ; i++)
         {

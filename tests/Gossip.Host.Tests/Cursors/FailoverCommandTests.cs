@@ -106,7 +106,9 @@ public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNode
         Assert.True(StreamRetry.IsTemporary(failure));
         Assert.Equal(2, await nodes.A.CountAsync(Cluster.Topic, 0));
 
-        await nodes.A.PublishAsync("retries", "joins the topic");
+        using var joiner = new NodeClient(new(nodes.ApiOfA), new(addresses));
+        var terminal = new Terminal(TextWriter.Null, TextWriter.Null, false);
+        await joiner.JoinIfMayAsync("retries", terminal, default);
         using var retrier = new NodeClient(new(nodes.ApiOfA), new(addresses));
         var terms = PublishQueryString.None with { MessageId = $"id-{answer.Length}" };
         Assert.Single(
@@ -122,6 +124,48 @@ public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNode
                 await caller.SendAsync(System.Text.Encoding.ASCII.GetBytes(answer));
             }
         }
+    }
+
+    [Fact]
+    public async Task A_worker_leaves_a_node_that_does_not_answer_and_joins_the_topic_at_the_next()
+    {
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        using var notes = new Lines();
+        var time = new ManualTimers();
+        var failover = new ApiFailover(
+            [new(nodes.ApiOfA), new($"http://{frozen.LocalEndpoint}"), new(nodes.ApiOfB)]);
+        await using var client = new GroupClient(
+            () => new(new(nodes.ApiOfA), failover) { Time = time },
+            "jobs", "g", new(notes, notes, false), TimeProvider.System);
+        await client.OpenAsync(default);
+        notes.All.Clear();
+        failover.Leave(failover.Roots[0]);
+
+        var fetch = client.FetchAsync(1, TimeSpan.FromSeconds(20), default);
+        using var unanswered = await frozen.AcceptSocketAsync();
+        time.FireLast();
+
+        await notes.WaitForAsync("joined topic 'jobs'");
+        await nodes.B.PublishAsync("jobs", "job");
+        Assert.Equal("job", Assert.Single(await fetch.WaitAsync(GossipProcess.Deadline)).Data);
+    }
+
+    [Fact]
+    public async Task A_worker_waits_for_a_node_that_is_starting()
+    {
+        await using var starting = await TwoNodes.ListenAsync(null);
+        using var notes = new Lines();
+        await using var client = new GroupClient(
+            () => new(starting.Address), "news", "g", new(notes, notes, false),
+            TimeProvider.System);
+
+        var open = client.OpenAsync(default);
+        await Task.WhenAny(open, notes.WaitForAsync("the node is starting"));
+        starting.Serve(nodes.A, nodes.A.Options, TimeProvider.System);
+
+        await open.WaitAsync(GossipProcess.Deadline);
+        Assert.Single(notes.All);
     }
 
     [Fact]
@@ -141,6 +185,21 @@ public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNode
             await InProcess.RunAsync(["tail", "news", "--no-follow", "--api", api, .. more]);
         Assert.True(code == 0, error);
         return output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+    }
+
+    /// <summary>Its timers never fire by themselves.</summary>
+    private sealed class ManualTimers : TimeProvider
+    {
+        private Action? _last;
+
+        public void FireLast() => _last!();
+
+        public override ITimer CreateTimer(
+            TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            _last = () => callback(state);
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
     }
 
     /// <summary>Collects the lines of a command that is still running.</summary>
