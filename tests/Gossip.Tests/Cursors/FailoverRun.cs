@@ -7,7 +7,8 @@ namespace Gossip.Tests.Cursors;
 /// <summary>
 /// A reader that moves between three replicas at random messages, while each replica delivers in
 /// its own order, leaves gaps, fills them late and deletes old entries. A plain set of the messages
-/// that the reader has passed says what it must get next.
+/// that the reader has passed says what it must get next. Entries depend on those of other logs,
+/// and where nothing is missing, the reader's whole sequence must respect that.
 /// </summary>
 internal sealed class FailoverRun(int seed)
 {
@@ -15,6 +16,8 @@ internal sealed class FailoverRun(int seed)
     private readonly TopicName _topic = new($"seed-{seed}");
     private readonly HashSet<(Dot Dot, int Index)> _passed = [];
     private readonly HashSet<Dot> _reported = [];
+    private readonly Dictionary<Dot, Entry> _causes = [];
+    private readonly bool _isComplete = seed % 4 == 3;
     private TestLog[] _logs = [];
 
     /// <summary>Returns how many messages were read.</summary>
@@ -26,6 +29,15 @@ internal sealed class FailoverRun(int seed)
         {
             var messages = Enumerable.Repeat(new Payload("m"u8.ToArray()), _random.Next(1, 4));
             log.Add([.. messages], time: _random.Next(100));
+        }
+
+        foreach (var entry in _logs.SelectMany(log => log.Range(5, 60)))
+        {
+            // A cause has a lower slot, so that there is no cycle.
+            if (_random.Next(3) == 0)
+            {
+                _causes[entry.Dot] = _logs[_random.Next(3)][entry.Dot.Seq - _random.Next(1, 5)];
+            }
         }
 
         Replica[] replicas =
@@ -81,13 +93,40 @@ internal sealed class FailoverRun(int seed)
         var next = record.Delivered + 1;
         return _random.Next(10) switch
         {
-            0 when mayDelete && record.Floor < next =>
+            0 when mayDelete && !_isComplete && record.Floor < next =>
                 replica.TrimAsync(log.Id, _random.NextInt64(record.Floor, next) + 1),
             1 or 2 when !record.Lost.IsEmpty =>
-                replica.DeliverAsync(log[record.Lost[_random.Next(record.Lost.Count)].Last]),
-            3 or 4 when next > 1 => replica.DeliverAsync(log[next + _random.Next(1, 3)]),
-            _ => replica.DeliverAsync(log.Range(next, next + _random.Next(3))),
+                DeliverAsync(replica, log[record.Lost[_random.Next(record.Lost.Count)].Last]),
+            3 or 4 when next > 1 && !_isComplete =>
+                DeliverAsync(replica, log[next + _random.Next(1, 3)]),
+            _ => DeliverAsync(replica, log.Range(next, next + _random.Next(3))),
         };
+    }
+
+    /// <summary>Delivers each entry after its cause, unless that lies in a gap.</summary>
+    private Task DeliverAsync(Replica replica, params IEnumerable<Entry> entries)
+    {
+        var delivered = _logs.ToDictionary(log => log.Id, l => replica.RecordOf(l.Id).Delivered);
+        List<Entry> order = [];
+        Add(entries);
+        return replica.DeliverAsync(order);
+
+        void Add(IEnumerable<Entry> more)
+        {
+            foreach (var entry in more)
+            {
+                var (id, seq) = entry.Dot;
+                var isLate = seq <= delivered[id];
+                delivered[id] = Math.Max(seq, delivered[id]);
+                if (!isLate && _causes.GetValueOrDefault(entry.Dot) is { Dot: var cause })
+                {
+                    Add(_logs.Single(log => log.Id == cause.Log)
+                        .Range(delivered[cause.Log] + 1, cause.Seq));
+                }
+
+                order.Add(entry);
+            }
+        }
     }
 
     /// <summary>Reads some messages, and returns the cursor of the last.</summary>
@@ -122,7 +161,14 @@ internal sealed class FailoverRun(int seed)
         var news = deleted.Except(_reported).Count();
         Assert.True(news == missed, $"seed {seed}: {missed} were reported missed, not {news}");
         _reported.UnionWith(deleted);
-        _passed.UnionWith(expected);
+        foreach (var (dot, index, _) in read.Take(wanted))
+        {
+            Assert.True(
+                !_isComplete || !_causes.TryGetValue(dot, out var cause)
+                    || _passed.IsSupersetOf(MessagesOf([cause])),
+                $"seed {seed}: {dot} was read before its cause");
+            _passed.Add((dot, index));
+        }
 
         // The reader has gone further, and has computed a later cursor first.
         Assert.NotEmpty(reader.Cursor);

@@ -4,6 +4,8 @@ using System.Reflection;
 using Akka.Actor;
 using Akka.Event;
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;
@@ -47,6 +49,29 @@ public sealed class ReaderFaultTests : IAsyncLifetime
 
         await UntilAsync(() => _received.Contains($"{last}"));
         Assert.DoesNotContain("old", _received);
+    }
+
+    [Fact]
+    public async Task A_feed_that_tries_again_still_passes_over_what_its_cursor_covers()
+    {
+        await _node.PublishAsync("news", "a");
+        var (log, seq) = (await _node.ReadAsync(Cluster.Topic, 0, 1))[0].Entry.Dot;
+        var elsewhere =
+            MessageFrontier.Of(MessageRange.Of(LogKey.Of(log), new SeqRange(seq + 2, seq + 2)));
+        var cursor = CursorFormat.TryEncode(
+            TopicId.OfPublic(Cluster.Topic), new(elsewhere, MessageFrontier.Empty));
+        Attach(new() { Start = StartAt.After(cursor) });
+        await UntilAsync(() => _received.Contains("a"));
+        Store.Failing = nameof(IEntryStore.ReadDeliveredAsync);
+        await _node.PublishAsync("news", "b");
+        await _node.PublishAsync("news", "covered");
+        await _node.PublishAsync("news", "c");
+        await UntilAsync(() => _retrying.Task.IsCompleted);
+
+        Store.Failing = null;
+
+        await UntilAsync(() => _received.Contains("c"));
+        Assert.Equal(["a", "b", "c"], _received);
     }
 
     [Fact]
