@@ -78,7 +78,7 @@ internal sealed class CursorReader
     {
         if (entry.Missed is not null && _covered is null)
         {
-            _reported = _frontiers.Missing;
+            _reported = _frontiers.Deleted;
         }
 
         if (_trail.IsFull || entry.Missed is not null)

@@ -27,7 +27,7 @@ internal sealed class StartFinder(TopicRef topic, TopicReader reader, TopicFront
                 var earlier = await frontiers.BeforeAsync(time, stop).ConfigureAwait(false);
 
                 // What is already deleted is not reported as missed, because it may be older.
-                return await AfterAsync(new(earlier, frontiers.Missing), stop)
+                return await AfterAsync(new(earlier, frontiers.Deleted), stop)
                     .ConfigureAwait(false);
             case StartAt.AfterCursor(var text):
                 var cursor = CursorFormat.Decode(topic.Id, text);

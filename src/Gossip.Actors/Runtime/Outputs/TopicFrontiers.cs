@@ -21,6 +21,10 @@ internal sealed class TopicFrontiers(
     /// <summary>The slots that this node has deleted, or could not get from any peer.</summary>
     public MessageFrontier Missing => MissingMessages.FrontierOf(Delivery?.Missing ?? []);
 
+    /// <summary>The beginning of each log that this node has deleted.</summary>
+    public MessageFrontier Deleted =>
+        MessageFrontier.Of(Missing.Ranges.Where(range => range.From.Seq == 1));
+
     private StatusView.Delivery? Delivery => facts.DeliveryOf(topic);
 
     /// <summary>Returns a position up to which the frontier covers every entry.</summary>
