@@ -82,9 +82,14 @@ public sealed partial class GossipNode : IGossipSubscriber
 
     /// <inheritdoc cref="StartFinder.FindAsync"/>
     internal async Task<CursorReader> OpenReaderAsync(
-        TopicName topic, StartAt start, CancellationToken stop) => await CursorReader.OpenAsync(
-        GetTopic(topic), ReaderOf(topic), FrontiersOf(topic),
-        await FindStartAsync(topic, start, stop).ConfigureAwait(false), stop).ConfigureAwait(false);
+        TopicName topic, StartAt start, CancellationToken stop) => await OpenReaderAtAsync(
+        topic, await FindStartAsync(topic, start, stop).ConfigureAwait(false), stop)
+        .ConfigureAwait(false);
+
+    /// <inheritdoc cref="CursorReader.OpenAsync"/>
+    internal Task<CursorReader> OpenReaderAtAsync(
+        TopicName topic, ReadStart start, CancellationToken stop) =>
+        CursorReader.OpenAsync(GetTopic(topic), ReaderOf(topic), FrontiersOf(topic), start, stop);
 
     /// <inheritdoc cref="TopicReader.CountMessagesAsync"/>
     internal Task<int> CountMessagesAsync(

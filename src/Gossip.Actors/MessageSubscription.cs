@@ -140,9 +140,12 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         await _node.UseAsync(_topic, _stop).ConfigureAwait(false);
         if (_options.Name is not { } name)
         {
-            _cursor = await _node.OpenReaderAsync(Topic, _options.Start, _stop)
+            var start = await _node.FindStartAsync(Topic, _options.Start, _stop)
                 .ConfigureAwait(false);
-            _options.OnStarted?.Invoke(new StartAt.AtOffset(_cursor.Start));
+
+            // Opening reads the store and can fail. A retry must still start here.
+            _options.OnStarted?.Invoke(new StartAt.AtOffset(start.Offset));
+            _cursor = await _node.OpenReaderAtAsync(Topic, start, _stop).ConfigureAwait(false);
             return _cursor.FollowAsync(_stop).GetAsyncEnumerator(_stop);
         }
 

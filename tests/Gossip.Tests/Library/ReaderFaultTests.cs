@@ -52,6 +52,21 @@ public sealed class ReaderFaultTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_feed_that_starts_now_skips_nothing_if_its_reader_cannot_be_opened()
+    {
+        await _node.PublishAsync("news", "old");
+        Store.Failing = nameof(IEntryStore.HistoryAsync);
+        Attach(new() { Start = StartAt.Now });
+        await UntilAsync(() => _retrying.Task.IsCompleted);
+        await _node.PublishAsync("news", "new");
+
+        Store.Failing = null;
+
+        await UntilAsync(() => !_received.IsEmpty);
+        Assert.Equal(["new"], _received);
+    }
+
+    [Fact]
     public async Task A_feed_that_tries_again_still_passes_over_what_its_cursor_covers()
     {
         await _node.PublishAsync("news", "a");
