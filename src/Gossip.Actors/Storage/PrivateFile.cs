@@ -15,8 +15,6 @@ public static class PrivateFile
 {
     internal const char ByteOrderMark = '\uFEFF';
 
-    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-
     private const UnixFileMode Others =
         UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.GroupExecute
         | UnixFileMode.OtherRead | UnixFileMode.OtherWrite | UnixFileMode.OtherExecute;
@@ -68,19 +66,8 @@ public static class PrivateFile
         CreateFolder(folder);
         var aside = path + ".new";
         File.Delete(aside);
-        var options = new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.Write,
-            Options = FileOptions.WriteThrough,
-            BufferSize = 0,
-        };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = OwnerOnly;
-        }
-
-        using (var file = new FileStream(aside, options))
+        using (var file = OwnerOnlyFiles.Create(
+            aside, FileMode.CreateNew, FileOptions.WriteThrough, bufferSize: 0))
         {
             file.Write(Encoding.UTF8.GetBytes(text));
         }
@@ -96,9 +83,7 @@ public static class PrivateFile
     internal static string Explain(Exception e, string advice) =>
         $"{e.Message.TrimEnd('.')}. {(IsDiskFull(e) ? "Free space on its disk" : advice)}.";
 
-    /// <summary>Checks for ENOSPC, Linux' EDQUOT, and Windows' ERROR_DISK_FULL.</summary>
-    internal static bool IsDiskFull(Exception e) =>
-        e.HResult is 28 or 122 or unchecked((int)0x80070070);
+    internal static bool IsDiskFull(Exception e) => FileErrors.Current.IsDiskFull(e);
 
     private static void RefuseExposed(string path, UnixFileMode file, FileOwner? owner)
     {
@@ -134,15 +119,5 @@ public static class PrivateFile
     }
 
     /// <summary>Creates a folder for its owner alone when it is missing.</summary>
-    internal static void CreateFolder(string folder)
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(folder);
-        }
-        else
-        {
-            Directory.CreateDirectory(folder, OwnerOnly | UnixFileMode.UserExecute);
-        }
-    }
+    internal static void CreateFolder(string folder) => OwnerOnlyFiles.CreateFolder(folder);
 }
