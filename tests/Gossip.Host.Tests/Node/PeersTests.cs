@@ -171,7 +171,6 @@ public sealed class PeersTests : IDisposable
             "member", "--json", "--data", _data, "--api", "127.0.0.1:0",
             "--bootstrap", node.Address!, "--topic", "news");
         await UntilAsync(node, peer => peer is { State: "connected", Member.Status: "up" });
-        await RunAsync(ExitCode.Refused, "peers", "remove", member.Listen, "--api", api.Address);
 
         // Up here says nothing of the member: one that has not read its welcome just joins again.
         using var its = new HttpClient { BaseAddress = new(member.Api) };

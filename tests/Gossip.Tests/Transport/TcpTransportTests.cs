@@ -61,6 +61,20 @@ public sealed class TcpTransportTests : TransportTestBase
         await ExpectHangupAsync(stranger);
     }
 
+    /// <summary>After a restart, the system keeps old connections for up to a minute.</summary>
+    [Fact]
+    public async Task A_port_is_free_again_while_its_old_connections_remain()
+    {
+        var listener = await Transport(Other).ListenAsync(Free, Stop);
+        await using var dialled = await Transport(One).DialAsync(listener.Address, Stop);
+        await using var accepted = await listener.AcceptAsync(Stop);
+        await listener.DisposeAsync();
+
+        await using var again = await Transport(Other).ListenAsync(listener.Address, Stop);
+
+        Assert.Equal(listener.Address, again.Address);
+    }
+
     [Fact]
     public async Task A_name_is_listened_at_and_dialled()
     {
