@@ -115,8 +115,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             .ConfigureAwait(false);
         if (received.Refused)
         {
-            var why = new PeerProblem(
-                peer.Did, address.Shown,
+            var why = ProblemOf(
                 members.HasSecret ? PeerProblemKind.NotAccepted : PeerProblemKind.SecretRequired);
             throw new TransportException($"{connection.RemoteAddress} {why.Advice}")
             {
@@ -134,7 +133,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         }
 
         var problem = !isMember && members.MismatchWith(received.Proof.Span) is { } kind
-            ? new PeerProblem(peer.Did, address.Shown, kind) { IsRefusal = isRefused }
+            ? ProblemOf(kind) with { IsRefusal = isRefused }
             : null;
         if (isRefused)
         {
@@ -152,13 +151,15 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         var isForeign = network.Length > 0 && self.Network.Length > 0 && network != self.Network;
         return new(address.Remote, isMember && !isForeign)
         {
-            Problem = !isForeign ? problem : new(
-                peer.Did, address.Shown, PeerProblemKind.WrongNetwork,
-                Handshake.NetworkMismatch(network, self.Network)),
+            Problem = !isForeign ? problem : ProblemOf(
+                PeerProblemKind.WrongNetwork, Handshake.NetworkMismatch(network, self.Network)),
             ClockOffset = received.TimeMs is > 0 and <= ProtocolLimits.TimeMax
                 ? (long)received.TimeMs - self.Now()
                 : null,
         };
+
+        PeerProblem ProblemOf(PeerProblemKind cause, string detail = "") =>
+            new(peer.Did, address.Shown, cause, detail) { IsIncoming = isAccepted };
     }
 
     /// <summary>Removes control characters, since a peer chose the text.</summary>

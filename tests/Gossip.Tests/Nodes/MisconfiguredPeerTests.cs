@@ -60,7 +60,9 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
             var found = await BrokenNetwork.AskAsync(
                 new(asked, entry, broken.Did, Cluster.Topic), code, Patience);
             Assert.Equal([code], found.Findings.Select(finding => finding.Code));
-            Assert.Single(asked.Status().PeerWarnings);
+            Assert.Contains(
+                asked == healthy ? ", which claims the address " : $" at {healthy.Address} ",
+                Assert.Single(asked.Status().PeerWarnings), StringComparison.Ordinal);
         }
 
         await LoggedAsync(words);

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Wire;
@@ -47,6 +48,23 @@ public sealed class PeerProblemsTests
 
         _problems.ClearSecret(Peer);
         Assert.Empty(_problems.Current([connected]));
+    }
+
+    [Fact]
+    public void Strangers_do_not_displace_the_problem_of_a_dialled_peer()
+    {
+        var dialled = new PeerProblem(Peer, "b:1", PeerProblemKind.DifferentSecret);
+        _problems.Note(dialled);
+        _problems.Note(dialled with { Address = "c:1", IsIncoming = true });
+
+        for (var i = 0; i < 300; i++)
+        {
+            _clock.Elapsed += TimeSpan.FromMilliseconds(1);
+            _problems.Note(dialled with { Peer = P256Signer.Generate().Self, IsIncoming = true });
+        }
+
+        var current = _problems.Current([]);
+        Assert.Equal((256, dialled), (current.Length, current[0]));
     }
 
     /// <summary>Runs a session that the peer closes after some time.</summary>

@@ -37,6 +37,11 @@ internal sealed record PeerProblem(
     /// <summary>Whether one side closed the connection because of it.</summary>
     public bool IsRefusal { get; init; } = true;
 
+    /// <summary>
+    /// Whether the peer connected to this node. Anyone can do that, and claim any address.
+    /// </summary>
+    public bool IsIncoming { get; init; }
+
     public bool IsAboutSecret => Kind is PeerProblemKind.DifferentSecret
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
         or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted;
@@ -72,12 +77,20 @@ internal sealed record PeerProblem(
         "Copy the member-secret-file of a working cluster member to the node that differs, and "
         + "restart that node.";
 
+    private static string CheckIt =>
+        "Anyone can connect to this node, so first check that this DID is one of yours.";
+
     private static string GetIt =>
         "copy the secret from a cluster member and set member-secret-file, or add this node's key "
         + "to members there.";
 
     private string Shown => new([.. Detail.Where(c => !char.IsControl(c))]);
 
-    public override string ToString() =>
-        Address.Length > 0 ? $"{Peer} at {Address} {Advice}" : $"{Peer} {Advice}";
+    public override string ToString() => (IsIncoming, Address) switch
+    {
+        (false, "") => $"{Peer} {Advice}",
+        (false, _) => $"{Peer} at {Address} {Advice}",
+        (true, "") => $"{Peer} {Advice} {CheckIt}",
+        (true, _) => $"{Peer}, which claims the address {Address}, {Advice} {CheckIt}",
+    };
 }

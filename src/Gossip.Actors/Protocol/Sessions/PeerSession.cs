@@ -305,8 +305,11 @@ public sealed class PeerSession(
     }
 
     private void Show(PeerProblemKind kind, string address, string detail, Outbox outbox) =>
-        outbox.Add(new Effect.Show(
-            new StatusView.Problem(new(proven, dialedAddress ?? address, kind, detail))));
+        outbox.Add(new Effect.Show(new StatusView.Problem(
+            new(proven, dialedAddress ?? address, kind, detail)
+            {
+                IsIncoming = dialedAddress is null,
+            })));
 
     private void Carry(Signal.TopicCarried carried, Outbox outbox)
     {

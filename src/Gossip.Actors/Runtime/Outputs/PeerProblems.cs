@@ -9,7 +9,9 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time)
 {
-    /// <summary>Anyone can connect, so the oldest give way. A cluster has far fewer.</summary>
+    /// <summary>
+    /// Anyone can connect, so the oldest incoming ones give way. A cluster has far fewer.
+    /// </summary>
     private const int CountMax = 256;
 
     /// <summary>One stalled connection is any outage; a second one shows a pattern.</summary>
@@ -38,13 +40,18 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
             {
                 // The two sessions of one connection end together, and count once.
                 count = last.Count + (Age(last) > times.IdleTimeout / 2 ? 1 : 0);
+                problem = problem.IsIncoming && !last.Problem.IsIncoming
+                    ? problem with { Address = last.Problem.Address, IsIncoming = false }
+                    : problem;
             }
 
             Clear(problem.Peer, other => problem.IsAboutSecret && other.IsAboutSecret);
             _seen[key] = last = new(problem, time.GetTimestamp(), count);
             if (_seen.Count > CountMax)
             {
-                _seen.Remove(_seen.MinBy(seen => seen.Value.At).Key);
+                _seen.Remove(_seen.MinBy(
+                    seen => (!seen.Value.Problem.IsIncoming && Age(seen.Value) < Lifetime,
+                        seen.Value.At)).Key);
             }
 
             return last.IsCertain;
@@ -62,7 +69,7 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
     /// <summary>Records that the peer was removed or replaced.</summary>
     public void ClearAll(Did peer) => Clear(peer, _ => true);
 
-    /// <summary>The current problems, newest first.</summary>
+    /// <summary>The current problems: first those of dialled peers, then the newest.</summary>
     public ImmutableArray<PeerProblem> Current(ImmutableArray<PeerView> peers)
     {
         var connected = peers.Where(p => p.State == "connected").Select(p => p.Did).ToHashSet();
@@ -73,7 +80,7 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
                 .. from seen in _seen.Values
                    where seen.IsCertain && (Age(seen) < Lifetime
                        || (!seen.Problem.IsRefusal && connected.Contains($"{seen.Problem.Peer}")))
-                   orderby seen.At descending
+                   orderby seen.Problem.IsIncoming, seen.At descending
                    select seen.Problem,
             ];
         }
