@@ -40,7 +40,8 @@ public sealed partial class DeploymentTests
     {
         var unit = SourceTree.Read("deploy/gossip.service");
         var folder = unit.Split("DOTNET_BUNDLE_EXTRACT_BASE_DIR=")[1].Split('\n')[0];
-        Assert.StartsWith(unit.Split("ExecPaths=")[1].Split('\n')[0] + "/", folder);
+        var executable = unit.Split("ExecPaths=")[1].Split('\n')[0];
+        Assert.StartsWith($"{executable}/", folder, StringComparison.Ordinal);
         Assert.DoesNotContain("/var/lib", folder);
     }
 

@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;

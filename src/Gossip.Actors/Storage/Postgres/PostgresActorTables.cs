@@ -4,7 +4,7 @@ using Npgsql;
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// Keeps the snapshots and events of topic actors in the schema <c>gossip</c>. Version 0.2.0 put
+/// Keeps the snapshots and events of topic actors in the schema <c>gossip</c>. Release 50a6274 put
 /// them into the role's default schema, under the table names that an application's own plugins
 /// use. The application or other nodes may share those tables, so only an actor's own rows move.
 /// </summary>

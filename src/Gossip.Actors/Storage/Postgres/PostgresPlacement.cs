@@ -1,7 +1,7 @@
 namespace Gossip.Actors.Storage;
 
 /// <summary>
-/// Chooses the schema of a store. Behind a pooler that ignored its search path, version 0.2.0
+/// Chooses the schema of a store. Behind a pooler that ignored its search path, release 50a6274
 /// created its tables in the role's default schema. Such a store is moved to <c>gossip</c>.
 /// </summary>
 internal static class PostgresPlacement
@@ -14,7 +14,7 @@ internal static class PostgresPlacement
             has_database_privilege(current_database(), 'CREATE'))
         """;
 
-    /// <summary>A condition for the schemas <c>n</c> in which 0.2.0 could create tables.</summary>
+    /// <summary>A condition for the schemas <c>n</c> where 50a6274 could create tables.</summary>
     public const string IsFormerSchema =
         "n.nspname <> 'gossip' AND n.nspname = ANY(current_schemas(false) || 'public'::name)";
 
