@@ -22,7 +22,8 @@ internal static partial class EventSurface
 
     /// <summary>Matches a name after <c>event:</c>, or two that a condition selects.</summary>
     [GeneratedRegex("""
-        event:\ (?:(?<name>[a-z-]+)\\n|.*\?\ "(?<name>[a-z-]+)"\ :\ "(?<name>[a-z-]+)")
+        event:\ (?<name>[a-z-]+)\\n
+        | (?:event:\ |Append\().*\?\ "(?<name>[a-z-]+)"\ :\ "(?<name>[a-z-]+)"
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex StreamEventName();
 }

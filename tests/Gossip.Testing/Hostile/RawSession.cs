@@ -20,6 +20,7 @@ internal sealed class RawSession : IConnection
     private readonly IConnection _connection;
     private readonly string _self;
     private readonly SemaphoreSlim _writing = new(1);
+    private readonly EnvelopeTable _envelopes = new();
     private string _recipient;
     private long _received;
 
@@ -84,7 +85,7 @@ internal sealed class RawSession : IConnection
     {
         while (await _connection.ReceiveAsync(stop) is { } frame)
         {
-            var pdu = RemotePdu.Read(frame);
+            var pdu = RemotePdu.Read(_envelopes.Expand(frame));
             if (!pdu.IsSessionMessage)
             {
                 continue;
