@@ -97,7 +97,9 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
         var settings = PostgresConnectionString.Parse(connectionString);
         (settings.Pooling, settings.Enlist) = (false, false);
         settings.MaxAutoPrepare = 100;
+#pragma warning disable CA1853 // This Remove throws for a keyword that its version does not know.
         if (settings.ContainsKey(Multiplexing))
+#pragma warning restore CA1853
         {
             settings.Remove(Multiplexing);
         }

@@ -9,7 +9,7 @@ internal sealed class NodeFlags(NodeRole role)
 {
     private readonly Option<FileInfo?> _config = Option<FileInfo?>("--config", "FILE",
         "A HOCON file with settings. Environment variables and options override it. To list all "
-        + "settings, run gossip config reference.");
+        + "settings, run gossip config reference. Default: the variable GOSSIP_CONFIG");
 
     private readonly Option<bool> _memory =
         Flag("--memory",
