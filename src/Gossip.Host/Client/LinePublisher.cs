@@ -27,7 +27,7 @@ internal sealed class LinePublisher(
     /// <summary>The encoding of an input without a byte order mark; null to detect it.</summary>
     public Encoding? Encoding { get; init; }
 
-    /// <summary>Receives a warning about the first line that is probably misread.</summary>
+    /// <summary>Receives warnings about input that is converted or probably misread.</summary>
     public Action<string>? Warn { get; init; }
 
     /// <exception cref="CommandException">A line is too long, or the node refused.</exception>
@@ -38,10 +38,12 @@ internal sealed class LinePublisher(
         {
             var read = await reader.ReadAsync(stop);
             var rest = read.Buffer;
+            if (_line == 0)
+            {
+                WarnIfConverted(reader.Detected);
+                ChooseLineEnding(rest, read.IsCompleted);
+            }
 
-            // CR alone ends the lines of an input only once no LF can end its first line.
-            _endsWithCr |= _line == 0 && (read.IsCompleted || rest.Length > lineBytesMax + 1)
-                && rest.PositionOf((byte)'\n') is null;
             while (TakeLine(ref rest, read.IsCompleted, _endsWithCr) is { } line)
             {
                 WarnIfMisread(line);
@@ -108,6 +110,35 @@ internal sealed class LinePublisher(
             : line;
     }
 
+    private static bool IsText(ReadOnlySpan<byte> bytes) =>
+        Utf8.IsValid(bytes) && !bytes.Contains((byte)0);
+
+    /// <summary>Binary data can begin like UTF-16, so a conversion is never silent.</summary>
+    private void WarnIfConverted(Encoding? detected)
+    {
+        if (detected is not null)
+        {
+            Warn?.Invoke(
+                $"The input is converted from {detected.WebName} to UTF-8. To confirm this, add "
+                + $"--encoding {detected.WebName}. For binary data, use --whole.");
+        }
+    }
+
+    /// <summary>CR alone ends the lines of a text only once no LF can end its first line.</summary>
+    private void ChooseLineEnding(ReadOnlySequence<byte> start, bool isCompleted)
+    {
+        if ((isCompleted || start.Length > lineBytesMax + 1)
+            && start.PositionOf((byte)'\n') is null
+            && start.PositionOf((byte)'\r') is { } first
+            && start.Slice(first).Length > 1
+            && (!isCompleted || IsText(start.ToArray())))
+        {
+            _endsWithCr = true;
+            Warn?.Invoke(
+                "The input has no LF, so each CR ends a message. For one message, use --whole.");
+        }
+    }
+
     /// <summary>Nothing reveals a code page, so such a line is published as it is.</summary>
     private void WarnIfMisread(ReadOnlySequence<byte> line)
     {
@@ -117,7 +148,7 @@ internal sealed class LinePublisher(
         }
 
         var bytes = line.IsSingleSegment ? line.FirstSpan : line.ToArray();
-        var problem = !Utf8.IsValid(bytes) || bytes.Contains((byte)0)
+        var problem = !IsText(bytes)
             ? "is not UTF-8 text, and is published byte for byte. If the input has another "
                 + "encoding, name it, as in --encoding windows-1252. For binary data, use --whole."
             : bytes.Contains((byte)'\r')

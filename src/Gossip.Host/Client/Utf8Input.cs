@@ -20,6 +20,10 @@ internal sealed class Utf8Input(Stream input, Encoding? named)
     private Encoding? _encoding;
     private Decoder? _decoder;
 
+    /// <summary>The encoding from which the text is converted, unless the user named it.</summary>
+    public Encoding? Detected =>
+        _decoder is null || _encoding?.CodePage == named?.CodePage ? null : _encoding;
+
     /// <summary>Waits for more input, and returns it after all that is not consumed yet.</summary>
     /// <exception cref="CommandException">The input is invalid in its encoding.</exception>
     public async Task<ReadResult> ReadAsync(CancellationToken stop)

@@ -43,8 +43,31 @@ public sealed class PublishInputTests : IAsyncLifetime
             var (payloads, error) = await PublishFileAsync(bytes);
 
             Assert.Equal(["Zoë says 😀 to you", "", "the third line"], Texts(payloads));
-            Assert.Empty(error);
+            var (isConverted, hasLf) = (bytes.Contains((byte)0), bytes.Contains((byte)'\n'));
+            Assert.Equal(isConverted, error.Contains("is converted", StringComparison.Ordinal));
+            Assert.Equal(!hasLf, error.Contains("each CR ends", StringComparison.Ordinal));
+            Assert.Equal((isConverted ? 1 : 0) + (hasLf ? 0 : 1), error.Count(c => c == '\n'));
         }
+    }
+
+    [Fact]
+    public async Task Binary_data_is_not_split_at_a_CR()
+    {
+        byte[] bytes = [0x08, 0x0D, 0x10, 0xFF, 0x01];
+
+        var (payloads, _) = await PublishFileAsync(bytes);
+
+        Assert.Equal(bytes, Assert.Single(payloads).Data.ToArray());
+    }
+
+    [Fact]
+    public async Task A_named_encoding_gets_no_warning()
+    {
+        var (payloads, error) = await PublishFileAsync(
+            Encoding.Unicode.GetBytes("\uFEFFone\n"), "--encoding", "utf-16");
+
+        Assert.Equal(["one"], Texts(payloads));
+        Assert.Empty(error);
     }
 
     [Fact]
