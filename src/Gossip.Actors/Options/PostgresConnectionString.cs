@@ -111,6 +111,14 @@ internal static class PostgresConnectionString
     /// <summary><see cref="Uri"/> accepts neither several hosts nor an encoded folder.</summary>
     private static List<(string Key, string Value)> PairsOfUrl(string url)
     {
+        // The rest of a password with a question mark would be read as parameters, and be shown.
+        if (url.Split('/')[0].Split('@') is [var login, _, ..]
+            && login.Contains('?', StringComparison.Ordinal))
+        {
+            throw new ArgumentException(
+                "has a ? before its @; remove the password, or write an @ in a parameter as %40");
+        }
+
         var (address, query) = Cut(url, '?');
         var at = address.LastIndexOf('@');
         var (user, password) = Cut(address[..Math.Max(at, 0)], ':');

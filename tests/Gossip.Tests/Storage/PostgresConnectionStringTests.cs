@@ -22,6 +22,8 @@ public sealed class PostgresConnectionStringTests
 
     [Theory]
     [InlineData("postgres://app:secret@db/n", "must not contain a password")]
+    [InlineData("postgres://app:?secret@db/n", "remove the password")]
+    [InlineData("postgres://app:1?secret=b@db/n", "remove the password")]
     [InlineData("postgres://db/n?password=secret", "must not contain a password")]
     [InlineData("Host=db;Password=a;secret=b", "host:port:database:user:password")]
     [InlineData("Host=db;Colour=secret", "the key 'colour'")]
