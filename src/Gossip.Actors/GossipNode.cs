@@ -193,12 +193,15 @@ public sealed partial class GossipNode : IAsyncDisposable
     /// messages are answered with a <see cref="GossipException"/>, actor-parked.
     /// </returns>
     /// <exception cref="GossipException">actor-name, actor-exists, store-…, stopped.</exception>
-    public async Task<IActorRef> AttachAsync(
-        TopicName topic, string name, Func<TopicActor> create, CancellationToken stop = default)
+    public Task<IActorRef> AttachAsync(
+        TopicName topic, string name, Func<TopicActor> create, CancellationToken stop = default) =>
+        JoinAndAttachAsync(new(topic, name, create), stop);
+
+    internal async Task<IActorRef> JoinAndAttachAsync(
+        TopicActorRegistration actor, CancellationToken stop)
     {
-        await JoinByNameAsync(topic, stop).ConfigureAwait(false);
-        return await _node.Actors.AttachAsync(new(topic, name, create), stop)
-            .ConfigureAwait(false);
+        await JoinByNameAsync(actor.Topic, stop).ConfigureAwait(false);
+        return await _node.Actors.AttachAsync(actor, stop).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -9,6 +9,9 @@ public sealed record TopicActorRegistration(
 {
     internal TopicActorOptions Options { get; init; } = new();
 
+    /// <summary>Whether a request starts it, so that it is not missing after a restart.</summary>
+    internal bool StartsOnDemand { get; init; }
+
     /// <summary>
     /// Returns why a class that derives from <see cref="TopicActor"/> cannot run with this version
     /// of the library, or null if it can. The node parks such an actor. A host that loads classes

@@ -44,9 +44,11 @@ public static class ReplicatedEntities
 
         var history = await log.HistoryAsync(stop).ConfigureAwait(false);
         var host = new EntityHost(node, topic, entity.TypeName, history.Id);
-        var actor = await node
-            .AttachAsync(topic, host.Type, entity.ActorIn(host), stop)
-            .ConfigureAwait(false);
+        var registration = new TopicActorRegistration(topic, host.Type, entity.ActorIn(host))
+        {
+            StartsOnDemand = entity.IsAttachedByReaders,
+        };
+        var actor = await node.JoinAndAttachAsync(registration, stop).ConfigureAwait(false);
         if (!topic.IsPublic && !entity.IsAttachedByReaders)
         {
             await log.HoldAsync(host.Type, position: 0).ConfigureAwait(false);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text;
 using Gossip.Actors;
+using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;
@@ -164,6 +165,10 @@ public sealed class KeyRecoveryTests : IAsyncLifetime, IDisposable
         await Cluster.PublishAsync(node, "one");
         await AnswerAsync(node, "kept", "yes", entries: 1);
         await AnswerAsync(node, "renamed", "yes", entries: 1);
+
+        // The key-value store starts with its first request, so nobody misses it.
+        var values = await node.AttachEntitiesAsync(new TopicName("settings"), new KeyValue());
+        await values.AskAsync<object>(new("theme", new KeyValueCommand.Put("dark")), default);
         for (var start = 0; start < 2; start++)
         {
             await _cluster.StopAsync(node);

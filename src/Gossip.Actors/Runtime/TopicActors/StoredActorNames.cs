@@ -54,7 +54,7 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
     public void Record(TopicActorRegistration actor)
     {
         var name = NameOf(actor);
-        if (_recorded.TryAdd(name, true))
+        if (!actor.StartsOnDemand && _recorded.TryAdd(name, true))
         {
             _ = WriteAsync(name, isStored: true);
         }
