@@ -74,6 +74,9 @@ internal sealed class Association : AssociationHandle
     /// <summary>Whether the peer may use all of Akka.Remote, and not only sessions.</summary>
     private bool ReachesActors => IsMember && _connections.MembersReachActors;
 
+    /// <inheritdoc cref="Greeting.KnownMembers"/>
+    public IReadOnlyList<KeyValuePair<Did, long>> KnownMembers { get; init; } = [];
+
     /// <summary>Whether the peer opened the connection.</summary>
     public required bool IsAccepted { get; init; }
 

@@ -27,6 +27,10 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <summary>Milliseconds by which the peer's clock is ahead; null if it sent no time.</summary>
     public long? ClockOffset { get; init; }
 
+    /// <summary>What the peer said in its <see cref="KnownMemberList"/>, if it is a member.
+    /// </summary>
+    public IReadOnlyList<KeyValuePair<Did, long>> KnownMembers { get; init; } = [];
+
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static Task<Greeting> ExchangeAsync(
         IConnection connection, LocalGreeting self, Membership members, CancellationToken stop) =>
@@ -105,6 +109,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             Proof = ByteString.CopyFrom(members.Prove(own, peer)),
             Network = ByteString.CopyFromUtf8(self.Network),
             TimeMs = (ulong)(self.Now() ?? 0),
+            ListsMembers = self.KnownMembers is not null,
         };
         if (!answers)
         {
@@ -149,8 +154,13 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         // The sessions refuse another network. Without this check it could join the Akka cluster.
         var network = received.Network.ToStringUtf8();
         var isForeign = network.Length > 0 && self.Network.Length > 0 && network != self.Network;
-        return new(address.Remote, isMember && !isForeign)
+        isMember &= !isForeign;
+        return new(address.Remote, isMember)
         {
+            KnownMembers = self.KnownMembers is { } known && received.ListsMembers
+                ? await ExchangeMembersAsync(connection, isMember, known, stop)
+                    .ConfigureAwait(false)
+                : [],
             Problem = !isForeign ? problem : ProblemOf(
                 PeerProblemKind.WrongNetwork, Handshake.NetworkMismatch(network, self.Network)),
             ClockOffset = received.TimeMs is > 0 and <= ProtocolLimits.TimeMax
@@ -162,18 +172,32 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             new(peer.Did, address.Shown, cause, detail) { IsIncoming = isAccepted };
     }
 
+    /// <summary>A stranger gets an empty list, and its own list is ignored.</summary>
+    private static async Task<List<KeyValuePair<Did, long>>> ExchangeMembersAsync(
+        IConnection connection, bool isMember, KeyValuePair<Did, long>[] known,
+        CancellationToken stop)
+    {
+        await connection.SendAsync([KnownMemberList.Encode(isMember ? known : [])], stop)
+            .ConfigureAwait(false);
+        var frame = await ReceiveAsync(connection, stop).ConfigureAwait(false);
+        return isMember ? KnownMemberList.Decode(frame.Span) : [];
+    }
+
     /// <summary>Removes control characters, since a peer chose the text.</summary>
     private static string Show(ByteString reason) =>
         new([.. reason.ToStringUtf8().Where(c => !char.IsControl(c))]);
+
+    private static async Task<ReadOnlyMemory<byte>> ReceiveAsync(
+        IConnection connection, CancellationToken stop) =>
+        await connection.ReceiveAsync(stop).ConfigureAwait(false) ?? throw new TransportException(
+            $"{connection.RemoteAddress} closed the connection before its greeting. It is not "
+            + "accepting more connections, or is not a Gossip node of this version.");
 
     private static async Task<T> ReceiveAsync<T>(
         IConnection connection, MessageParser<T> parser, CancellationToken stop)
         where T : IMessage<T>
     {
-        var frame = await connection.ReceiveAsync(stop).ConfigureAwait(false)
-            ?? throw new TransportException(
-                $"{connection.RemoteAddress} closed the connection before its greeting. It is not "
-                + "accepting more connections, or is not a Gossip node of this version.");
+        var frame = await ReceiveAsync(connection, stop).ConfigureAwait(false);
         try
         {
             return frame.Length <= FrameBytesMax
@@ -231,6 +255,9 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 
     /// <summary>Whether it only checks the peer, and so sends nothing to a first release.</summary>
     public bool IsProbe { get; init; }
+
+    /// <summary>See <see cref="KnownMemberList"/>; null if it exchanges no such list.</summary>
+    public KeyValuePair<Did, long>[]? KnownMembers { get; init; }
 
     public long? Now() => Time?.GetUtcNow().ToUnixTimeMilliseconds();
 

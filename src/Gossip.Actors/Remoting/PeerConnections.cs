@@ -68,6 +68,9 @@ internal sealed class PeerConnections(
     /// <summary>Called with a peer's key and with the problem that its greeting showed.</summary>
     public Action<Did, PeerProblem?> Greeted { get; set; } = (_, _) => { };
 
+    /// <summary>Returns this node's <see cref="KnownMemberList"/>.</summary>
+    public Func<KeyValuePair<Did, long>[]>? KnownMembers { get; set; }
+
     /// <inheritdoc cref="Membership.IsSecretNew"/>
     public bool IsSecretNew => members.IsSecretNew;
 
@@ -232,8 +235,9 @@ internal sealed class PeerConnections(
                 throw new TransportException(refusal);
             }
 
+            var own = self with { KnownMembers = KnownMembers?.Invoke() };
             var greeting = await Greeting
-                .ExchangeAsync(connection, self, members, readsFirst, isAccepted, either.Token)
+                .ExchangeAsync(connection, own, members, readsFirst, isAccepted, either.Token)
                 .ConfigureAwait(false);
             _firstRelease.Remove(connection.Peer);
             Greeted(connection.Peer, greeting.Problem);
@@ -242,6 +246,7 @@ internal sealed class PeerConnections(
             {
                 Allowance = allowance,
                 IsAccepted = isAccepted,
+                KnownMembers = greeting.KnownMembers,
             };
         }
         catch (Exception e)

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Remoting;
 using Gossip.Actors.Runtime;
 using Gossip.Tests.Protocol;
 
@@ -27,6 +28,38 @@ public sealed class MessageIdTests
             "message-id-conflict", b.PublishAsync("news", "paid", Order with { Subject = "x" }));
         Assert.NotEqual(first.Id, (await b.PublishAsync("other", "paid", Order)).Id);
         Assert.Equal(["paid"], await Cluster.ReadAllAsync(b));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_node_learns_of_a_departed_member_only_from_a_member(bool isMember)
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var departed = await cluster.StartAsync("departed", null);
+        var relay = await cluster.StartAsync("relay", null, departed);
+        var acknowledged = Order with { Acks = Acks.Peers(1) };
+        var first = await departed.PublishAsync("news", "paid", acknowledged);
+        await cluster.StopAsync(departed);
+        var fresh = await cluster.StartAsync(
+            "fresh", o => o with { Members = [isMember ? relay.Did : Some.Author(1)] }, relay);
+        await Cluster.ConvergeAsync(1, relay, fresh);
+
+        var retry = await fresh.PublishAsync("news", "paid", Order);
+
+        Assert.Equal(isMember, retry.Id == first.Id);
+    }
+
+    [Fact]
+    public void A_list_of_members_is_bounded_and_its_invalid_items_are_ignored()
+    {
+        var frame = KnownMemberList.Encode(
+            Enumerable.Range(0, 300).Select(i => KeyValuePair.Create(Some.Author(1), (long)i)));
+        Assert.Equal(KnownMemberList.CountMax, KnownMemberList.Decode([.. frame, .. frame]).Count);
+
+        frame[0] = 9;
+        var members = KnownMemberList.Decode(frame.AsSpan(..^1));
+        Assert.Equal((254, 298, 45), (members.Count, members[0].Value, members[^1].Value));
     }
 
     [Fact]
@@ -163,7 +196,11 @@ public sealed class MessageIdTests
         Assert.True(history.Includes(peer, 27 * Hour));
         Assert.False(history.Includes(peer, (27 * Hour) + 1));
 
+        history.Learn(peer, 4 * Hour);
+        Assert.True(history.Includes(peer, 28 * Hour));
+
         history.Note(peer, isMember: false, 4 * Hour);
+        history.Learn(peer, 5 * Hour);
         Assert.False(history.Includes(peer, 0));
     }
 

@@ -72,6 +72,19 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
     /// <summary>Waits until every session has sent its last messages and ended.</summary>
     public Task DrainAsync() => Task.WhenAll(_links.Values.Select(link => link.Closed));
 
+    private void NoteMembers(Association connection)
+    {
+        var now = node.Now.UnixMilliseconds;
+        facts.Members.Note(connection.Peer, connection.IsMember, now);
+
+        // A connected peer has shown itself whether it is a member, and may have stopped being one.
+        foreach (var (member, seen) in connection.KnownMembers
+            .Where(known => known.Key != node.Self.Did && !All.Any(l => l.Peer == known.Key)))
+        {
+            facts.Members.Learn(member, Math.Min(seen, now));
+        }
+    }
+
     private NewSession Open(
         Association connection, string remoteAddress, IActorRef recipient, string? dialedAddress)
     {
@@ -84,7 +97,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
             return new(link, new RejectedSession(id, peer, dialedAddress, reason));
         }
 
-        facts.Members.Note(peer, connection.IsMember, node.Now.UnixMilliseconds);
+        NoteMembers(connection);
         var nonce = new Nonce(
             BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16)));
         return new(link, new PeerSession(

@@ -51,6 +51,7 @@ internal sealed class NodeCore : IAsyncDisposable
         _connections.RefusedFirstRelease = effects.Reports.RefuseFirstRelease;
         _connections.RefusedStranger = effects.Reports.RefuseStranger;
         _connections.Greeted = effects.Reports.Greeted;
+        _connections.KnownMembers = () => Outputs.Facts.Members.All;
         _knownPeers = new(options.DataDirectory);
         Calls = new(_router, Outputs.Calls, Storage);
         Machines = new(_router);

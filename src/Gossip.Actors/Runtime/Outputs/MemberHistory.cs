@@ -46,6 +46,17 @@ internal sealed class MemberHistory
         }
     }
 
+    /// <summary>Records what a member says of another, unless that one came back as a stranger.
+    /// </summary>
+    public void Learn(Did peer, long seen)
+    {
+        if (_seen.TryAdd(peer, seen) || (_seen[peer] is > 0 and var known && known < seen
+            && _seen.TryUpdate(peer, seen, known)))
+        {
+            _changes.Beat();
+        }
+    }
+
     /// <summary>Records that a peer is still connected.</summary>
     public void Renew(Did peer, long now) => Note(peer, _seen.GetValueOrDefault(peer) > 0, now);
 }
