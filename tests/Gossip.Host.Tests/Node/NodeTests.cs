@@ -122,13 +122,15 @@ public sealed class NodeTests : IDisposable
             request, HttpCompletionOption.ResponseHeadersRead).WaitAsync(GossipProcess.Deadline);
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
 
-        var id = "";
-        while (!id.StartsWith("id: ", StringComparison.Ordinal))
+        var ids = new List<string>();
+        while (await reader.ReadLineAsync().WaitAsync(GossipProcess.Deadline) is { } line
+            && !line.StartsWith("data: ", StringComparison.Ordinal))
         {
-            id = await reader.ReadLineAsync().WaitAsync(GossipProcess.Deadline) ?? "id: none";
+            ids.AddRange(line.StartsWith("id: ", StringComparison.Ordinal) ? [line] : []);
         }
 
-        Assert.Equal("id: 1.1", id);
+        // The stream begins with the id from which it resumes, which has no data.
+        Assert.Equal(["id: 1.0", "id: 1.1"], ids);
     }
 
     [Fact]
