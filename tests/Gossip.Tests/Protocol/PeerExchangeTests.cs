@@ -23,6 +23,18 @@ public sealed class PeerExchangeTests
     }
 
     [Fact]
+    public void A_removed_peer_leaves_the_saved_addresses_at_once()
+    {
+        var saved = Records(10, 2);
+        var node = new ExchangeRig(1, saved);
+
+        node.Tell(new Signal.PeerForgotten(saved[0].Did));
+
+        var peers = Assert.Single(node.Effects.OfType<Effect.SavePeers>()).Peers;
+        Assert.Equal([saved[1]], peers.Intersect(saved));
+    }
+
+    [Fact]
     public void After_that_only_news_is_told()
     {
         var (asking, knowing) = (new ExchangeRig(1, []), new ExchangeRig(2, Records(10, 350)));

@@ -62,8 +62,9 @@ public sealed class PeerExchange(
             case Signal.PeerUnreachable(var record):
                 _known.SetAside(record, now);
                 break;
-            case Signal.PeerForgotten(var did) when !_links.ContainsValue(did):
+            case Signal.PeerForgotten(var did) when _known.Has(did) && !_links.ContainsValue(did):
                 _known.Remove(did);
+                Save(outbox); // Otherwise a restart in the next minute would bring it back.
                 break;
             case Signal.PeerExchangeDue:
                 Refresh(now, outbox);
@@ -133,8 +134,7 @@ public sealed class PeerExchange(
         _known.Renew(now);
         if (_quiet > 0 && _savedVersion != _known.Version)
         {
-            _savedVersion = _known.Version;
-            outbox.Add(new Effect.SavePeers([.. _known.All]));
+            Save(outbox);
         }
 
         if (_links.Count > 0)
@@ -149,6 +149,12 @@ public sealed class PeerExchange(
         _interval = _quiet++ < _links.Count ? IntervalMin
             : _interval * 2 < max ? _interval * 2 : max;
         AskLater(outbox);
+    }
+
+    private void Save(Outbox outbox)
+    {
+        _savedVersion = _known.Version;
+        outbox.Add(new Effect.SavePeers([.. _known.All]));
     }
 
     /// <summary>With jitter: nodes that start together do not ask in step.</summary>
