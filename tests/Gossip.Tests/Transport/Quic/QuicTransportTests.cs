@@ -3,6 +3,7 @@ using System.Net.Quic;
 using System.Net.Sockets;
 using System.Reflection;
 using System.Runtime.Versioning;
+using System.Security.Authentication;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
@@ -112,6 +113,7 @@ public sealed class QuicTransportTests : IDisposable
         {
             relays.Add(new(listener.Address) { DropsAnswers = stallInTls });
             var options = await ClientAsync(relays[^1].Address);
+            options.MaxInboundUnidirectionalStreams = 1; // So that it can wait for the end.
             strangers.Add(QuicConnection.ConnectAsync(options, over.Token).AsTask());
             await Cluster.UntilAsync(
                 () => Task.FromResult(Handshakes().Use + Handshakes().Rejected >= count),
@@ -119,6 +121,13 @@ public sealed class QuicTransportTests : IDisposable
         }
 
         Assert.Equal(Limit, Handshakes().Use);
+        if (!stallInTls)
+        {
+            var end = await Record.ExceptionAsync(
+                async () => await (await strangers[0]).AcceptInboundStreamAsync(Stop));
+            Assert.True(end is QuicException or AuthenticationException, $"{end}");
+        }
+
         await ExpectOnlyOneAsync(listener);
         await over.CancelAsync();
         await ((Task)Task.WhenAll(strangers.Select(async s => await (await s).DisposeAsync())))
