@@ -24,10 +24,10 @@ internal sealed class Compare : ICase
     private const int BurstBytesMax = 64 * 1024 * 1024;
     private const double BurstSecondsMax = 1;
 
-    /// <summary>The other systems if none are named. One row has few, to end in a minute.</summary>
+    /// <summary>The other systems if none are named. A single row ends in a minute.</summary>
     public static string DefaultSystems(int? concurrency) => concurrency is null
         ? "gossip-peer,baseline,jetstream,jetstream-1,redis,nats,nats-1,pubsub"
-        : "baseline,jetstream";
+        : "baseline";
 
     public async Task RunAsync(Settings settings, Report report)
     {
