@@ -7,7 +7,7 @@ namespace Gossip.Actors.Wire;
 /// Turns hashes that the receiver of a page can compute into zeros, which compress: half of what a
 /// small entry takes beside its payload. A header's <c>prev</c> is XORed with the id of the entry
 /// before it in the page, and its <c>payload_hash</c> with the hash of its payload list. The same
-/// again restores every byte, whatever the header says, so nothing signed is encoded anew.
+/// again restores every byte, whatever the header says, so nothing signed is encoded again.
 /// </summary>
 internal static class HashMask
 {

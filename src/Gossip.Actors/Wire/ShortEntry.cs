@@ -6,7 +6,7 @@ namespace Gossip.Actors.Wire;
 /// <summary>
 /// Leaves two values out of the header of an announced entry, because the receiver knows them: the
 /// topic's id, and the hash of the payload list. They are cut out as bytes and inserted at the same
-/// places, so nothing signed is encoded anew.
+/// places, so nothing signed is encoded again.
 /// </summary>
 internal static class ShortEntry
 {
