@@ -175,6 +175,14 @@ public sealed class PeerExchangeTests
     }
 
     [Fact]
+    public void A_node_does_not_learn_of_its_predecessor_at_its_own_address()
+    {
+        var node = new ExchangeRig(1, [ExchangeRig.Record(9, "node-1:1")]);
+
+        Assert.Equal(new SimulatedKeys(1).Self, Assert.Single(node.Known).Did);
+    }
+
+    [Fact]
     public void An_answer_to_nothing_is_not_looked_at()
     {
         var node = new ExchangeRig(1, []);

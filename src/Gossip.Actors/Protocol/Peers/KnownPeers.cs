@@ -77,6 +77,12 @@ internal sealed class KnownPeers(
             return false;
         }
 
+        // It is the node that this one has replaced. Nothing would ever find it unreachable.
+        if (record.Address == self.ListenAddress && !record.Did.Equals(self.Did))
+        {
+            return false;
+        }
+
         if (!record.IsSigned(signer))
         {
             outbox.Refuse(
