@@ -8,7 +8,7 @@ using System.Text.RegularExpressions;
 
 namespace OrderService.UpgradeTest;
 
-/// <summary>An instance of the service. Its ports and its data outlive its processes.</summary>
+/// <summary>An instance of the service. Its data outlives its processes.</summary>
 internal sealed class Instance : IDisposable
 {
     public const string Version1 = "OrderService.Version1";
@@ -18,7 +18,7 @@ internal sealed class Instance : IDisposable
     private static int _lastPort = RandomNumberGenerator.GetInt32(20_000, 30_000);
 
     private readonly int _gossipPort = FreePort();
-    private readonly int _clusterPort = FreePort();
+    private int _clusterPort = FreePort();
     private Process? _process;
 
     public Instance(string name, string root)
@@ -88,11 +88,15 @@ internal sealed class Instance : IDisposable
         Assert.Equal(0, _process.ExitCode);
     }
 
-    /// <summary>Sends SIGKILL.</summary>
+    /// <summary>
+    /// Sends SIGKILL. The next process gets another address in the Akka cluster, as a new container
+    /// does. At the old one, which the others keep dialling, it sometimes never joins.
+    /// </summary>
     public void Kill()
     {
         _process?.Kill();
         _process?.WaitForExit();
+        _clusterPort = FreePort();
     }
 
     public async Task<T> GetAsync<T>(string path) => (await Http.GetFromJsonAsync<T>(path))!;
