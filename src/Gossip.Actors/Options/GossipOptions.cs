@@ -340,6 +340,12 @@ public sealed record GossipTimeoutOptions
     public TimeSpan HeadsInterval { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>
+    /// How long this node's entries may wait to be pushed together, while it commits to a topic
+    /// more than 250 times a second. Receipts do not wait.
+    /// </summary>
+    public TimeSpan PushDelay { get; init; } = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>
     /// Wait before pulling what a peer announced: a push may be on its way. Large entries after the
     /// last one here wait as long again for each 64 KiB.
     /// </summary>
@@ -409,6 +415,7 @@ public sealed record GossipTimeoutOptions
             ("round-interval", RoundInterval),
             ("round-timeout", RoundTimeout),
             ("heads-interval", HeadsInterval),
+            ("push-delay", PushDelay),
             ("pull-grace", PullGrace),
             ("pull-timeout", PullTimeout),
             ("handshake-timeout", HandshakeTimeout),

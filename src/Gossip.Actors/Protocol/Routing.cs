@@ -103,13 +103,15 @@ public static class Routing
         Signal.Stored(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.HeadersLookedUp(var topic, _, _, _) => To(new MachineId.Topic(topic)),
         Signal.HeadersLoaded(var topic, _, _) => To(new MachineId.Topic(topic)),
-        Signal.ErasuresChanged or Signal.AcksAwaited => To(new MachineId.VersionVectors()),
+        Signal.ErasuresChanged => To(new MachineId.VersionVectors()),
+        Signal.AcksAwaited(var topic) =>
+            To(new MachineId.Topic(topic), new MachineId.VersionVectors()),
         Signal.ErasuresLookedUp found => To(new MachineId.Topic(found.Topic)),
         Signal.ErasuresLoaded loaded => To(new MachineId.Topic(loaded.Topic)),
         Signal.ErasurePageRead read => To(new MachineId.Topic(read.Page.Topic)),
         Signal.PullDelayed(var topic, _, _) => To(new MachineId.Topic(topic)),
         Signal.ErasurePullDelayed(var topic, _) => To(new MachineId.Topic(topic)),
-        Signal.PeerAwaitsAcks(var topic) => To(new MachineId.Topic(topic)),
+        Signal.PushDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.PullDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.PullExpired(var topic, _, _) => To(new MachineId.Topic(topic)),
 

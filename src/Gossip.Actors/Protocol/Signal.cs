@@ -389,8 +389,11 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>A publish waits until peers have stored its entry.</summary>
     internal sealed record AcksAwaited(TopicId Topic) : Signal;
 
-    /// <summary>A peer's publish waits until this node has stored its entry.</summary>
-    internal sealed record PeerAwaitsAcks(TopicId Topic) : Signal;
+    /// <summary>The entries that wait for a shared push may be due.</summary>
+    internal sealed record PushDue(TopicId Topic) : Signal;
+
+    /// <summary>The node shuts down, so no entry may wait for a shared push any longer.</summary>
+    internal sealed record FlushPushes(TopicId Topic, CallId Call) : Called(Topic, Call);
 
     /// <summary>The root of a topic's erasures. Sent only after the commit.</summary>
     internal sealed record ErasuresChanged(TopicId Topic, UInt128 Root) : Signal;

@@ -137,6 +137,9 @@ public sealed partial class SimulatedNode
     {
         if (IsUp)
         {
+            _inboxes.TellAll(
+                id => id is MachineId.Topic, new Signal.FlushPushes(default, CallId.None));
+            Drain();
             _inboxes.TellAll(id => id is MachineId.Session, new Signal.Stopping());
             Drain();
             Crash();

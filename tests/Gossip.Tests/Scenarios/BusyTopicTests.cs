@@ -3,7 +3,7 @@ using Gossip.Simulation;
 
 namespace Gossip.Tests.Scenarios;
 
-/// <summary>Topics that are busy enough for <see cref="CommitPacing"/> to delay commits.</summary>
+/// <summary>Topics that are busy enough for <see cref="PushPacing"/> to delay pushes.</summary>
 public sealed class BusyTopicTests
 {
     private const int Publishes = 200;
@@ -28,24 +28,37 @@ public sealed class BusyTopicTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Nodes_converge_although_they_crash_while_a_commit_waits(int seed)
+    public void Nodes_converge_although_they_crash_while_a_push_waits(int seed)
     {
         var cluster = Connected(seed);
         var waits = 0;
         cluster.Watch.Happened += (node, effect) =>
         {
-            if (effect is Effect.After timer && timer.Delay == CommitPacing.Delay
-                && ++waits % 40 == 0)
+            if (effect is Effect.After { Signal: Signal.PushDue } timer && ++waits % 10 == 0)
             {
                 cluster.Time.In(
-                    CommitPacing.Delay / 2, () => cluster.Crash(node, TimeSpan.FromSeconds(0.1)));
+                    timer.Delay / 2, () => cluster.Crash(node, TimeSpan.FromSeconds(0.1)));
             }
         };
 
         PublishBusily(cluster, i => i % 4 == 0 ? 1 : 0);
 
-        Assert.InRange(waits, 40, int.MaxValue);
+        Assert.InRange(waits, 10, int.MaxValue);
         Convergence.Reach(cluster, TimeSpan.FromSeconds(30));
+    }
+
+    [Fact]
+    public void A_node_that_shuts_down_pushes_the_entries_that_wait()
+    {
+        var cluster = Connected(seed: 1);
+        PublishBusily(cluster, _ => 0);
+        cluster.RunFor(TimeSpan.FromMilliseconds(1));
+        var entries = cluster[0].Delivered("t").Count;
+
+        cluster[0].Stop();
+        cluster.RunFor(TimeSpan.FromMilliseconds(15));
+
+        Assert.Equal(entries, cluster[1].Delivered("t").Count);
     }
 
     private static void PublishBusily(Cluster cluster, Func<int, int> authorOf)

@@ -209,7 +209,6 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             if (heads.AwaitsHeads)
             {
                 Tell(topic, [new(link, topic.Await(peer, options.Mesh, now.Elapsed))], outbox);
-                outbox.Tell(new Signal.PeerAwaitsAcks(topic.Id));
             }
 
             peer.Claim(heads.Rows);

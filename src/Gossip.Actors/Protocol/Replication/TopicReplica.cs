@@ -27,7 +27,7 @@ public sealed class TopicReplica : IStateMachine
     private readonly Lanes _lanes;
     private readonly TopicSync _sync;
     private readonly SlotTracer _tracer;
-    private readonly CommitPacing _pacing;
+    private readonly PushPacing _pacing;
     private readonly ErasureSync _erasures;
     private readonly EntryValidator _rules;
     private readonly LocalAuthor _author;
@@ -59,7 +59,7 @@ public sealed class TopicReplica : IStateMachine
         _erasures = new(_topic, rules, options, new(_topic.Id, options.Times.PullTimeout));
         _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules), _erasures);
         _tracer = new(_topic, _delivery, _sync);
-        _pacing = new(_topic.Id);
+        _pacing = new(_topic.Id, options.Times.PushDelay);
     }
 
     /// <summary>
@@ -69,7 +69,6 @@ public sealed class TopicReplica : IStateMachine
     {
         var before = _topic.Next.Entries.Count;
         _erasures.Hear(signal, now, outbox);
-        _pacing.Hear(signal, now.Elapsed);
         Receive(signal, now, outbox);
         if (signal is Signal.Received received)
         {
@@ -87,8 +86,7 @@ public sealed class TopicReplica : IStateMachine
 
         // A lookup reads what is stored, so it waits until all that it is about is.
         _topic.Lookups.WaitFor(_topic.Next.Entries.Count > 0 ? _commits + 1 : _commits);
-        if (_committing is null
-            && !_pacing.Delays(signal, _topic.Next, _own.HasWork, now.Elapsed, outbox))
+        if (_committing is null)
         {
             Commit(now, outbox);
         }
@@ -183,7 +181,7 @@ public sealed class TopicReplica : IStateMachine
         _delivery.Headers.Read(outbox);
         _status.Show(outbox); // Before the answer: a caller then finds its entry in the status.
         _topic.Advance(stored, outbox); // Before the push: a peer's head counts only after ours.
-        Push(stored, outbox); // Before the answer: a caller may then shut the node down.
+        Push(stored, now, outbox);
         CommitReport.Acknowledge(stored, _deduplication, outbox);
         if (stored.ChangesRights)
         {
@@ -303,9 +301,18 @@ public sealed class TopicReplica : IStateMachine
                 _committing = null;
                 Conclude(stored, now, outbox);
                 break;
+            case Signal.PushDue:
+                _lanes.Push(_pacing.TakeDue(now.Elapsed), outbox);
+                break;
+            case Signal.AcksAwaited:
+                _lanes.Push(_pacing.Await(now.Elapsed), outbox);
+                break;
+            case Signal.FlushPushes(_, var call):
+                _lanes.Push(_pacing.TakeAll(), outbox);
+                outbox.Add(new Effect.Acknowledge(call, []));
+                break;
             case Signal.PublishKeyLookedUp or Signal.HeadersLoaded or Signal.PullDue
-                or Signal.ErasuresLoaded or Signal.ErasurePageRead or Signal.PeerAwaitsAcks
-                or Signal.Stopping:
+                or Signal.ErasuresLoaded or Signal.ErasurePageRead or Signal.Stopping:
                 break;
             default:
                 throw Invariant.Unexpected(this, signal);
@@ -417,9 +424,13 @@ public sealed class TopicReplica : IStateMachine
     /// Pushes the entries that we wrote into the mesh, and sends proofs of forks to every
     /// subscriber. All that is stored is announced as heads, by <see cref="VersionVectors"/>.
     /// </summary>
-    private void Push(PendingCommit stored, Outbox outbox)
+    private void Push(PendingCommit stored, ClockReading now, Outbox outbox)
     {
-        _lanes.Push(stored.Written, outbox);
+        var mayWait = stored is
+        {
+            ChangesRights: false, ErasureCommit: null, Rotation: null, Proofs: [], Closed: [],
+        };
+        _lanes.Push(_pacing.Pass(stored.Written, mayWait, now.Elapsed, outbox), outbox);
         if (stored.Proofs.Count == 0)
         {
             return;

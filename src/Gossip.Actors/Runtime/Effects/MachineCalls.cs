@@ -14,6 +14,12 @@ internal sealed class MachineCalls(SignalRouter router, PendingCalls calls, Stor
         return answer;
     }
 
+    /// <summary>Has every topic pass the entries that wait for a push to its sessions.</summary>
+    public Task FlushPushesAsync() => Task.WhenAll(
+        from topic in router.All.Select(route => route.Id).OfType<MachineId.Topic>()
+        select CallAsync<ImmutableArray<Receipt>>(
+            topic, call => new Signal.FlushPushes(topic.Id, call)));
+
     /// <summary>Runs an anti-entropy round with one peer, or with all.</summary>
     public async Task<ImmutableArray<SyncResult>> SyncAsync(
         Did? peer, string? method, CancellationToken stop)

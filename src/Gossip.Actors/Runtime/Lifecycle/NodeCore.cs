@@ -293,6 +293,8 @@ internal sealed class NodeCore : IAsyncDisposable
         Publisher.Close();
         await Outputs.Calls.IdleAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Calls.FlushPushesAsync().WaitAsync(deadline.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _router.TellSessions(new Signal.Stopping());
         await _connectionTable.DrainAsync().WaitAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

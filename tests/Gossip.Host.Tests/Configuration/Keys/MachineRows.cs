@@ -34,6 +34,7 @@ internal static class MachineRows
             .Ask(Now, Subscribed, new Signal.RoundDue(1)).Timer<Signal.RoundExpired>()),
         new("times.heads-interval", "77 ms", "77 ms", s => Ledger(s)
             .Ask(Now, [.. Known]).Timer<Signal.HeadsDue>()),
+        new("times.push-delay", "77 ms", "77 ms", s => PushDelayOf(Replica(s))),
         new("times.partition-threshold", "77 ms", "77 ms", s => Rounds(s)
             .Ask(Now, Subscribed, new Signal.PeerDown(Bench.Link, "gone"))
             .Timer<Signal.PartitionTimeout>()),
@@ -167,6 +168,17 @@ internal static class MachineRows
     private static TopicReplica Replica(Settings s) => new(
         new() { Topic = Bench.Topic, Name = Bench.Name }, Bench.Self, Bench.Own, s.Options,
         () => 7);
+
+    private static string PushDelayOf(TopicReplica replica)
+    {
+        replica.Ask(Now, new Signal.Started());
+        return Enumerable.Range(1, PushPacing.Burst + 1)
+            .SelectMany(n => replica.Ask(
+                Now + TimeSpan.FromTicks(n),
+                new Signal.Publish(Bench.Topic, new(n), [new(new byte[1])]),
+                new Signal.Stored(Bench.Topic, n)))
+            .Timer<Signal.PushDue>();
+    }
 
     public static PeerSession Greeting(Settings s)
     {
