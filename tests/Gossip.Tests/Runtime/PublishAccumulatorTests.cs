@@ -16,9 +16,17 @@ public sealed class PublishAccumulatorTests : IDisposable
     private readonly PendingCalls _calls = new();
     private readonly SemaphoreSlim _room = new(0);
     private readonly PublishAccumulator _accumulator;
+    private Action _callersContinue = () => { };
 
     public PublishAccumulatorTests() =>
-        _accumulator = new(new(signal => _sent.Add((Signal.Publish)signal)), _calls, _room);
+        _accumulator = new(new(signal => _sent.Add((Signal.Publish)signal)), _calls, _room)
+        {
+            AfterCallers = action =>
+            {
+                _callersContinue();
+                action();
+            },
+        };
 
     private IEnumerable<int> Sizes => _sent.Select(publish => publish.Payloads.Length);
 
@@ -45,16 +53,28 @@ public sealed class PublishAccumulatorTests : IDisposable
     }
 
     [Fact]
-    public void What_waits_behind_a_batch_that_fails_is_never_sent()
+    public async Task What_waits_behind_a_batch_that_fails_is_never_sent()
     {
         var calls = Publish(5);
 
         _calls.Fail(_sent[0].Call, new GossipException("store-full", "full"));
         Answer(1);
 
+        await Assert.ThrowsAsync<GossipException>(() => Task.WhenAll(calls));
         Assert.Equal([true, false, false, false, true], calls.Select(call => call.IsFaulted));
         Publish(1);
         Assert.Equal([1, 3, 1], Sizes);
+    }
+
+    [Fact]
+    public void A_caller_that_publishes_again_joins_those_that_waited()
+    {
+        Publish(2);
+        _callersContinue = () => Publish(1);
+
+        Answer(0);
+
+        Assert.Equal([1, 2], Sizes);
     }
 
     private List<Task<Receipt>> Publish(int count) =>

@@ -10,29 +10,59 @@ internal interface IPublishCall
     /// <summary>Takes its receipts off the front, and returns how many.</summary>
     int Take(ReadOnlySpan<Receipt> receipts);
 
-    void SetException(Exception exception);
+    void Fail(Exception exception);
 
     /// <summary>A call with one payload, which needs no list.</summary>
-    internal sealed class OfOne()
-        : TaskCompletionSource<Receipt>(TaskCreationOptions.RunContinuationsAsynchronously),
-            IPublishCall
+    internal sealed class OfOne : Answered<Receipt>, IPublishCall
     {
         public int Take(ReadOnlySpan<Receipt> receipts)
         {
-            SetResult(receipts[0]);
+            Answer(receipts[0]);
             return 1;
         }
     }
 
     /// <summary>A call with so many payloads.</summary>
-    internal sealed class OfMany(int count)
-        : TaskCompletionSource<ImmutableArray<Receipt>>(
-            TaskCreationOptions.RunContinuationsAsynchronously), IPublishCall
+    internal sealed class OfMany(int count) : Answered<ImmutableArray<Receipt>>, IPublishCall
     {
         public int Take(ReadOnlySpan<Receipt> receipts)
         {
-            SetResult([.. receipts[..count]]);
+            Answer([.. receipts[..count]]);
             return count;
+        }
+    }
+
+    /// <summary>
+    /// Continues its caller from the thread pool's global queue. That queue keeps its order, so
+    /// work that is queued later starts after the caller has continued.
+    /// </summary>
+    internal abstract class Answered<T> : TaskCompletionSource<T>, IThreadPoolWorkItem
+    {
+        private T _result = default!;
+        private Exception? _failure;
+
+        public void Fail(Exception exception)
+        {
+            _failure = exception;
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+
+        void IThreadPoolWorkItem.Execute()
+        {
+            if (_failure is null)
+            {
+                SetResult(_result);
+            }
+            else
+            {
+                SetException(_failure);
+            }
+        }
+
+        protected void Answer(T result)
+        {
+            _result = result;
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         }
     }
 }

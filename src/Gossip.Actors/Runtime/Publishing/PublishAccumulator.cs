@@ -24,6 +24,10 @@ internal sealed class PublishAccumulator(
     /// <summary>Why calls are refused; null while they are taken.</summary>
     public GossipException? Closed => _closed;
 
+    /// <summary>Runs an action once the callers that were just answered have continued.</summary>
+    public Action<Action> AfterCallers { get; init; } = static action =>
+        ThreadPool.UnsafeQueueUserWorkItem(static run => run(), action, preferLocal: false);
+
     /// <summary>Sends all that waits, and refuses what comes later.</summary>
     public void Close(GossipException reason)
     {
@@ -41,7 +45,7 @@ internal sealed class PublishAccumulator(
             if (_closed is { } reason)
             {
                 room.Release();
-                call.SetException(reason);
+                call.Fail(reason);
             }
             else if (!_backlogs.TryGetValue(topic, out var backlog)
                 || backlog.Unsent?.TryAdd(call, payloads) != true)
@@ -96,6 +100,7 @@ internal sealed class PublishAccumulator(
     /// <summary>What waited behind a batch that failed fails too: it must not overtake.</summary>
     private void OnAnswer(TopicId topic, PublishBatch batch, Task<ImmutableArray<Receipt>> answer)
     {
+        bool gathers;
         lock (_gate)
         {
             var backlog = _backlogs[topic];
@@ -105,6 +110,28 @@ internal sealed class PublishAccumulator(
                 End(unsent, answer);
             }
 
+            // Callers in a loop publish again at once. If the waiting calls went ahead of them, the
+            // callers would stay in two groups, and each would wait for the other's commit.
+            gathers = batch.Calls + (backlog.Unsent?.Calls ?? 0) > 1;
+            if (!gathers)
+            {
+                Continue(topic);
+            }
+        }
+
+        End(batch, answer);
+        if (gathers)
+        {
+            AfterCallers(() => Continue(topic));
+        }
+    }
+
+    /// <summary>Counts a batch as answered, and sends what waits if it was the last.</summary>
+    private void Continue(TopicId topic)
+    {
+        lock (_gate)
+        {
+            var backlog = _backlogs[topic];
             if (--backlog.Unanswered == 0 && backlog.Unsent is null)
             {
                 _backlogs.Remove(topic);
@@ -114,8 +141,6 @@ internal sealed class PublishAccumulator(
                 Flush(topic);
             }
         }
-
-        End(batch, answer);
     }
 
     private void End(PublishBatch batch, Task<ImmutableArray<Receipt>> answer)

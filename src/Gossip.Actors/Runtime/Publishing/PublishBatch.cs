@@ -34,7 +34,7 @@ internal sealed class PublishBatch
     {
         if (answer.Exception?.InnerException is { } failure)
         {
-            _calls.ForEach(call => call.SetException(failure));
+            _calls.ForEach(call => call.Fail(failure));
             return;
         }
 
