@@ -392,7 +392,7 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>The entries that wait for a shared push may be due.</summary>
     internal sealed record PushDue(TopicId Topic) : Signal;
 
-    /// <summary>The node shuts down, so no entry may wait for a shared push any longer.</summary>
+    /// <summary>The topic stops, so no entry may wait for a shared push any longer.</summary>
     internal sealed record FlushPushes(TopicId Topic, CallId Call) : Called(Topic, Call);
 
     /// <summary>The root of a topic's erasures. Sent only after the commit.</summary>

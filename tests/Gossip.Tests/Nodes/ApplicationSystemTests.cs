@@ -48,6 +48,25 @@ public sealed class ApplicationSystemTests
     }
 
     [Fact]
+    public async Task A_node_does_not_wait_for_the_actors_of_a_system_that_has_ended()
+    {
+        await using var cluster = new Cluster();
+        var system = await StartSystemAsync(cluster, null, """
+            akka.coordinated-shutdown {
+              run-by-actor-system-terminate = off
+              phases.before-actor-system-terminate.timeout = 1h
+            }
+            """, new() { StopTimeout = TimeSpan.FromHours(1) });
+        var node = await GossipNode.StartAsync(system, NullLoggerFactory.Instance, default);
+
+        await system.Terminate();
+
+        var stopped = node.DisposeAsync().AsTask();
+        await Cluster.UntilAsync(() => Task.FromResult(stopped.IsCompleted), () => "still waits");
+        await stopped;
+    }
+
+    [Fact]
     public async Task A_system_that_was_started_without_the_setup_is_refused()
     {
         using var plain = ActorSystem.Create("app", "akka.loglevel = OFF");
@@ -111,7 +130,7 @@ public sealed class ApplicationSystemTests
     }
 
     private static async Task<ActorSystem> StartSystemAsync(
-        Cluster cluster, GossipNode? other, string own)
+        Cluster cluster, GossipNode? other, string own, GossipTimeoutOptions? times = null)
     {
         var options = new GossipOptions
         {
@@ -120,6 +139,7 @@ public sealed class ApplicationSystemTests
             Listen = "127.0.0.1:0",
             Bootstrap = other is null ? [] : [other.Address!],
             Topics = [Cluster.Topic],
+            Times = times ?? new(),
         };
         var setup = await GossipSetup.PrepareAsync(options, new(), TimeProvider.System, default);
         var config = ConfigurationFactory.ParseString(Quiet)

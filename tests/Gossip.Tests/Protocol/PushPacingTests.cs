@@ -92,6 +92,25 @@ public sealed class PushPacingTests
     }
 
     [Fact]
+    public void A_clock_that_stops_during_a_wait_does_not_hold_later_entries()
+    {
+        UseUpBurst();
+        Publish();
+
+        Assert.Equal([2], Publish(after: TimeSpan.Zero));
+    }
+
+    [Fact]
+    public void An_entry_that_waits_is_pushed_before_its_erasure_is_committed()
+    {
+        UseUpBurst();
+        Publish();
+        var receipt = _effects.OfType<Effect.Acknowledge>().Last().Receipts[0];
+
+        Assert.Equal([1], Tell(new Signal.Erase(Topic, new(1000), receipt.Dot, receipt.Entry)));
+    }
+
+    [Fact]
     public void Enough_bytes_end_the_wait()
     {
         UseUpBurst();

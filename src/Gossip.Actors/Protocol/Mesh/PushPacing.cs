@@ -42,10 +42,13 @@ internal sealed class PushPacing(TopicId topic, TimeSpan delay)
     /// <param name="outbox">Receives the timer that ends a wait.</param>
     public Entry[] Pass(Entry[] written, bool mayWait, TimeSpan now, Outbox outbox)
     {
-        var (isWaiting, isBusy) = (_held.Count > 0, written.Length > 0 && CountCommit(now));
+        // A clock that stands still, as in an application's test, would never end the wait.
+        var isFrozen = now == _lastCommit;
+        var isBusy = written.Length > 0 && !isFrozen && CountCommit(now);
+        var isWaiting = _held.Count > 0;
         _held.AddRange(written);
         _heldBytes += written.Sum(entry => (long)entry.Size);
-        if (!mayWait || _heldBytes >= BytesMax || now < _awaitedUntil)
+        if (!mayWait || isFrozen || _heldBytes >= BytesMax || now < _awaitedUntil)
         {
             return TakeAll();
         }
@@ -102,12 +105,6 @@ internal sealed class PushPacing(TopicId topic, TimeSpan delay)
     /// <summary>Counts a commit, and returns whether its entries should wait for more.</summary>
     private bool CountCommit(TimeSpan now)
     {
-        // A clock that stands still, as in an application's test, would never end the wait.
-        if (now == _lastCommit)
-        {
-            return false;
-        }
-
         var isPaused = _pause > 0;
         (_lastCommit, _pause) = (now, isPaused ? _pause - 1 : 0);
         _busyUntil = _commits.Take(1, now) == 0 ? now + delay : _busyUntil;

@@ -145,6 +145,7 @@ public sealed class TopicReplica : IStateMachine
         _committing = next;
         if (next.ErasureCommit is { } erasures)
         {
+            _lanes.Push(_pacing.TakeAll(), outbox); // No payload may be sent after its erasure.
             _prepared = next.ToCommit(_topic, ++_commits, null, now);
             outbox.Add(erasures.Lookup);
             return;

@@ -81,7 +81,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         foreach (var (member, seen) in connection.KnownMembers
             .Where(known => known.Key != node.Self.Did && !All.Any(l => l.Peer == known.Key)))
         {
-            facts.Members.Learn(member, Math.Min(seen, now));
+            facts.Members.Learn(member, seen, now);
         }
     }
 

@@ -15,10 +15,19 @@ internal sealed class MachineCalls(SignalRouter router, PendingCalls calls, Stor
     }
 
     /// <summary>Has every topic pass the entries that wait for a push to its sessions.</summary>
-    public Task FlushPushesAsync() => Task.WhenAll(
-        from topic in router.All.Select(route => route.Id).OfType<MachineId.Topic>()
-        select CallAsync<ImmutableArray<Receipt>>(
-            topic, call => new Signal.FlushPushes(topic.Id, call)));
+    /// <param name="actorsEnded">Ends the wait, because nobody would answer any more.</param>
+    public async Task FlushPushesAsync(Task actorsEnded)
+    {
+        Task answers = Task.WhenAll(
+            from topic in router.All.Select(route => route.Id).OfType<MachineId.Topic>()
+            select CallAsync<ImmutableArray<Receipt>>(
+                topic, call => new Signal.FlushPushes(topic.Id, call)));
+        await Task.WhenAny(IgnoreFailureAsync(), actorsEnded).ConfigureAwait(false);
+
+        // A topic that is restarting has nothing to push.
+        async Task IgnoreFailureAsync() =>
+            await answers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     /// <summary>Runs an anti-entropy round with one peer, or with all.</summary>
     public async Task<ImmutableArray<SyncResult>> SyncAsync(

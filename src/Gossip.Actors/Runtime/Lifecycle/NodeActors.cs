@@ -10,6 +10,10 @@ internal sealed class NodeActors(ActorSystem system, ActorParts parts, Supervise
     public IActorRef Supervisor { get; } =
         system.ActorOf(ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
 
+    /// <summary>Completes when the actor system has ended, which may be before the node stops.
+    /// </summary>
+    public Task Ended => system.WhenTerminated;
+
     /// <summary>Starts all state machines; fails with the reason if one cannot start.</summary>
     /// <param name="startTopics">Calls <see cref="StartTopicAsync"/> for each topic.</param>
     public async Task StartAsync(Func<Task> startTopics)

@@ -293,7 +293,7 @@ internal sealed class NodeCore : IAsyncDisposable
         Publisher.Close();
         await Outputs.Calls.IdleAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Calls.FlushPushesAsync().WaitAsync(deadline.Token)
+        await Calls.FlushPushesAsync(_actors.Ended).WaitAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _router.TellSessions(new Signal.Stopping());
         await _connectionTable.DrainAsync().WaitAsync(deadline.Token)

@@ -48,8 +48,15 @@ internal sealed class MemberHistory
 
     /// <summary>Records what a member says of another, unless that one came back as a stranger.
     /// </summary>
-    public void Learn(Did peer, long seen)
+    public void Learn(Did peer, long seen, long now)
     {
+        // A time in the future would renew a departed node's grace with every connection.
+        if (seen > now + RenewalInterval.TotalMilliseconds)
+        {
+            return;
+        }
+
+        seen = Math.Min(seen, now);
         if (_seen.TryAdd(peer, seen) || (_seen[peer] is > 0 and var known && known < seen
             && _seen.TryUpdate(peer, seen, known)))
         {

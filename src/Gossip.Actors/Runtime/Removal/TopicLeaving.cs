@@ -116,6 +116,7 @@ internal sealed class TopicLeaving(
         var id = new MachineId.Topic(topic.Id);
         var actor = router.ActorOf(id);
         topics.Stop(topic.Id);
+        actor.Tell(new Signal.FlushPushes(topic.Id, CallId.None), ActorRefs.NoSender);
         actor.Tell(PoisonPill.Instance, ActorRefs.NoSender);
         await actor.WatchAsync(node.Stopping).ConfigureAwait(false);
         var generation = machines.Remove(id);
