@@ -41,6 +41,27 @@ public sealed class PartitionDetectorTests
         Assert.Contains(outbox.Drain(), effect => effect is Effect.RaiseEvent);
     }
 
+    [Fact]
+    [Row("F9")]
+    public void A_peer_that_is_slow_to_name_its_topics_is_still_healed_once()
+    {
+        var (peer, outbox) = (Some.Author(1), new Outbox());
+        var detector = new PartitionDetector(TimeSpan.FromSeconds(30));
+        detector.Lose(peer, default, outbox);
+        detector.Judge(peer, TimerOf(outbox).Number, At(30), outbox);
+        detector.Connect(new(1), peer, At(40));
+        detector.Release(_ => false, At(60), outbox);
+        outbox.Drain();
+
+        detector.Return(peer, outbox);
+        detector.Heal(peer, At(61), outbox);
+        detector.Heal(peer, At(62), outbox);
+
+        Assert.Equal(
+            new Effect.RaiseEvent(new NodeEvent.PartitionHealed(peer, TimeSpan.FromSeconds(61))),
+            Assert.Single(outbox.Drain().OfType<Effect.RaiseEvent>()));
+    }
+
     private static ClockReading At(int seconds) => new(TimeSpan.FromSeconds(seconds), 1);
 
     private static Signal.PartitionTimeout TimerOf(Outbox outbox) => outbox.Drain()

@@ -21,7 +21,7 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     private readonly SortedDictionary<Link, (Did Peer, TimeSpan Since)> _reconnected = [];
 
     /// <summary>Those whose peer shared no topic, and so no longer counts as absent.</summary>
-    private readonly Dictionary<Link, Did> _released = [];
+    private readonly SortedDictionary<Link, (Did Peer, Silence Silence)> _released = [];
     private long _losses;
 
     /// <summary>Called when the last link with a peer has ended without a goodbye.</summary>
@@ -104,13 +104,13 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     {
         foreach (var (link, (peer, since)) in _reconnected.ToArray())
         {
-            if (!_silent.ContainsKey(peer))
+            if (!_silent.TryGetValue(peer, out var silence))
             {
                 _reconnected.Remove(link);
             }
             else if (now.Elapsed - since >= threshold / 2 && !sharesTopic(peer))
             {
-                _released[link] = peer;
+                _released[link] = (peer, silence);
                 Leave(peer, outbox);
             }
         }
@@ -121,9 +121,10 @@ internal sealed class PartitionDetector(TimeSpan threshold)
         Signal.PeerDown down, Func<Did, bool> sharesTopic, ClockReading now, Outbox outbox)
     {
         _reconnected.Remove(down.Link);
-        if (_released.Remove(down.Link, out var peer) && !down.IsLeaving && !sharesTopic(peer))
+        if (_released.Remove(down.Link, out var released) && !down.IsLeaving
+            && !sharesTopic(released.Peer))
         {
-            Lose(peer, now, outbox);
+            Lose(released.Peer, now, outbox);
         }
     }
 
@@ -154,13 +155,30 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     /// <summary>Called when a round with this peer ended equal.</summary>
     public void Heal(Did peer, ClockReading now, Outbox outbox)
     {
-        if (_silent.Remove(peer, out var silence))
+        var released = TakeReleased(peer);
+        if ((_silent.Remove(peer, out var absent) ? absent : released) is { } silence)
         {
             outbox.Count(Counter.PartitionsHealed);
             Show(outbox);
             outbox.Add(new Effect.RaiseEvent(
                 new NodeEvent.PartitionHealed(peer, now.Elapsed - silence.Since.Elapsed)));
         }
+    }
+
+    /// <summary>
+    /// Returns the suspicion of a released peer that was only slow to name its topics. Watchers
+    /// have heard of that suspicion, and must also hear that it is healed.
+    /// </summary>
+    private Silence? TakeReleased(Did peer)
+    {
+        Silence? suspected = null;
+        foreach (var (link, (_, silence)) in _released.Where(r => r.Value.Peer == peer).ToArray())
+        {
+            _released.Remove(link);
+            suspected = silence.IsSuspected ? silence : suspected;
+        }
+
+        return suspected;
     }
 
     private void JudgeLater(Did peer, Silence silence, ClockReading now, Outbox outbox)
