@@ -2,6 +2,7 @@ using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Transport;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
 using Gossip.Tests.Protocol;
@@ -110,12 +111,30 @@ internal sealed class InjectedCauses(BrokenNetwork network)
         await Cluster.UntilAsync(
             async () =>
             {
-                await using var peer = await HostilePeer.MeetAsync(node, keys);
-                await peer.HearAsync<GossipMessage.Goodbye>();
+                await FallSilentAsync(node, keys);
                 return !node.Status().PeerWarnings.IsEmpty;
             },
             () => "The stalls were not noticed.");
         return new(node, $"{entry.Entry}", keys.Self);
+    }
+
+    /// <summary>
+    /// Says hello, and waits for the end. On a busy machine the node's short idle timeout can end
+    /// the connection at any step, and without a goodbye.
+    /// </summary>
+    private static async Task FallSilentAsync(GossipNode node, P256Signer keys)
+    {
+        try
+        {
+            await using var peer = await HostilePeer.ConnectAsync(node, keys);
+            peer.Listen();
+            await peer.SayAsync(peer.Hello());
+            await peer.EndAsync();
+        }
+        catch (TransportException)
+        {
+            // The connection ended before the hello, so the node has seen no stall.
+        }
     }
 
     private async Task<Question> OwnAsync(string label, PolicyTerms terms)
