@@ -154,6 +154,10 @@ public abstract class LeaveTopicSuite : IAsyncLifetime
         await Cluster.PublishAsync(peer, "other");
         await Cluster.ConvergeAsync(2, node, peer);
 
+        // A purge takes what is delivered, and the store counts an entry shortly before that.
+        await Cluster.UntilAsync(
+            async () => (await Cluster.StatusAsync(node)).Delivered == 2, () => "not delivered");
+
         var purged = await node.PurgeTopicAsync("news");
 
         Assert.Equal((2, 0), (purged.Messages, purged.RemainingMessages));
