@@ -17,6 +17,7 @@ public sealed class ConsumerMetricsTests
     {
         var options = new GossipOptions
         {
+            Listen = "127.0.0.1:0",
             Topics = [new("empty"), new("small"), new("large")],
             Sizes = new() { MetricSeriesMax = 1 },
         };

@@ -74,7 +74,6 @@ public sealed class CommandLineTests
     [InlineData("demo --input /nowhere/at/all", ExitCode.Usage)]
     [InlineData("member --api 0.0.0.0:0", ExitCode.Usage)]
     [InlineData("member --api 0.0.0.0:0 --tokens f", ExitCode.Usage)]
-    [InlineData("member --memory --api 127.0.0.1:0 --tokens /nowhere/at/all", ExitCode.Failed)]
     [InlineData("token create", ExitCode.Usage)]
     [InlineData("token create --tokens /dev/null/f --scope everything", ExitCode.Usage)]
     [InlineData("token create --tokens /dev/null/f --scope read --name a:b", ExitCode.Usage)]
@@ -103,6 +102,19 @@ public sealed class CommandLineTests
     [InlineData("status --data /nowhere/at/all", ExitCode.Unreachable)]
     public async Task Exit_codes_say_what_went_wrong(string line, int expected) =>
         Assert.Equal(expected, await GossipCommand.RunAsync(line.Split(' ')));
+
+    /// <summary>Another test's node may be at the default bootstrap address.</summary>
+    [Fact]
+    [Row("F8")]
+    public async Task A_node_without_its_token_file_fails()
+    {
+        using var nobody = new Socket(AddressFamily.InterNetwork, SocketType.Stream, default);
+        nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var line = "member --memory --listen 127.0.0.1:0 --api 127.0.0.1:0 "
+            + $"--bootstrap {nobody.LocalEndPoint} --tokens /nowhere/at/all";
+
+        Assert.Equal(ExitCode.Failed, await GossipCommand.RunAsync(line.Split(' ')));
+    }
 
     /// <summary>With a shell: no other way gives a process such streams.</summary>
     [Theory]
