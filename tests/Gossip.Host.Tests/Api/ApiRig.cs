@@ -42,6 +42,9 @@ internal sealed class ApiRig : IAsyncDisposable
             Listen = listen,
             Topics = [new TopicName("news")],
             Retention = retention ?? new(),
+
+            // The first use of a key waits for Akka.Persistence to start, which a busy host delays.
+            Times = new() { AcksTimeout = TimeSpan.FromMinutes(1) },
         };
         var node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System, default);
