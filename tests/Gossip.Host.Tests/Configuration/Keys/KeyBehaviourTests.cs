@@ -73,16 +73,19 @@ public sealed class KeyBehaviourTests : IDisposable
     public void Every_key_has_a_row()
     {
         var missing = Schema.Keys.Select(key => key.Path)
-            .Except(Rows.Concat(HttpRows.In(_folder)).Select(row => $"gossip.{row.Key}")).ToArray();
+            .Except(Rows.Concat(HttpRows.In(_folder)).Select(row => $"gossip.{row.Key}"))
+            .Except([CollectorKeyTests.Key]).ToArray();
         Assert.True(missing.Length == 0,
             $"No test that these do anything: {string.Join(", ", missing)}");
     }
 
-    private Settings Load(string line)
+    internal static Settings Load(string folder, string line)
     {
-        var file = Path.Combine(_folder, "node.conf");
+        var file = Path.Combine(folder, "node.conf");
         File.WriteAllText(file, Ground + line);
         return ConfigurationLayers.Read(NodeRole.Seed, file, new Dictionary<string, string>(), [])
             .Checked().Settings;
     }
+
+    private Settings Load(string line) => Load(_folder, line);
 }

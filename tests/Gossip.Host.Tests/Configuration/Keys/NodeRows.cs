@@ -109,12 +109,6 @@ internal static class NodeRows
             using var logs = NodeLogs.Create(false, s.LogLevel);
             return logs.CreateLogger("Gossip").IsEnabled(LogLevel.Debug) ? "each dial" : "less";
         }),
-        new("collector", "\"http://127.0.0.1:1\"", "exports", s =>
-        {
-            using var export = TelemetryExport.Start(
-                s.Collector, TimeSpan.Zero, NullLoggerFactory.Instance, TimeProvider.System);
-            return export is null ? "keeps all" : "exports";
-        }),
         new("data-directory", $"\"{Folder}\"", "on disk", DataDirectoryAsync),
         new("api", "\"127.0.0.2:0\"", "127.0.0.2", s => NodeAsync(s, async node =>
         {
