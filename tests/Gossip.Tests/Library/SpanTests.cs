@@ -102,5 +102,6 @@ public sealed class SpanTests : IDisposable
     private static Payload Text(string text) => new(System.Text.Encoding.UTF8.GetBytes(text));
 
     private static Task<GossipNode> StartAsync() => GossipNode.StartAsync(
-        new() { Topics = [Topic] }, NullLoggerFactory.Instance, TimeProvider.System, default);
+        new() { Topics = [Topic], Listen = null }, NullLoggerFactory.Instance, TimeProvider.System,
+        default);
 }

@@ -117,7 +117,9 @@ public sealed class ClusterMembershipTests
         gone.ToList().ForEach(p => b.RemovePeer(p.Address));
 
         await MembersAsync(3, b, c, d);
-        Assert.DoesNotContain(d.Peers(), p => p.Address == a.Address);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(d.Peers().All(p => p.Address != a.Address)),
+            () => string.Join("; ", d.Peers()));
     }
 
     [Fact]

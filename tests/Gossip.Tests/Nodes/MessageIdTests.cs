@@ -79,7 +79,9 @@ public sealed class MessageIdTests
 
         await cluster.StopAsync(a);
         await Cluster.UntilAsync(
-            async () => (await Cluster.StatusAsync(b)).Lags.IsEmpty, () => "a is still a peer");
+            async () => b.Status().PeersConnected == 0
+                && (await Cluster.StatusAsync(b)).Lags.IsEmpty,
+            () => "a is still a peer");
         var waiting = b.PublishAsync("news", "paid", once);
         var c = await cluster.StartAsync("c", null, b);
         Assert.Equal([$"{c.Did}"], (await waiting).Holders);

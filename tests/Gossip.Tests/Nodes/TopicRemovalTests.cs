@@ -67,7 +67,10 @@ public sealed class TopicRemovalTests : IDisposable
         Assert.Empty((await CountRowsAsync(store)).Where(t => t.Rows > 0).Select(t => t.Name));
         Assert.Empty(await node.TopicsAsync());
         Assert.Empty(node.Groups.List());
-        Assert.InRange(BytesOnDisk(), 1, 400_000);
+
+        // A payload file is deleted only when no read can still need it.
+        await Cluster.UntilAsync(
+            () => Task.FromResult(BytesOnDisk() is > 0 and <= 400_000), () => $"{BytesOnDisk()}");
     }
 
     [Fact]

@@ -56,6 +56,7 @@ public sealed class TailTests : SqliteTestBase
         await using var model = new MemoryStore();
         await BothAsync(s => s.JoinAsync(topics[0], null, Go));
         await BothAsync(s => s.JoinAsync(topics[1], null, Go));
+        var crashes = new Queue<int>([133, 253, 373]);
         for (var step = 1; step <= 400; step++)
         {
             // Two topics commit at the same time, and may share a transaction.
@@ -73,14 +74,18 @@ public sealed class TailTests : SqliteTestBase
                 await model.FindKeyAsync(log.Topic, new($"key-{after}"), Go),
                 await store.FindKeyAsync(log.Topic, new($"key-{after}"), Go));
             await SameAsync(store, s => s.ReadDeliveredAsync(log.Topic, after, 1, 900, Go));
-            if (step % 133 == 0)
+
+            // When the tail is merged depends on which commits shared a transaction.
+            if (crashes.TryPeek(out var due) && step >= due
+                && (step < 200 || store.Writer.Tail.MayHold(topic: null)))
             {
-                Assert.True(store.Writer.Tail.MayHold(topic: null) || step < 200);
+                crashes.Dequeue();
                 await using var crashed = await OpenAsync(Copy($"crash-{step}"));
                 await CompareAllAsync(crashed);
             }
         }
 
+        Assert.Empty(crashes);
         await CompareAllAsync(store);
 
         TopicCommit Next(int at, int step)

@@ -19,7 +19,7 @@ public sealed class TopicActorFeedTests()
     public async Task InitializeAsync()
     {
         _node = await GossipNode.StartAsync(
-            new GossipOptions { Topics = [News], Cluster = false },
+            new GossipOptions { Topics = [News], Cluster = false, Listen = null },
             NullLoggerFactory.Instance, TimeProvider.System, default);
         await PublishAsync();
         await PublishAsync();
