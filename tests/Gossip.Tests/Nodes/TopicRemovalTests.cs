@@ -331,5 +331,6 @@ public sealed class TopicRemovalTests : IDisposable
             default);
 
     private long BytesOnDisk() => new DirectoryInfo(_directory.Path)
-        .EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+        .EnumerateFiles("*", SearchOption.AllDirectories)
+        .Sum(file => file.Exists ? file.Length : 0);
 }
