@@ -198,11 +198,11 @@ public sealed class MessageIdTests
         Assert.True(history.Includes(peer, 27 * Hour));
         Assert.False(history.Includes(peer, (27 * Hour) + 1));
 
-        history.Learn(peer, 4 * Hour);
+        history.Learn(peer, 4 * Hour, now: 4 * Hour);
         Assert.True(history.Includes(peer, 28 * Hour));
 
         history.Note(peer, isMember: false, 4 * Hour);
-        history.Learn(peer, 5 * Hour);
+        history.Learn(peer, 5 * Hour, now: 5 * Hour);
         Assert.False(history.Includes(peer, 0));
     }
 
