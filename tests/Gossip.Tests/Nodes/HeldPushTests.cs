@@ -18,7 +18,8 @@ public sealed class HeldPushTests
             Time = name => name == "author" ? new CreepingClock() : TimeProvider.System,
             Tune = (_, o) => o with { Times = new() { RoundInterval = TimeSpan.FromHours(1) } },
         };
-        var author = await cluster.StartAsync("author", null);
+        var author = await cluster.StartAsync("author", o => o with { Topics = [] });
+        await author.JoinAsync(Cluster.Topic, default);
         var reader = await cluster.StartAsync("reader", null, author);
         await Cluster.CompareAsync(reader, 1);
         for (var i = 0; i < Publishes; i++)
