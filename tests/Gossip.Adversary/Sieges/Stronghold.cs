@@ -25,7 +25,7 @@ internal sealed class Stronghold(ChildNode process, string address, NodeClient c
         {
             List<string> arguments =
             [
-                "member",
+                i == 0 ? "seed" : "member", // A member would dial the default address.
                 "--data", Path.Combine(settings.Directory, $"node-{i + 1}"),
                 "--listen", "127.0.0.1:0",
                 "--api", "127.0.0.1:0",

@@ -181,7 +181,7 @@ public sealed class ActorTests : IDisposable
             .Replace("{2}", Path.Combine(AppContext.BaseDirectory, "gossip.deps.json"),
                 StringComparison.Ordinal);
         var (code, output, error) = await GossipProcess.RunAsync(
-            "member", "--memory", "--listen", "none", "--api", "127.0.0.1:0", "--actor", text);
+            "seed", "--memory", "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--actor", text);
         Assert.Equal(ExitCode.Usage, code);
         Assert.Empty(output);
         Assert.Contains(expected, error, StringComparison.Ordinal);
@@ -195,7 +195,7 @@ public sealed class ActorTests : IDisposable
         var before = await File.ReadAllBytesAsync(store);
 
         var (code, _, error) = await GossipProcess.RunAsync(
-            "member", "--data", _data, "--listen", "none", "--api", "127.0.0.1:0", "--actor",
+            "seed", "--data", _data, "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", "--actor",
             $"numbers={Path.Combine(_data, "actors.dll")}:Gossip.Tests.Releases.ReleaseActor@sum");
 
         Assert.Equal(ExitCode.Usage, code);

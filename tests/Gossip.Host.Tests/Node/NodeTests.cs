@@ -176,7 +176,7 @@ public sealed class NodeTests : IDisposable
         using var node = await GossipProcess.StartNodeAsync(_data);
         var address = node.Api["http://".Length..];
         var (code, _, error) = await GossipProcess.RunAsync(
-            "member", "--memory", "--api", address);
+            "seed", "--memory", "--listen", "127.0.0.1:0", "--api", address);
         Assert.Equal(ExitCode.Failed, code);
         Assert.Contains(address, error, StringComparison.Ordinal);
     }
