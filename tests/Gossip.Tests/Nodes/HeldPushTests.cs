@@ -1,5 +1,3 @@
-using Gossip.Actors;
-
 namespace Gossip.Tests.Nodes;
 
 /// <summary>Entries that wait for a shared push reach peers when their topic stops.</summary>
