@@ -12,18 +12,34 @@ permissions:
   contents: read
 
 jobs:
+  # A change gets .ci/run. The schedule and a manual start also get each part of .ci/extended, on a
+  # machine of its own.
+  plan:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: |
+          commands=(.ci/run)
+          if [[ $GITHUB_EVENT_NAME == schedule || $GITHUB_EVENT_NAME == workflow_dispatch ]]; then
+            parts=$(.ci/extended --list)
+            for part in $parts; do commands+=(".ci/extended $part"); done
+          fi
+          echo "commands=$(jq -cn '$ARGS.positional' --args "${commands[@]}")" >> "$GITHUB_OUTPUT"
+
   check:
     name: ${{ matrix.command }}
+    needs: plan
     strategy:
       fail-fast: false
       matrix:
-        # Changes get .ci/run. The schedule and a manual start also get each part of .ci/extended.
-        command: >-
-          ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '[".ci/run"]'
-          || '[".ci/run", ".ci/extended kills", ".ci/extended gates", ".ci/extended power-cuts seeds",
-          ".ci/extended agreement",
-          ".ci/extended sieges budgets", ".ci/extended first-release oldest newest"]') }}
+        command: ${{ fromJSON(needs.plan.outputs.commands) }}
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ matrix.command == '.ci/run' && 40 || 360 }}
     # The tests need Debian's Chromium, and root for network namespaces and loop mounts.
