@@ -138,12 +138,31 @@ internal sealed class TopicSync(
         }
 
         rows.ToList().ForEach(digest => Pulls.Offer(new(link, digest, IsHead: false), now, outbox));
+        Review(TrackRevoked(rows), now, outbox);
         _unavailable.Note(link, rows, now);
         var catchUp = new RoundCatchUp(topic, Pulls, link, round, rows);
         _catchUps[(link, round.IsOurs)] = catchUp;
         catchUp.Judge([.. catchUp.Open]);
         FinishIfDone(catchUp, outbox);
     }
+
+    /// <summary>
+    /// Starts to track revoked logs that a peer shows without any entry, and returns them. A digest
+    /// shows no entries below an unrecoverable slot, so if that is the last slot before the cut,
+    /// only a search finds the others. The policy names these logs, so a peer cannot invent any.
+    /// </summary>
+    private LogId[] TrackRevoked(IEnumerable<LogDigest> rows) =>
+    [
+        .. from digest in rows
+           where digest.Holdings.Slots == 0 && !topic.Logs.ContainsKey(digest.Log)
+               && topic.Permissions.RulingOn(digest.Log) is
+               {
+                   PermissionState: PermissionState.Admitted,
+                   IsPolicyLog: false,
+                   End: > 1 and < long.MaxValue,
+               }
+           select topic.LogOf(digest.Log).Log,
+    ];
 
     /// <summary>
     /// Called when these logs changed on disk: reports the rounds that have caught up by it.
