@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Text.RegularExpressions;
 using Npgsql;
 
 namespace Gossip.Actors;
@@ -8,13 +9,16 @@ namespace Gossip.Actors;
 /// such as <c>postgres://user@host:5432/database?sslmode=verify-full</c>.
 /// </summary>
 /// <remarks>No error quotes a value, because it may be a password.</remarks>
-internal static class PostgresConnectionString
+internal static partial class PostgresConnectionString
 {
     private const string Expected = "must be a PostgreSQL connection string, such as "
         + "Host=…;Database=…;Username=…, or a URL, such as postgres://USER@HOST/DATABASE";
 
     private const string HasPassword = "must not contain a password; set PGPASSWORD, or add "
         + "Passfile=FILE and write the line host:port:database:user:password into that file";
+
+    private const string WrongSeparator = "must separate its keys with semicolons, as in "
+        + "Host=…;Database=…, or begin the parameters of a URL with ?";
 
     private const string TargetSession = "Target Session Attributes";
 
@@ -49,16 +53,21 @@ internal static class PostgresConnectionString
         {
             return e.Message;
         }
-
-        static bool IsPassword((string Key, string Value) pair) => pair.Value.Length > 0
-            && pair.Key.ToUpperInvariant() is "PASSWORD" or "PWD" or "PSW";
     }
 
     /// <exception cref="ArgumentException">The text is neither form, or a key is wrong.</exception>
     public static NpgsqlConnectionStringBuilder Parse(string text)
     {
         var settings = new NpgsqlConnectionStringBuilder();
-        foreach (var (key, value) in PairsOf(text))
+        var pairs = PairsOf(text);
+
+        // libpq's "host=db password=…" is read as one host name, which errors would show.
+        if (pairs.Any(pair => !IsPassword(pair) && PasswordInValue().IsMatch(pair.Value)))
+        {
+            throw new ArgumentException(WrongSeparator);
+        }
+
+        foreach (var (key, value) in pairs)
         {
             var name = Names.GetValueOrDefault(key, key);
             if (!settings.ContainsKey(name))
@@ -87,6 +96,12 @@ internal static class PostgresConnectionString
 
         return settings;
     }
+
+    private static bool IsPassword((string Key, string Value) pair) => pair.Value.Length > 0
+        && pair.Key.ToUpperInvariant() is "PASSWORD" or "PWD" or "PSW";
+
+    [GeneratedRegex(@"[\s,;&](password|pwd|psw)\s*=", RegexOptions.IgnoreCase)]
+    private static partial Regex PasswordInValue();
 
     private static List<(string Key, string Value)> PairsOf(string text)
     {

@@ -12,6 +12,7 @@ public sealed class PostgresConnectionStringTests
     [InlineData("postgres:///n?host=/run/pg&passfile=/p", "Database=n;Host=/run/pg;Passfile=/p")]
     [InlineData("postgres://db?sslmode=verify-full&sslrootcert=/ca&sslkey=/k",
         "Host=db;SSL Mode=VerifyFull;Root Certificate=/ca;SSL Key=/k")]
+    [InlineData("Host=/run/my pg/pwd=b", "Host=\"/run/my pg/pwd=b\"")]
     [InlineData("Host=db;sslmode=verify-full", "Host=db;SSL Mode=VerifyFull")]
     [InlineData("Server=db;User Id=app;Pooling=false", "Host=db;Username=app;Pooling=False")]
     public void URLs_and_the_names_of_libpq_are_translated(string text, string expected)
@@ -26,6 +27,11 @@ public sealed class PostgresConnectionStringTests
     [InlineData("postgres://app:1?secret=b@db/n", "remove the password")]
     [InlineData("postgres://db/n?password=secret", "must not contain a password")]
     [InlineData("Host=db;Password=a;secret=b", "host:port:database:user:password")]
+    [InlineData("host=db user=app password=secret", "separate its keys with semicolons")]
+    [InlineData("user=app password = a;secret=b", "separate its keys with semicolons")]
+    [InlineData("Host=db,Username=app,Password=secret", "separate its keys with semicolons")]
+    [InlineData("Host=db;Database=n pwd=secret", "separate its keys with semicolons")]
+    [InlineData("postgres://db/n&password=secret", "parameters of a URL with ?")]
     [InlineData("Host=db;Colour=secret", "the key 'colour'")]
     [InlineData("Host=db;Port=secret", "invalid value for 'port'")]
     [InlineData("postgres://db?sslmode=secret", "invalid value for 'sslmode'")]
