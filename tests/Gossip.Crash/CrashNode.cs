@@ -3,6 +3,7 @@ using Gossip.Actors.Keys;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Demo;
+using Gossip.Tests;
 
 namespace Gossip.Crash;
 

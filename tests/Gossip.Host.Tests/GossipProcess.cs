@@ -127,19 +127,17 @@ internal sealed class GossipProcess : IDisposable
     /// <summary>These signals, SIGTERM if none is named, then how it ended.</summary>
     public async Task<int> TerminateAsync(params string[] signals)
     {
-        foreach (var signal in signals.DefaultIfEmpty("TERM"))
-        {
-            await SignalAsync(signal);
-        }
-
+        await SignalAsync([.. signals.DefaultIfEmpty("TERM")]);
         await _process.WaitForExitAsync().WaitAsync(Deadline);
         await _log;
         return _process.ExitCode;
     }
 
-    public async Task SignalAsync(string signal)
+    /// <summary>One shell sends them all, so that none comes when the process is exiting.</summary>
+    public async Task SignalAsync(params string[] signals)
     {
-        using var kill = Process.Start("sh", ["-c", $"kill -{signal} {_process.Id}"]);
+        var commands = signals.Select(signal => $"kill -{signal} {_process.Id}");
+        using var kill = Process.Start("sh", ["-c", string.Join("; ", commands)]);
         await kill.WaitForExitAsync();
     }
 

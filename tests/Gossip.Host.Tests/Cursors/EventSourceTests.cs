@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gossip.Host.Tests.Dashboard;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Playwright;
 
@@ -35,7 +36,7 @@ public sealed class EventSourceTests(Browser browser) : IClassFixture<Browser>, 
     {
         for (var i = 0; i < 3; i++)
         {
-            _nodes.Add(await StartAsync(i, "127.0.0.1:0", "127.0.0.1:0"));
+            _nodes.Add(await StartAsync(i, Ports.FindAddress(), Ports.FindAddress()));
         }
 
         using var nginx = await Nginx.StartAsync(_folder, _nodes.Select(node => node.Api));

@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using Gossip.Host.Tests.Dashboard;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Cursors;
@@ -24,13 +23,7 @@ internal sealed class Nginx(Process process, string address) : IDisposable
 
     public static async Task<Nginx> StartAsync(string folder, IEnumerable<string> apis)
     {
-        EndPoint free;
-        using (var probe = new TcpListener(IPAddress.Loopback, 0))
-        {
-            probe.Start();
-            free = probe.LocalEndpoint;
-        }
-
+        var free = Ports.FindAddress();
         string[] kinds = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
         var servers = apis.Select(api => $"server {new Uri(api).Authority} max_fails=0;");
         var file = Path.Combine(folder, "nginx.conf");

@@ -86,7 +86,7 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
             "--listen", "127.0.0.1:0", "--api"];
         IPage page;
         string api;
-        using (var first = await GossipProcess.StartReadyAsync([.. node, "127.0.0.1:0"]))
+        using (var first = await GossipProcess.StartReadyAsync([.. node, Ports.FindAddress()]))
         {
             api = first.Api;
             page = await browser.OpenAsync(api);

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 
-namespace Gossip.Crash;
+namespace Gossip.Tests;
 
 /// <summary>
 /// Ports that stay free while their node is down. Those that the system hands out (32,768 and up)
@@ -11,6 +12,10 @@ internal static class Ports
 {
     private const int First = 12_000;
     private const int Last = 32_000;
+
+    /// <summary>Returns a loopback address with such a port.</summary>
+    public static string FindAddress() =>
+        $"127.0.0.1:{Find(1, new Random(RandomNumberGenerator.GetInt32(int.MaxValue)))[0]}";
 
     public static int[] Find(int count, Random random)
     {
