@@ -79,6 +79,7 @@ internal static class CrashCommand
         ("DOTNET_TieredPGO", "0"),
         ("DOTNET_TC_CallCounting", "0"),
         ("DOTNET_gcConcurrent", "0"),
+        ("DOTNET_EnableWriteXorExecute", "0"),
     ];
 
     public static async Task<int> RunAsync(string[] args)
