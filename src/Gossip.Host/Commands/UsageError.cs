@@ -28,11 +28,12 @@ internal static class UsageError
         $"{UnknownCommand(parsed) ?? UnknownOption(parsed) ?? Others(parsed)} "
         + $"See: gossip {PathOf(parsed.CommandResult.Command)}--help");
 
-    /// <summary>Whether the parser took a mistyped option of publish for its optional file.
+    /// <summary>
+    /// Whether the parser took an unknown option of publish, or its value, for the optional file.
     /// </summary>
     public static bool HasOptionAsFile(ParseResult parsed) =>
         IsPublish(parsed) && UnknownOption(parsed) is not null
-        && parsed.GetValue<string>("FILE") is ['-', '-', ..] file && !File.Exists(file);
+        && parsed.GetValue<string>("FILE") is not (null or "-") and var file && !File.Exists(file);
 
     private static bool IsPublish(ParseResult parsed) =>
         parsed.CommandResult.Command.Name == "publish";

@@ -21,6 +21,7 @@ public sealed class TypingTests
     [InlineData("topics jion news", "Did you mean 'topics join'? See: gossip topics --help")]
     [InlineData("subscription ls", "Did you mean 'subscription list'?")]
     [InlineData("help pubilsh", "Did you mean 'publish'?")]
+    [InlineData("publish --topic news --message hi", "Unknown option '--topic'.")]
     [InlineData("status --jsno", "Unknown option '--jsno'. Did you mean '--json'?")]
     [InlineData("publish news --mesage hello", "Did you mean '--message'?")]
     [InlineData("publish news hello world", "put it in quotes after --message.")]
