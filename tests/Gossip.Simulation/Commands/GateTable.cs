@@ -35,9 +35,17 @@ public static class GateTable
             }
 
             var figures = Report.FiguresOf(outcomes);
-            foreach (var (figure, highest) in run.Where(gate => figures.ContainsKey(gate.Figure)))
+            foreach (var (figure, highest) in run)
             {
-                var isKept = figures[figure] <= highest;
+                if (!figures.TryGetValue(figure, out var value))
+                {
+                    missed++;
+                    await errors.WriteLineAsync(
+                        $"{scenario}, {nodes} nodes: the scenario did not report {figure}");
+                    continue;
+                }
+
+                var isKept = value <= highest;
                 missed += isKept ? 0 : 1;
                 await output.WriteLineAsync(options.IsJson
                     ? new JsonObject
@@ -45,14 +53,14 @@ public static class GateTable
                         ["scenario"] = scenario,
                         ["nodes"] = nodes,
                         ["figure"] = figure,
-                        ["value"] = figures[figure],
+                        ["value"] = value,
                         ["bound"] = highest,
                         ["kept"] = isKept,
                     }.ToJsonString()
                     : string.Create(
                         CultureInfo.InvariantCulture,
                         $"{(isKept ? "kept" : "MISSED"),-7}{scenario,-16}{nodes,5} nodes  "
-                            + $"{figure,-20}{figures[figure],9:0.##}  at most {highest}"));
+                            + $"{figure,-20}{value,9:0.##}  at most {highest}"));
             }
         }
 

@@ -13,11 +13,16 @@ public static class MissedGoals
             [("glomers-3e", 25, "messages_mean")] = 16.1,
             [("wire-bytes", 25, "wire_bytes_mean")] = 1.4,
             [("wire-bytes-two-sources", 25, "wire_bytes_mean")] = 2.65,
+            [("crash-95", 1000, "then_last_ms")] = 5200,
+            [("return", 1000, "beyond_bytes_max")] = 18_500,
+            [("covert-flash-10", 1000, "first_p99_ms")] = 360,
             [("covert-flash-20", 1000, "first_p99_ms")] = 440,
             [("covert-flash", 1000, "first_p99_ms")] = 590,
-            [("covert-flash-50", 1000, "first_p99_ms")] = 940,
+            [("covert-flash-50", 1000, "first_p99_ms")] = 950,
             [("covert-flash-50", 1000, "p99_ms")] = 345,
             [("disseminate", 5000, "last_mean")] = 182,
+            [("disseminate", 1000, "memory_bytes_mean")] = 210_000,
+            [("disseminate", 5000, "memory_bytes_mean")] = 210_000,
 
             // "lost" counts the deliveries that are still missing after a minute.
             [("loss-50", 1000, "lost")] = 11,

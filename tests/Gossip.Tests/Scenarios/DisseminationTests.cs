@@ -28,6 +28,19 @@ public sealed class DisseminationTests(ITestOutputHelper output)
         Assert.Contains("100 nodes  lost", table.ToString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("copies_mean", "MISSED")]
+    [InlineData("no_such_figure", "did not report no_such_figure")]
+    public async Task A_gate_fails_if_its_figure_is_too_high_or_missing(string figure, string said)
+    {
+        var text = new StringWriter();
+        var code = await GateTable.RunAsync(
+            [new("disseminate", figure, (5, 0.5))], new() { Last = 1 }, text, text);
+
+        Assert.Equal(1, code);
+        Assert.Contains(said, text.ToString(), StringComparison.Ordinal);
+    }
+
     /// <summary>The part of the performance budgets that runs on virtual time.</summary>
     [Theory]
     [Row("F10")]
