@@ -48,7 +48,6 @@ public sealed class FalseClaimTests
     }
 
     [Fact]
-    [Row("B3")]
     public async Task Digests_of_as_many_impossible_logs_as_fit_leave_the_node_well()
     {
         await using var siege = await Siege.BeginAsync(o => o with
