@@ -179,11 +179,20 @@ public sealed class HostedActorTests
         {
             // Akka's own loggers unsubscribe after the event stream's helper has ended.
             if (message is AllDeadLetters { Message: not IDeadLetterSuppression } letter
-                && letter.Message.GetType().Namespace != "Akka.Event")
+                && letter.Message.GetType().Namespace != "Akka.Event"
+                && !IsTimerOfRemoting(letter.Message))
             {
                 letters.Enqueue($"{letter.Message.GetType()} to {letter.Recipient.Path}");
             }
         }
+
+        /// <summary>
+        /// Akka.Remote does not cancel all of its own timers when a connection ends, and no
+        /// transport can prevent one from firing then.
+        /// </summary>
+        private static bool IsTimerOfRemoting(object message) =>
+            message is Akka.Actor.Scheduler.IScheduledTellMsg timer
+            && timer.Message.GetType().Assembly == typeof(Akka.Remote.RemoteSettings).Assembly;
     }
 
     private sealed class Scoped(ConcurrentQueue<Scoped> disposed) : IDisposable
