@@ -180,7 +180,8 @@ public sealed class HostedActorTests
             // Akka's own loggers unsubscribe after the event stream's helper has ended.
             if (message is AllDeadLetters { Message: not IDeadLetterSuppression } letter
                 && letter.Message.GetType().Namespace != "Akka.Event"
-                && !IsTimerOfRemoting(letter.Message))
+                && !IsTimerOfRemoting(letter.Message)
+                && !IsFlushOfRemoting(letter.Message))
             {
                 letters.Enqueue($"{letter.Message.GetType()} to {letter.Recipient.Path}");
             }
@@ -193,6 +194,13 @@ public sealed class HostedActorTests
         private static bool IsTimerOfRemoting(object message) =>
             message is Akka.Actor.Scheduler.IScheduledTellMsg timer
             && timer.Message.GetType().Assembly == typeof(Akka.Remote.RemoteSettings).Assembly;
+
+        /// <summary>
+        /// When the system shuts down, Akka.Remote tells each of its endpoints to flush, including
+        /// one that is just stopping because its connection has closed.
+        /// </summary>
+        private static bool IsFlushOfRemoting(object message) =>
+            message.GetType().FullName == "Akka.Remote.EndpointWriter+FlushAndStop";
     }
 
     private sealed class Scoped(ConcurrentQueue<Scoped> disposed) : IDisposable
