@@ -9,25 +9,29 @@ public static class Counters
 {
     public const int Edges = 1 << 16;
 
-    private static readonly byte[] Counts = new byte[Edges];
-    private static readonly byte[] Snapshot = new byte[Edges];
+    private static byte[] _counts = new byte[Edges];
+    private static byte[] _taken = new byte[Edges];
     private static int _previous;
 
     /// <summary>What was counted up to the last <see cref="Take"/>.</summary>
-    internal static ReadOnlySpan<byte> Taken => Snapshot;
+    internal static ReadOnlySpan<byte> Taken => _taken;
 
     /// <summary>At the start of each block; the number of the block is its own.</summary>
     public static void Hit(int block)
     {
-        Counts[(block ^ _previous) & (Edges - 1)]++;
+        _counts[(block ^ _previous) & (Edges - 1)]++;
         _previous = block >> 1;
     }
 
-    internal static void Take() => Counts.CopyTo(Snapshot);
+    /// <summary>
+    /// Keeps what was counted since <see cref="Clear"/>. It exchanges the two arrays, because a
+    /// copy takes longer than decoding most inputs.
+    /// </summary>
+    internal static void Take() => (_counts, _taken) = (_taken, _counts);
 
     internal static void Clear()
     {
-        Array.Clear(Counts);
+        Array.Clear(_counts);
         _previous = 0;
     }
 }
