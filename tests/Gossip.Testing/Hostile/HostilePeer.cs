@@ -70,11 +70,17 @@ internal sealed class HostilePeer : IAsyncDisposable
         GossipNode node, P256Signer? keys = null, bool takesCompressed = false) =>
         MeetAsync(node.Address!, keys, hello => hello with { TakesCompressed = takesCompressed });
 
+    /// <summary>
+    /// Pass <paramref name="answer"/> to answer a round, because the node can begin its first round
+    /// before this method returns.
+    /// </summary>
     public static async Task<HostilePeer> MeetAsync(
         string address, P256Signer? keys = null,
-        Func<GossipMessage.Hello, GossipMessage.Hello>? with = null)
+        Func<GossipMessage.Hello, GossipMessage.Hello>? with = null,
+        Func<GossipMessage, GossipMessage?>? answer = null)
     {
         var peer = await ConnectAsync(address, keys);
+        peer.Answer = answer;
         peer.Listen();
         await peer.SayAsync(with is null ? peer.Hello() : with(peer.Hello()));
         await peer.UntilAsync(() => peer.Names is not null, "a hello");

@@ -54,11 +54,11 @@ public sealed class FalseClaimTests
         {
             Times = o.Times with { PullTimeout = TimeSpan.FromMilliseconds(700) },
         });
-        await using var liar = await HostilePeer.MeetAsync(siege.Target);
+        var keys = P256Signer.Generate();
         var rows = Enumerable.Range(1, WireLimits.RowsMax)
-            .Select(i => Head(new(liar.Keys.Self, (ulong)i, InvitationId.None), Dot.SeqMax))
+            .Select(i => Head(new(keys.Self, (ulong)i, InvitationId.None), Dot.SeqMax))
             .ToImmutableArray();
-        liar.Answer = said => said switch
+        GossipMessage? Answer(GossipMessage said) => said switch
         {
             GossipMessage.AntiEntropy { IsInitiator: true, Step: RoundStep.Summary } asked => new
                 GossipMessage.AntiEntropy(
@@ -68,6 +68,8 @@ public sealed class FalseClaimTests
                 HostilePeer.Topic, pull.Request, [], [], []),
             _ => null,
         };
+        await using var liar =
+            await HostilePeer.MeetAsync(siege.Target.Address!, keys, answer: Answer);
         await liar.HearAsync<GossipMessage.AntiEntropy>(a => a.IsInitiator);
         await liar.HearAsync<GossipMessage.PullRequest>();
         for (var i = 0; i < 5; i++)
