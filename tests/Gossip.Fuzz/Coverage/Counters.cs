@@ -25,7 +25,7 @@ public static class Counters
 
     /// <summary>
     /// Keeps what was counted since <see cref="Clear"/>. It exchanges the two arrays, because a
-    /// copy takes longer than decoding most inputs.
+    /// copy takes longer than decoding most inputs, so call <see cref="Clear"/> before each input.
     /// </summary>
     internal static void Take() => (_counts, _taken) = (_taken, _counts);
 

@@ -71,8 +71,8 @@ internal sealed class HostilePeer : IAsyncDisposable
         MeetAsync(node.Address!, keys, hello => hello with { TakesCompressed = takesCompressed });
 
     /// <summary>
-    /// Pass <paramref name="answer"/> to answer a round, because the node can begin its first round
-    /// before this method returns.
+    /// Connects, exchanges hellos, and subscribes to the topic. Pass <paramref name="answer"/> to
+    /// answer rounds, because the node can begin its first round before this method returns.
     /// </summary>
     public static async Task<HostilePeer> MeetAsync(
         string address, P256Signer? keys = null,
