@@ -98,6 +98,25 @@ public sealed class PeerBookTests
         Assert.Equal("peer:1", effects.OfType<Effect.Dial>().Single().Address);
     }
 
+    [Fact]
+    public void A_peer_that_restarted_and_dialled_in_is_shown_as_it_is_now()
+    {
+        var old = new Peer(Some.Author(2), 7, "seed:1", "seed:1") { Region = "east" };
+        var upgraded = new Peer(old.Did, 8, "seed:1", null)
+        {
+            Region = "west",
+            HasFinalRevocations = true,
+        };
+        Ask(new Signal.Started(), new Signal.PeerUp(new(1), old));
+
+        var effects = Ask(new Signal.PeerDown(new(1), "gone"), new Signal.PeerUp(new(2), upgraded));
+
+        var shown = effects.OfType<Effect.Show>().Select(show => show.View)
+            .OfType<StatusView.Peers>().Last().All.Single();
+        Assert.Equal(
+            ("connected", "west", true), (shown.State, shown.Region, shown.HasFinalRevocations));
+    }
+
     private static IEnumerable<Signal> Discovered(int first, int count) =>
         Enumerable.Range(first, count).Select(i => new Signal.Discovered($"peer:{i}"));
 

@@ -466,15 +466,21 @@ public sealed class PeerBook(
 
     private ImmutableArray<PeerView> Look()
     {
-        var dialled = _targets.Values.Select(t => new PeerView(
-            t.Peer?.Did.ToString(), t.Address, t.State.ToString().ToLowerInvariant(),
-            t.LastSeen, t.Attempts, t.Successes, t.LastError)
-        {
-            Name = (_links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer ?? t.Peer)?.Name,
-            Region = t.Peer?.Region ?? "",
-            HasFinalRevocations = t.Peer?.HasFinalRevocations == true,
-            ClockOffset = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer?.ClockOffset,
-        });
+        // A target remembers who answered its last dial. If that peer has restarted and dialed in
+        // since, only the link has its current hello.
+        var dialled =
+            from t in _targets.Values
+            let linked = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer
+            let peer = linked ?? t.Peer
+            select new PeerView(
+                t.Peer?.Did.ToString(), t.Address, t.State.ToString().ToLowerInvariant(),
+                t.LastSeen, t.Attempts, t.Successes, t.LastError)
+            {
+                Name = peer?.Name,
+                Region = peer?.Region ?? "",
+                HasFinalRevocations = peer?.HasFinalRevocations == true,
+                ClockOffset = linked?.ClockOffset,
+            };
         var accepted = _links.Values
             .Where(l => !TargetsAt(l.Peer).Any())
             .Select(l => new PeerView(
