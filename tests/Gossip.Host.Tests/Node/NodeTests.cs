@@ -84,6 +84,18 @@ public sealed class NodeTests : IDisposable
         Assert.Equal(did, await DidAsync(again));
     }
 
+    /// <summary>A tail waits for an unreachable node, but ends at any other error.</summary>
+    [Fact]
+    public async Task A_node_that_has_not_yet_written_its_address_is_unreachable()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_data, "api.address"), "");
+
+        var (code, _, error) = await InProcess.RunAsync("status", "--data", _data);
+
+        Assert.Contains("No node is running on", error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Unreachable, code);
+    }
+
     [Fact]
     public async Task A_tail_resumes_when_the_node_comes_back()
     {

@@ -94,13 +94,17 @@ internal sealed class ClientOptions
 
         try
         {
-            return [File.ReadAllText(Path.Combine(data.FullName, Settings.ApiAddressFile)).Trim()];
+            // The file is empty for a moment while a starting node writes it.
+            var file = Path.Combine(data.FullName, Settings.ApiAddressFile);
+            return File.ReadAllText(file).Trim() is [_, ..] address ? [address] : throw NoNode();
         }
         catch (IOException)
         {
-            throw new CommandException(ExitCode.Unreachable, "unreachable",
-                $"No node is running on {data.FullName}. Start one with: gossip member"
-                + ShellCommand.Option("--data", $"{data}"));
+            throw NoNode();
         }
+
+        CommandException NoNode() => new(ExitCode.Unreachable, "unreachable",
+            $"No node is running on {data.FullName}. Start one with: gossip member"
+            + ShellCommand.Option("--data", $"{data}"));
     }
 }
