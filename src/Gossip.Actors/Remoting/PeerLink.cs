@@ -92,6 +92,13 @@ internal sealed class PeerLink(
     }
 
     /// <summary>
+    /// Whether a message came from the peer, on a connection that closed before the session could
+    /// use it. This is normal when a peer stops, and says nothing against its identity.
+    /// </summary>
+    public bool IsTooLate(SessionMessage message) =>
+        _inbound is null && message.Origin is { IsOpen: false } origin && origin.Peer.Equals(peer);
+
+    /// <summary>
     /// Adds the bytes of a window update, and sends what waited for them; false if nothing did.
     /// </summary>
     public bool Extend(ReadOnlyMemory<byte> windowUpdate)

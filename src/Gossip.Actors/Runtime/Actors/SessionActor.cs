@@ -160,9 +160,13 @@ internal sealed class SessionActor : MachineActor
         if (!_link.Accepts(message, sender))
         {
             message.Discard();
-            Effects.Reports.Refuse(
-                RefusalCode.IdentityWrong,
-                $"{_link.Id}: {message.Name} belongs to another session");
+            if (!_link.IsTooLate(message))
+            {
+                Effects.Reports.Refuse(
+                    RefusalCode.IdentityWrong,
+                    $"{_link.Id}: {message.Name} belongs to another session");
+            }
+
             return;
         }
 

@@ -125,16 +125,15 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
     }
 
     /// <summary>Adds a session with <see cref="Peer"/>, without starting its actor.</summary>
-    private protected NewSession Connect(IActorRef remote)
-    {
-        var connection = new Association(
-            Parts.Dialer, 1, new SilentConnection(), RemoteAddress.Of(Peer, "", 2), isMember: false)
+    private protected NewSession Connect(IActorRef remote) =>
+        Parts.Connections.AddDialed(ConnectionToPeer(), "peer:1", remote);
+
+    private protected Association ConnectionToPeer() =>
+        new(Parts.Dialer, 1, new SilentConnection(), RemoteAddress.Of(Peer, "", 2), isMember: false)
         {
             Allowance = Parts.Dialer.Counts.Enter(Peer, false, out _)!,
             IsAccepted = false,
         };
-        return Parts.Connections.AddDialed(connection, "peer:1", remote);
-    }
 
     /// <summary>Waits for the first message of a type, and drops those before it.</summary>
     private protected static T Next<T>(TestProbe probe, Func<T, bool>? matches = null) =>

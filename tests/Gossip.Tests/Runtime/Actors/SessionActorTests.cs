@@ -57,6 +57,19 @@ public sealed class SessionActorTests : ActorTestKit
     }
 
     [Fact]
+    public async Task A_hello_on_a_closed_connection_ends_it_without_blaming_the_peer()
+    {
+        var connection = ConnectionToPeer();
+        await connection.CloseAsync("the peer stopped");
+        var actor = Watch(Start((_, _) => { }));
+
+        actor.Tell(new SessionMessage("Hello", new byte[] { 1 }) { Origin = connection }, _remote);
+
+        await ExpectTerminatedAsync(actor);
+        Assert.Equal(0, Outputs.Status.Counters.GetValueOrDefault("refused.identity-wrong"));
+    }
+
+    [Fact]
     public void Questions_about_entries_and_their_answers_go_to_the_tracer()
     {
         var (query, trace) = (
