@@ -239,8 +239,8 @@ public sealed class ActorTests : IDisposable
 
     private async Task PublishAsync(string line)
     {
-        var (code, _, error) = await GossipProcess.RunAsync(
-            line, ["publish", "news", "--data", _data]);
+        var (code, _, error) = await InProcess.RunAsync(
+            "publish", "news", "--message", line, "--data", _data);
         Assert.True(code == ExitCode.Done, error);
     }
 
@@ -278,6 +278,7 @@ public sealed class ActorTests : IDisposable
         while (!first.IsCompleted)
         {
             await PublishAsync("seen");
+            await Task.WhenAny(first, Task.Delay(TimeSpan.FromSeconds(0.2), TimeProvider.System));
         }
 
         Assert.Contains("\"event\":\"created\"", await first, StringComparison.Ordinal);

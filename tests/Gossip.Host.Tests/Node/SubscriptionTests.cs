@@ -147,8 +147,9 @@ public sealed class SubscriptionTests : IDisposable
 
     private async Task PublishAsync(string lines)
     {
-        var (code, _, error) = await GossipProcess.RunAsync(
-            lines, ["publish", "news", "--data", _data]);
+        var messages = lines.TrimEnd().Split('\n').SelectMany(line => new[] { "--message", line });
+        var (code, _, error) = await InProcess.RunAsync(
+            ["publish", "news", .. messages, "--data", _data]);
         Assert.True(code == ExitCode.Done, error);
     }
 
