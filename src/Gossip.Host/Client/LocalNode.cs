@@ -56,22 +56,11 @@ internal sealed record LocalNode(string Default, string[] Directories, string Me
         return found;
     }
 
-    private static string? AddressIn(string directory)
-    {
-        try
-        {
-            var file = Path.Combine(directory, Settings.ApiAddressFile);
-            return File.Exists(file)
-                && Uri.TryCreate(File.ReadAllText(file).Trim(), UriKind.Absolute, out var url)
-                && url is { IsLoopback: true, Scheme: "http" or "https" }
-                    ? url.GetLeftPart(UriPartial.Authority)
-                    : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return null;
-        }
-    }
+    private static string? AddressIn(string directory) =>
+        Uri.TryCreate(ApiAddressFile.ReadIfPermitted(directory), UriKind.Absolute, out var url)
+        && url is { IsLoopback: true, Scheme: "http" or "https" }
+            ? url.GetLeftPart(UriPartial.Authority)
+            : null;
 
     /// <summary>A node that is too busy to accept must not be mistaken for none.</summary>
     private static bool IsListening(string address)

@@ -10,9 +10,6 @@ namespace Gossip.Host.Configuration;
 /// </summary>
 internal sealed record Settings(GossipOptions Options, string Api)
 {
-    /// <summary>File with the API's address, by which commands with --data find the node.</summary>
-    public const string ApiAddressFile = "api.address";
-
     public IReadOnlyList<TopicActorReference> Actors { get; init; } = [];
 
     public ApiSettings Http { get; init; } = new();

@@ -15,7 +15,7 @@ internal static class CheckpointCheck
     {
         try
         {
-            using var node = await NodeCheck.ConnectAsync(directory, stop);
+            using var node = NodeCheck.Connect(directory);
             return node is null
                 ? []
                 : [.. (await node.GetAsync("/checkpoints", ApiJson.Shared.CheckpointsShape, stop))

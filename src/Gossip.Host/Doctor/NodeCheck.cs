@@ -16,15 +16,15 @@ internal static class NodeCheck
     /// Returns a client for the node's API, with the token of the environment; null when no node
     /// has left its address.
     /// </summary>
-    public static async Task<NodeClient?> ConnectAsync(string? directory, CancellationToken stop) =>
-        await AddressAsync(directory, stop) is { } address
+    public static NodeClient? Connect(string? directory) =>
+        AddressIn(directory) is { } address
             ? ClientOf(address, ApiEndpoint.TokenOfEnvironment())
             : null;
 
     /// <summary>Null when no node runs there.</summary>
     public static async Task<Finding?> RunAsync(string? directory, CancellationToken stop)
     {
-        if (await AddressAsync(directory, stop) is not { } address)
+        if (AddressIn(directory) is not { } address)
         {
             return null;
         }
@@ -52,13 +52,8 @@ internal static class NodeCheck
         }
     }
 
-    private static async Task<string?> AddressAsync(string? directory, CancellationToken stop)
-    {
-        var file = Path.Combine(directory ?? "", Settings.ApiAddressFile);
-        return directory is not null && File.Exists(file)
-            ? (await File.ReadAllTextAsync(file, stop)).Trim()
-            : null;
-    }
+    private static string? AddressIn(string? directory) =>
+        directory is null ? null : ApiAddressFile.ReadIfPermitted(directory);
 
     private static NodeClient ClientOf(string address, string? token) => new(new ApiEndpoint(
         address, token, Environment.GetEnvironmentVariable(EnvironmentNames.Authority)));

@@ -14,7 +14,7 @@ internal static class RetentionCheck
     {
         try
         {
-            using var node = await NodeCheck.ConnectAsync(directory, stop);
+            using var node = NodeCheck.Connect(directory);
             return node is null
                 ? []
                 : [.. (await node.GetAsync("/retention", ApiJson.Shared.RetentionShape, stop))

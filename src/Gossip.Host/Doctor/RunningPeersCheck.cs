@@ -21,7 +21,7 @@ internal static class RunningPeersCheck
         deadline.CancelAfter(Timeout);
         try
         {
-            using var node = await NodeCheck.ConnectAsync(directory, stop);
+            using var node = NodeCheck.Connect(directory);
             if (node is null)
             {
                 return [];

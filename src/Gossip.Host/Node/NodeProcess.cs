@@ -53,13 +53,11 @@ internal static class NodeProcess
         await using var api = await StartApiAsync(building, starting, time, abandon);
         await using var node = await starting;
         api.Serve(node, settings.Options, time);
-        StartupProfile.End(settings.Options.DataDirectory);
-        var addressFile = settings.Options.DataDirectory is { } directory
-            ? Path.Combine(directory, Settings.ApiAddressFile)
-            : null;
-        if (addressFile is not null)
+        var directory = settings.Options.DataDirectory;
+        StartupProfile.End(directory);
+        if (directory is not null)
         {
-            await File.WriteAllTextAsync(addressFile, api.Address + "\n", stop);
+            ApiAddressFile.Write(directory, api.Address);
         }
 
         try
@@ -81,9 +79,9 @@ internal static class NodeProcess
 
         telemetry?.SendMetrics();
         var ended = await StopAsync(node, api, settings.Options.Times.StopTimeout, time);
-        if (File.Exists(addressFile))
+        if (directory is not null)
         {
-            File.Delete(addressFile);
+            ApiAddressFile.Delete(directory);
         }
 
         if (!ended)

@@ -77,8 +77,7 @@ public sealed class LocalNodeTests : IDisposable
 
     private static string UrlOf(Socket socket) => $"http://{socket.LocalEndPoint}";
 
-    private void Store(string address) =>
-        File.WriteAllText(Path.Combine(_data, Settings.ApiAddressFile), $"{address}\n");
+    private void Store(string address) => ApiAddressFile.Write(_data, address);
 
     private string Find(bool hasToken = false) =>
         new LocalNode(UrlOf(_seed), [Path.Combine(_data, "none"), _data], UrlOf(_member))

@@ -22,8 +22,7 @@ public sealed class CheckpointCommandTests : IDisposable
         await using var rig = await ApiRig.StartAsync(new());
         using var heir = P256Signer.Generate();
         var (_, topic) = await rig.Node.Policies.CreateAsync("shop", new(), default);
-        await File.WriteAllTextAsync(
-            Path.Combine(_data.FullName, Settings.ApiAddressFile), rig.Server.Address);
+        ApiAddressFile.Write(_data.FullName, rig.Server.Address);
         Assert.Matches("No checkpoint is waiting", (await AcceptAsync(rig, $"{topic}")).Output);
         var accepted = await AcceptAsync(rig, $"{topic}", "--skip-missing", "Cart");
         Assert.Matches(@"accepted checkpoint \d+ of Cart with 0 entities", accepted.Output);

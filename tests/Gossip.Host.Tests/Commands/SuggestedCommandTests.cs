@@ -47,9 +47,7 @@ public sealed class SuggestedCommandTests
     {
         await using var rig = await ApiRig.StartAsync(new());
         var data = Directory.CreateTempSubdirectory("gossip my data ");
-        await File.WriteAllTextAsync(
-            Path.Combine(data.FullName, Host.Configuration.Settings.ApiAddressFile),
-            rig.Server.Address);
+        Host.Configuration.ApiAddressFile.Write(data.FullName, rig.Server.Address);
         var (_, _, subscription) = await InProcess.RunAsync(
             "subscription", "remove", "news", "a b;echo x", "--data", data.FullName);
         var (_, _, topic) = await InProcess.RunAsync(

@@ -127,8 +127,7 @@ public sealed class TopicRemovalCommandTests : IDisposable
 
     private async Task<string[]> WarningsAsync(ApiRig rig)
     {
-        await File.WriteAllTextAsync(
-            Path.Combine(_data.FullName, Settings.ApiAddressFile), rig.Server.Address);
+        ApiAddressFile.Write(_data.FullName, rig.Server.Address);
         return [.. (await RetentionCheck.RunAsync(_data.FullName, default)).Select(f => f.Text)];
     }
 }

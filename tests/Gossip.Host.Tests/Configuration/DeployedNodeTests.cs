@@ -37,7 +37,7 @@ public sealed class DeployedNodeTests : IDisposable
         {
             Assert.Equal("READY=1", await ReceiveAsync());
             var api = await File.ReadAllTextAsync(
-                Path.Combine(_folder, Gossip.Host.Configuration.Settings.ApiAddressFile));
+                Gossip.Host.Configuration.ApiAddressFile.PathIn(_folder));
             Assert.Equal(0, (await InProcess.RunAsync("status", "--api", api.Trim())).Code);
 
             using var signal = Process.Start("kill", ["-TERM", $"{node.Id}"]);

@@ -92,19 +92,10 @@ internal sealed class ClientOptions
             return EnvironmentNames.Read(EnvironmentNames.Api) is { } named ? Split(named) : null;
         }
 
-        try
-        {
-            // The file is empty for a moment while a starting node writes it.
-            var file = Path.Combine(data.FullName, Settings.ApiAddressFile);
-            return File.ReadAllText(file).Trim() is [_, ..] address ? [address] : throw NoNode();
-        }
-        catch (IOException)
-        {
-            throw NoNode();
-        }
-
-        CommandException NoNode() => new(ExitCode.Unreachable, "unreachable",
-            $"No node is running on {data.FullName}. Start one with: gossip member"
-            + ShellCommand.Option("--data", $"{data}"));
+        return ApiAddressFile.Read(data.FullName) is { } address
+            ? [address]
+            : throw new CommandException(ExitCode.Unreachable, "unreachable",
+                $"No node is running on {data.FullName}. Start one with: gossip member"
+                + ShellCommand.Option("--data", $"{data}"));
     }
 }
