@@ -52,8 +52,11 @@ internal static class NodeCheck
         }
     }
 
+    /// <summary>Another check reports a directory that this user may not search.</summary>
     private static string? AddressIn(string? directory) =>
-        directory is null ? null : ApiAddressFile.ReadIfPermitted(directory);
+        directory is not null && File.Exists(ApiAddressFile.PathIn(directory))
+            ? ApiAddressFile.Read(directory)
+            : null;
 
     private static NodeClient ClientOf(string address, string? token) => new(new ApiEndpoint(
         address, token, Environment.GetEnvironmentVariable(EnvironmentNames.Authority)));
