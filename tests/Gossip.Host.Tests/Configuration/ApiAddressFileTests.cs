@@ -1,5 +1,6 @@
 using Gossip.Host.Configuration;
 using Gossip.Host.Doctor;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Configuration;
 
@@ -9,7 +10,8 @@ public sealed class ApiAddressFileTests : IDisposable
 
     public void Dispose() => Directory.Delete(_data, recursive: true);
 
-    [Fact]
+    /// <summary>Only Unix can rename a file over one that is open.</summary>
+    [ShellFact("true")]
     public void A_reader_keeps_the_whole_old_address_while_a_node_writes_a_new_one()
     {
         ApiAddressFile.Write(_data, "http://127.0.0.1:1");
