@@ -328,4 +328,7 @@ public enum Counter
     /// <summary>Peers that were away for too long, and those that were found equal again.</summary>
     PartitionsSuspected,
     PartitionsHealed,
+
+    /// <summary>Entries of this node that had no room to name all of their dependencies.</summary>
+    ClocksIncomplete,
 }

@@ -69,6 +69,8 @@ internal sealed class ReplicaRig
 
     public SortedDictionary<RefusalCode, int> Refused { get; } = [];
 
+    public Dictionary<Counter, long> Counted { get; } = [];
+
     /// <summary>
     /// How many signals took effect; a machine that asks for ever makes it throw.
     /// </summary>
@@ -248,6 +250,9 @@ internal sealed class ReplicaRig
                 break;
             case Effect.Refuse(var code, _):
                 Refused[code] = Refused.GetValueOrDefault(code) + 1;
+                break;
+            case Effect.Count(var counter, var amount):
+                Counted[counter] = Counted.GetValueOrDefault(counter) + amount;
                 break;
             case Effect.Persist(var commit) when IsDiskBusy:
                 _waiting.Enqueue(commit);

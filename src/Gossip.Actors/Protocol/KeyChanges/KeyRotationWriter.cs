@@ -30,11 +30,11 @@ internal sealed class KeyRotationWriter(TopicState topic, LocalAuthor author, Lo
     /// Returns the entries that end this node's logs, for the next commit; with that the call is
     /// answered. Where it was done before there are none, and the call is answered now.
     /// </summary>
-    public Entry[] Write(VectorClock delivered, ClockReading now, Outbox outbox)
+    public Entry[] Write(CausalPast past, ClockReading now, Outbox outbox)
     {
         var (_, call, successor) = _asked!;
         _asked = null;
-        Entry[] ends = [.. Open().Select(log => End(log, successor, delivered, now))];
+        Entry[] ends = [.. Open().Select(log => End(log, successor, past, now))];
         if (ends.Length == 0)
         {
             outbox.Add(new Effect.Acknowledge(call, []));
@@ -65,7 +65,7 @@ internal sealed class KeyRotationWriter(TopicState topic, LocalAuthor author, Lo
         }),
     ];
 
-    private Entry End(LogId log, ISigner successor, VectorClock delivered, ClockReading now)
+    private Entry End(LogId log, ISigner successor, CausalPast past, ClockReading now)
     {
         var state = topic.Logs.GetValueOrDefault(log) ?? new(log);
         var header = new Header
@@ -75,7 +75,7 @@ internal sealed class KeyRotationWriter(TopicState topic, LocalAuthor author, Lo
             Log = log,
             Seq = state.Holdings.Last + 1,
             Prev = state.HeadId,
-            Clock = topic.ClockOf(delivered.Since(VectorClock.Zero), log),
+            Clock = new DependencyChooser(topic, log).Next(past, isWhole: true),
             Time = Math.Max(own.Content.TimeAt(now), own.Policy.Time),
             PayloadCount = 0,
             PayloadBytes = 0,

@@ -26,9 +26,8 @@ internal sealed class Delivery(TopicState topic, long position)
     /// <summary>New entries get positions above this one.</summary>
     public long SkippedTo { get; init; }
 
-    /// <summary>Delivered slots per log: the causal past of the next own entry.</summary>
-    public VectorClock Clock { get; private set; } = VectorClock.Of(
-        topic.Logs.Select(l => KeyValuePair.Create(l.Key, l.Value.Delivered)));
+    /// <summary>What has been delivered, which the next entry of this node follows.</summary>
+    public CausalPast Past { get; } = new(topic.Logs.Values);
 
     public ImmutableArray<BlockedView> BlockedViews => _blocked.Count == 0
         ? []
@@ -117,11 +116,7 @@ internal sealed class Delivery(TopicState topic, long position)
                 : new(dot, NextPosition()) { WrittenAt = header.Header.Time });
         }
 
-        if (Clock.Get(log) != state.Delivered)
-        {
-            Clock = Clock.With(log, state.Delivered);
-        }
-
+        Past.Set(log, state.Delivered);
         return state.Delivered > before;
     }
 

@@ -73,7 +73,7 @@ internal sealed class DeliveryStatus
         outbox.Add(new Effect.Show(new StatusView.Delivery(
             _topic.Id,
             _delivery.Position,
-            _delivery.Clock,
+            _delivery.Past.Clock,
             _delivery.BlockedViews,
             _closures,
             _revoked)

@@ -16,7 +16,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     private const long HiddenStepMillisecondsMax = 60_000;
 
     private readonly Queue<Signal.Publish> _waiting = [];
-    private VectorClock _written = VectorClock.Zero;
+    private DependencyChooser? _dependencies;
 
     /// <summary>The log that is written; null while the policy allows none.</summary>
     public LogId? Log { get; private set; }
@@ -49,7 +49,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             return;
         }
 
-        (Log, _written) = (log, VectorClock.Zero);
+        (Log, _dependencies) = (log, null);
         var held = log is null ? null : topic.Logs.GetValueOrDefault(log)?.Holdings;
         IsReady = held is null or { Last: 0 };
         if (!IsReady)
@@ -83,7 +83,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
 
     /// <summary>Writes the next entry, from as many waiting publishes as it holds.</summary>
     public (Entry Entry, ImmutableArray<Signal.Publish> Publishes) Write(
-        VectorClock delivered, ClockReading now)
+        CausalPast past, ClockReading now, Outbox outbox)
     {
         var publishes = TakePublishes();
         var list = EntryFormat.EncodePayloads(
@@ -99,7 +99,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
             Log = Log!,
             Seq = seq,
             Prev = seq == 1 ? EntryId.None : state.HeadId,
-            Clock = KeptBy(publishes) is [_, ..] kept ? kept : ClockFor(seq, delivered),
+            Clock = KeptBy(publishes) is [_, ..] kept ? kept : ClockFor(seq, past, outbox),
             Time = Time,
             PayloadCount = publishes.Sum(p => p.Payloads.Length),
             PayloadBytes = list.Length,
@@ -144,11 +144,20 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
     /// Returns the dependencies that changed since our last entry; all of them in a full clock or
     /// after a start.
     /// </summary>
-    private ImmutableArray<CausalDependency> ClockFor(long seq, VectorClock delivered)
+    private ImmutableArray<CausalDependency> ClockFor(long seq, CausalPast past, Outbox outbox)
     {
-        var isWhole = seq == 1 || seq % SegmentLength.Slots == 0;
-        var changed = delivered.Since(isWhole ? VectorClock.Zero : _written);
-        _written = delivered;
-        return topic.ClockOf(changed, Log!);
+        _dependencies ??= new(topic, Log!);
+        var clock = _dependencies.Next(past, isWhole: seq == 1 || seq % SegmentLength.Slots == 0);
+        if (isPolicy)
+        {
+            // Policy entries are not delivered, so nothing waits for what they name.
+            _dependencies.DropDeferred();
+        }
+        else if (_dependencies.HasDeferred)
+        {
+            outbox.Count(Counter.ClocksIncomplete);
+        }
+
+        return clock;
     }
 }

@@ -117,7 +117,7 @@ public sealed class TopicReplica : IStateMachine
         Write(_own.Content, now, outbox);
         if (_rotation.IsDue)
         {
-            foreach (var end in _rotation.Write(_delivery.Clock, now, outbox))
+            foreach (var end in _rotation.Write(_delivery.Past, now, outbox))
             {
                 if (end.Header.Seq < _topic.Permissions.RulingOn(end.Header.Log).End)
                 {
@@ -406,7 +406,7 @@ public sealed class TopicReplica : IStateMachine
         {
             if (!_own.Answer(log, outbox))
             {
-                var (entry, publishes) = log.Write(_delivery.Clock, now);
+                var (entry, publishes) = log.Write(_delivery.Past, now, outbox);
                 bytes += entry.Size;
                 Add(entry, publishes, outbox);
             }

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -167,20 +165,6 @@ internal sealed class TopicState
             outbox.Refuse(RefusalCode.QueueFull, $"{log}: too many lookups are pending");
         }
     }
-
-    /// <summary>
-    /// Names what was delivered, as dependencies of an entry of this log. Those that find no room
-    /// are left out: that weakens causality, never admission.
-    /// </summary>
-    public ImmutableArray<CausalDependency> ClockOf(
-        IEnumerable<KeyValuePair<LogId, long>> delivered, LogId log) =>
-    [
-        .. delivered
-            .Where(c => c.Key != log && _logs[c.Key].DeliveredId != EntryId.None)
-            .Take(ProtocolLimits.ClockComponentsMax)
-            .Select(c => new CausalDependency(
-                c.Key, c.Value, _logs[c.Key].DeliveredId.Hash.Prefix)),
-    ];
 
     /// <summary>Takes the next commit, to store it, and begins another.</summary>
     public PendingCommit TakeNext()

@@ -1,0 +1,57 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// What this node has delivered in a topic, and therefore what its next entry follows. The logs are
+/// also kept in the order of their last delivery, so that a writer finds what is new without
+/// reading every log.
+/// </summary>
+internal sealed class CausalPast
+{
+    private readonly LinkedList<(LogId Log, long Version)> _newestFirst = [];
+    private readonly Dictionary<LogId, LinkedListNode<(LogId Log, long Version)>> _places = [];
+
+    public CausalPast(IEnumerable<LogState> logs)
+    {
+        foreach (var log in logs)
+        {
+            Set(log.Log, log.Delivered);
+        }
+    }
+
+    /// <summary>The last delivered slot of each log.</summary>
+    public VectorClock Clock { get; private set; } = VectorClock.Zero;
+
+    /// <summary>A number that starts at 0 and grows whenever a log advances.</summary>
+    public long Version { get; private set; }
+
+    /// <summary>Records the last delivered slot of a log, which a closure can lower.</summary>
+    public void Set(LogId log, long delivered)
+    {
+        var before = Clock.Get(log);
+        if (delivered != before)
+        {
+            Clock = Clock.With(log, delivered);
+        }
+
+        if (delivered <= before)
+        {
+            return;
+        }
+
+        if (_places.TryGetValue(log, out var place))
+        {
+            _newestFirst.Remove(place);
+        }
+        else
+        {
+            _places[log] = place = new(default);
+        }
+
+        place.Value = (log, ++Version);
+        _newestFirst.AddFirst(place);
+    }
+
+    /// <summary>Returns the logs that advanced after a version, the most recent first.</summary>
+    public IEnumerable<LogId> AdvancedSince(long version) =>
+        _newestFirst.TakeWhile(place => place.Version > version).Select(place => place.Log);
+}
