@@ -329,6 +329,6 @@ public enum Counter
     PartitionsSuspected,
     PartitionsHealed,
 
-    /// <summary>Entries of this node that had no room to name all of their dependencies.</summary>
+    /// <summary>Published entries that left some of their dependencies to the next ones.</summary>
     ClocksIncomplete,
 }

@@ -8,20 +8,26 @@ public sealed class ClockLimitTests
 {
     private const int Limit = ProtocolLimits.ClockComponentsMax;
 
-    /// <summary>The first entries of many authors, in the order of their logs.</summary>
+    /// <summary>
+    /// The first entries of many authors. Their order is not that of their logs, so that a choice
+    /// by id cannot pass for a choice of the most recent.
+    /// </summary>
     private static readonly Entry[] Firsts =
     [
         .. Enumerable.Range(1, 2 * Limit + 100)
-            .Select(author => ReplicaRig.Write(new(author), 1, null, "first"))
-            .OrderBy(entry => entry.Header.Log),
+            .Select(author => ReplicaRig.Write(new(author), 1, null, "first")),
     ];
 
     private readonly ReplicaRig _node = new();
 
-    [Fact]
-    public void A_reply_is_not_delivered_before_the_message_that_it_answers()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(Limit + 50)]
+    [InlineData(2 * Limit + 99)]
+    public void A_reply_is_not_delivered_before_the_message_that_it_answers(int rankOfLog)
     {
-        var (earlier, question) = (Firsts[..^1], Firsts[^1]);
+        var question = Firsts.OrderBy(entry => entry.Header.Log).ElementAt(rankOfLog);
+        Entry[] earlier = [.. Firsts.Where(entry => entry.Id != question.Id)];
         Receive(_node, earlier);
         _node.Announce(question);
         var reply = Publish();
@@ -49,7 +55,8 @@ public sealed class ClockLimitTests
         Entry[] written = [Publish(), Publish(), Publish(), Publish()];
 
         Assert.Equal([Limit, Limit, 100, 0], written.Select(entry => entry.Header.Clock.Length));
-        Assert.Equal(Firsts.Select(entry => entry.Dot), written.SelectMany(Named).OrderBy(Log));
+        Assert.Equal(
+            Firsts.Select(entry => entry.Dot).OrderBy(Log), written.SelectMany(Named).OrderBy(Log));
     }
 
     [Fact]
@@ -60,6 +67,28 @@ public sealed class ClockLimitTests
         _node.Announce(Firsts[^1]);
 
         Assert.Contains(Firsts[^1].Dot, Named(Publish()));
+    }
+
+    [Fact]
+    public void A_known_log_that_advances_counts_as_recent()
+    {
+        var second = ReplicaRig.Write(new(1), 2, Firsts[0], "second");
+        Receive(_node, Firsts);
+        _node.Announce(second);
+
+        Assert.Contains(second.Dot, Named(Publish()));
+    }
+
+    [Fact]
+    public void The_first_entry_of_a_new_log_names_the_earlier_log_of_its_author()
+    {
+        var earlier = ReplicaRig.Write(new(0), 1, null, "before the restore");
+        _node.Announce(earlier);
+        Receive(_node, Firsts);
+        var first = Publish();
+
+        Assert.Equal(earlier.Header.Log.Author, first.Header.Log.Author);
+        Assert.Contains(earlier.Dot, Named(first));
     }
 
     [Fact]

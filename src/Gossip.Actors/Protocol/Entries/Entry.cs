@@ -28,7 +28,8 @@ public sealed record Header
 
     /// <summary>
     /// The components that changed since the author's previous entry; all of them when seq is 1 or
-    /// a multiple of <see cref="FullClockEvery"/>.
+    /// a multiple of <see cref="FullClockEvery"/>. If there are more than
+    /// <see cref="ProtocolLimits.ClockComponentsMax"/>, some are left to the next entries.
     /// </summary>
     public required ImmutableArray<CausalDependency> Clock { get; init; }
 

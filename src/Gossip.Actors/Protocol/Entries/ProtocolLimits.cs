@@ -39,7 +39,7 @@ public static class ProtocolLimits
 
     /// <summary>
     /// 75 bytes each in a public topic, 119 under a policy: fits <see cref="HeaderBytesMax"/>. The
-    /// author names the rest in its next entries.
+    /// author defers the rest to its next entries.
     /// </summary>
     public const int ClockComponentsMax = 512;
 

@@ -5,8 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// Chooses the dependencies that the entries of one log name: the logs that advanced since its
 /// previous entry. An entry has room for <see cref="ProtocolLimits.ClockComponentsMax"/> of them.
-/// The most recent go first, because they contain the message that the entry most likely answers,
-/// and the others are deferred to the next entries.
+/// The most recent are preferred, because they contain the message that the entry most likely
+/// answers, and the others are deferred to the next entries.
 /// </summary>
 internal sealed class DependencyChooser(TopicState topic, LogId own)
 {
@@ -24,7 +24,15 @@ internal sealed class DependencyChooser(TopicState topic, LogId own)
     public ImmutableArray<CausalDependency> Next(CausalPast past, bool isWhole)
     {
         var owed = Nameable(past.AdvancedSince(_version).Concat(_deferred), past).ToArray();
-        (_version, _deferred) = (past.Version, owed.Length > Room ? owed[Room..] : []);
+        (_version, _deferred) = (past.Version, []);
+        if (owed.Length > Room)
+        {
+            // The author's earlier logs order its own messages and trust attestations. They get
+            // only half of the room, because some systems begin a new log at every start.
+            owed = [.. owed.Where(log => log.Author.Equals(own.Author)).Take(Room / 2).Union(owed)];
+            _deferred = owed[Room..];
+        }
+
         var named = isWhole ? Nameable(owed.Concat(past.AdvancedSince(0)), past) : owed;
         return
         [

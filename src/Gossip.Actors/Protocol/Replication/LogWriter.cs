@@ -140,10 +140,7 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         return taken.DrainToImmutable();
     }
 
-    /// <summary>
-    /// Returns the dependencies that changed since our last entry; all of them in a full clock or
-    /// after a start.
-    /// </summary>
+    /// <summary>Returns the entry's dependencies, and counts it if some have no room.</summary>
     private ImmutableArray<CausalDependency> ClockFor(long seq, CausalPast past, Outbox outbox)
     {
         _dependencies ??= new(topic, Log!);
