@@ -11,15 +11,19 @@ namespace Gossip.Actors;
 public sealed class ConsumerGroups
 {
     private readonly GossipNode _node;
-    private readonly NodeContext _context;
-    private readonly StoreAccess _storage;
     private readonly CarriedTopics _topics;
     private readonly GroupParts _groups;
+    private readonly GroupResolver _resolver;
+    private readonly WorkerStarter _starter;
 
     internal ConsumerGroups(
         GossipNode node, NodeContext context, StoreAccess storage, CarriedTopics topics,
-        GroupParts groups) =>
-        (_node, _context, _storage, _topics, _groups) = (node, context, storage, topics, groups);
+        GroupParts groups)
+    {
+        (_node, _topics, _groups) = (node, topics, groups);
+        _resolver = new(node, storage, topics);
+        _starter = new(node, context, groups, _resolver);
+    }
 
     /// <summary>
     /// Starts a worker that calls a handler for its share of the messages. A new group begins with
@@ -38,20 +42,9 @@ public sealed class ConsumerGroups
     public async Task<ConsumerGroupWorker> JoinAsync<T>(
         string topic, string group, Func<Message<T>, CancellationToken, Task> handler,
         ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull
-    {
-        ArgumentNullException.ThrowIfNull(handler);
-        new MessageReader<T>(_node.Messages).ThrowIfSelectsNothing();
-        var worker = await StartAsync(topic, group, options, cancellationToken)
-            .ConfigureAwait(false);
-        for (var i = 0; i < worker.Options.MaxConcurrency; i++)
-        {
-            var loop = new HandlerLoop<T>(_context, worker, _node.Messages, handler);
-            _ = Task.Run(loop.RunAsync, CancellationToken.None);
-        }
-
-        return new(worker);
-    }
+        where T : notnull =>
+        new(await _starter.StartAsync(topic, group, handler, options, cancellationToken)
+            .ConfigureAwait(false));
 
     /// <summary>
     /// Starts a worker whose messages you get with <see cref="ConsumerGroupWorker.FetchAsync"/>.
@@ -64,7 +57,8 @@ public sealed class ConsumerGroups
     public async Task<ConsumerGroupWorker> JoinAsync(
         string topic, string group, ConsumerGroupOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        new(await StartAsync(topic, group, options, cancellationToken).ConfigureAwait(false));
+        new(await _starter.StartAsync(topic, group, options, cancellationToken)
+            .ConfigureAwait(false));
 
     /// <summary>Lists the groups that this node knows, by topic and name.</summary>
     public IReadOnlyList<ConsumerGroupStatus> List() =>
@@ -93,7 +87,8 @@ public sealed class ConsumerGroups
         string topic, string group, StartAt start, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(start);
-        var (id, name) = await UseAsync(topic, group, cancellationToken).ConfigureAwait(false);
+        var (id, name) = await _resolver.ResolveAsync(topic, group, cancellationToken)
+            .ConfigureAwait(false);
         var progress = start is StartAt.Next
             ? _groups.Reader.Delivered(id.Topic)
             : await _groups.Reader.BeforeAsync(
@@ -144,53 +139,6 @@ public sealed class ConsumerGroups
         && _groups.Directory.Find(new(found.Id, group))?.View is { } view && IsKnown(view)
             ? view
             : null;
-
-    private async Task<(GroupId Id, TopicName Topic)> UseAsync(
-        string topic, string group, CancellationToken stop)
-    {
-        ArgumentNullException.ThrowIfNull(group);
-        if (!GroupId.IsName(group))
-        {
-            throw new ArgumentException(
-                $"The name of a consumer group has 1 to {GroupId.NameLengthMax} ASCII letters, "
-                + "digits, dots, hyphens and underscores.",
-                nameof(group));
-        }
-
-        if (GroupId.SourceOf(TopicText.Parse(topic).Name) is not null)
-        {
-            throw new ArgumentException(
-                "A dead-letter topic cannot have consumer groups. Subscribe to it instead.",
-                nameof(topic));
-        }
-
-        var name = await _node.UseAsync(topic, stop).ConfigureAwait(false);
-        _storage.ThrowIfStopping();
-        return (new(_topics.IdOf(name), group), name);
-    }
-
-    private async Task<LocalWorker> StartAsync(
-        string topic, string group, ConsumerGroupOptions? options, CancellationToken stop)
-    {
-        var (id, name) = await UseAsync(topic, group, stop).ConfigureAwait(false);
-        var worker = new LocalWorker(_context, _groups, id, name, options ?? new());
-        await worker.JoinAsync().ConfigureAwait(false);
-        if (worker.Settings.Filter is { } filter)
-        {
-            _context.Logger.GroupHasFilter(group, name, filter);
-        }
-
-        if (!_groups.Directory.IsDurable)
-        {
-            _context.Logger.GroupHasProblem(
-                group,
-                name,
-                "This node's store cannot keep the progress, so it survives a restart only on "
-                + "other members.");
-        }
-
-        return worker;
-    }
 
     private async Task ChangeAsync(Func<CallId, GroupCall> change, CancellationToken stop)
     {

@@ -1,0 +1,34 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Turns the names that a caller gives into the id of a consumer group.</summary>
+internal sealed class GroupResolver(GossipNode node, StoreAccess storage, CarriedTopics topics)
+{
+    /// <summary>Checks both names, and joins a public topic on first use.</summary>
+    /// <exception cref="ArgumentException">A name is not valid.</exception>
+    /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
+    public async Task<(GroupId Id, TopicName Topic)> ResolveAsync(
+        string topic, string group, CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        if (!GroupId.IsName(group))
+        {
+            throw new ArgumentException(
+                $"The name of a consumer group has 1 to {GroupId.NameLengthMax} ASCII letters, "
+                + "digits, dots, hyphens and underscores.",
+                nameof(group));
+        }
+
+        if (GroupId.SourceOf(TopicText.Parse(topic).Name) is not null)
+        {
+            throw new ArgumentException(
+                "A dead-letter topic cannot have consumer groups. Subscribe to it instead.",
+                nameof(topic));
+        }
+
+        var name = await node.UseAsync(topic, stop).ConfigureAwait(false);
+        storage.ThrowIfStopping();
+        return (new(topics.IdOf(name), group), name);
+    }
+}

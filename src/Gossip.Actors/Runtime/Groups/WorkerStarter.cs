@@ -1,0 +1,48 @@
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Starts this node's workers of consumer groups.</summary>
+internal sealed class WorkerStarter(
+    GossipNode node, NodeContext context, GroupParts groups, GroupResolver resolver)
+{
+    /// <summary>Starts a worker that calls a handler for each message.</summary>
+    public async Task<LocalWorker> StartAsync<T>(
+        string topic, string group, Func<Message<T>, CancellationToken, Task> handler,
+        ConsumerGroupOptions? options, CancellationToken stop)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        new MessageReader<T>(node.Messages).ThrowIfSelectsNothing();
+        var worker = await StartAsync(topic, group, options, stop).ConfigureAwait(false);
+        for (var i = 0; i < worker.Options.MaxConcurrency; i++)
+        {
+            var loop = new HandlerLoop<T>(context, worker, node.Messages, handler);
+            _ = Task.Run(loop.RunAsync, CancellationToken.None);
+        }
+
+        return worker;
+    }
+
+    /// <summary>Starts a worker whose messages the caller fetches.</summary>
+    public async Task<LocalWorker> StartAsync(
+        string topic, string group, ConsumerGroupOptions? options, CancellationToken stop)
+    {
+        var (id, name) = await resolver.ResolveAsync(topic, group, stop).ConfigureAwait(false);
+        var worker = new LocalWorker(context, groups, id, name, options ?? new());
+        await worker.JoinAsync().ConfigureAwait(false);
+        if (worker.Settings.Filter is { } filter)
+        {
+            context.Logger.GroupHasFilter(group, name, filter);
+        }
+
+        if (!groups.Directory.IsDurable)
+        {
+            context.Logger.GroupHasProblem(
+                group,
+                name,
+                "This node's store cannot keep the progress, so it survives a restart only on "
+                + "other members.");
+        }
+
+        return worker;
+    }
+}
