@@ -8,23 +8,24 @@ namespace Gossip.Actors;
 /// <summary>The settings of System.Text.Json with which messages are read.</summary>
 internal static class JsonMessageOptions
 {
-    private static readonly JsonSerializerOptions AnyCase = Create(anyCase: true);
-    private static readonly JsonSerializerOptions ExactCase = Create(anyCase: false);
+    private static readonly JsonReading AnyCase = Create(anyCase: true);
+    private static readonly JsonReading ExactCase = Create(anyCase: false);
 
-    public static JsonTypeInfo<T> InfoOf<T>()
+    public static JsonReading ReadingOf<T>()
     {
         try
         {
-            return (JsonTypeInfo<T>)AnyCase.GetTypeInfo(typeof(T));
+            AnyCase.Standard.GetTypeInfo(typeof(T));
+            return AnyCase;
         }
         catch (InvalidOperationException)
         {
             // The type has members whose names differ only in case.
-            return (JsonTypeInfo<T>)ExactCase.GetTypeInfo(typeof(T));
+            return ExactCase;
         }
     }
 
-    private static JsonSerializerOptions Create(bool anyCase)
+    private static JsonReading Create(bool anyCase)
     {
         var options = new JsonSerializerOptions
         {
@@ -33,8 +34,7 @@ internal static class JsonMessageOptions
             AllowOutOfOrderMetadataProperties = true,
             TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { MarkOptional } },
         };
-        options.MakeReadOnly();
-        return options;
+        return new(options);
     }
 
     /// <summary>

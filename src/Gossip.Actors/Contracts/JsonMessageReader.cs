@@ -8,10 +8,11 @@ namespace Gossip.Actors;
 /// Reads JSON as one message type. It accepts names in any letter case and ignores unknown members,
 /// but it refuses JSON that lacks a required member or has only unknown ones. Thread-safe.
 /// </summary>
-internal sealed class JsonMessageReader<T>
+/// <param name="onIncomplete">See <see cref="JsonReading.Read"/>.</param>
+internal sealed class JsonMessageReader<T>(Action<Type, Exception> onIncomplete)
     where T : notnull
 {
-    private readonly Lazy<JsonTypeInfo<T>> _info = new(JsonMessageOptions.InfoOf<T>);
+    private readonly Lazy<JsonReading> _reading = new(JsonMessageOptions.ReadingOf<T>);
 
     /// <summary>
     /// By runtime type, the names of its members if all are optional. Only such a type can be read
@@ -22,18 +23,20 @@ internal sealed class JsonMessageReader<T>
     /// <summary>Saves the lookup for the type itself, if that needs no check.</summary>
     private bool _needsNoCheck;
 
+    private JsonTypeInfo Contract => field ??= _reading.Value.Standard.GetTypeInfo(typeof(T));
+
     /// <exception cref="JsonException">The JSON is no such message.</exception>
     public T Read(ReadOnlyMemory<byte> data)
     {
         var json = data.Span.StartsWith("\uFEFF"u8) ? data.Span[3..] : data.Span;
-        var message = NotNull(JsonSerializer.Deserialize(json, _info.Value));
+        var message = ReadWith(_reading.Value, json);
         var type = message.GetType();
         if ((_needsNoCheck && type == typeof(T)) || OptionalMembersOf(type) is not { } members)
         {
             return message;
         }
 
-        var discriminator = _info.Value.PolymorphismOptions?.TypeDiscriminatorPropertyName;
+        var discriminator = Contract.PolymorphismOptions?.TypeDiscriminatorPropertyName;
         return HasMember(json, members, discriminator) is not false
             ? message
             : throw new JsonException(
@@ -41,14 +44,13 @@ internal sealed class JsonMessageReader<T>
     }
 
     /// <summary>Reads as release 50a6274 did: missing members get their default values.</summary>
-    public static T ReadLeniently(ReadOnlyMemory<byte> data) =>
-        NotNull(JsonSerializer.Deserialize<T>(data.Span));
+    public T ReadLeniently(ReadOnlyMemory<byte> data) => ReadWith(JsonReading.Default, data.Span);
 
     /// <summary>
     /// As <see cref="ReadLeniently"/>; null if that fails, or if the JSON has members and all of
     /// them would be ignored. An empty object is what an earlier version without members wrote.
     /// </summary>
-    public static object? ReadIncomplete(ReadOnlyMemory<byte> data)
+    public object? ReadIncomplete(ReadOnlyMemory<byte> data)
     {
         try
         {
@@ -67,8 +69,9 @@ internal sealed class JsonMessageReader<T>
         }
     }
 
-    private static T NotNull(T? message) =>
-        message ?? throw new JsonException("The JSON value null is not a message.");
+    private T ReadWith(JsonReading reading, ReadOnlySpan<byte> json) =>
+        (T)(reading.Read(json, typeof(T), onIncomplete)
+            ?? throw new JsonException("The JSON value null is not a message."));
 
     /// <summary>Whether an object has one of these members; null if it has none at all.</summary>
     private static bool? HasMember(
@@ -99,7 +102,7 @@ internal sealed class JsonMessageReader<T>
             return known;
         }
 
-        var root = _info.Value;
+        var root = Contract;
         var members = root.Kind == JsonTypeInfoKind.Object
             ? root.Options.GetTypeInfo(type).Properties
             : [];

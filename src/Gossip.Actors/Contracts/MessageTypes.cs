@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net.Mime;
 using System.Text;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors;
 
@@ -31,6 +33,9 @@ public sealed class MessageTypes
 
     private ImmutableArray<Func<object, string?>> _partitionKeys = [];
 
+    /// <summary>Null until a node uses these types.</summary>
+    private volatile JsonWarnings? _warnings;
+
     internal JsonMessages Json { get; } = new();
 
     internal IEnumerable<(string Name, Type Type)> Registered =>
@@ -39,20 +44,23 @@ public sealed class MessageTypes
     /// <summary>
     /// Adds a type whose messages are sent as JSON. Adding it again under the same name changes
     /// nothing. A constructor parameter is required in the JSON unless it is nullable or has a
-    /// default value.
+    /// default value. Members without a public setter are read too; the node logs a warning that
+    /// names those that cannot be.
     /// </summary>
     /// <exception cref="ArgumentException">The name, or the type, is taken.</exception>
     public MessageTypes Add<T>(string name)
         where T : notnull
     {
-        var reader = new JsonMessageReader<T>();
-        return Register(new(
+        var reader = new JsonMessageReader<T>((type, e) => _warnings?.OnIncomplete(type, e));
+        Register(new(
             typeof(T), name, MediaTypeNames.Application.Json,
             message => Json.Write(typeof(T), message), data => reader.Read(data))
         {
-            ReadLeniently = data => JsonMessageReader<T>.ReadLeniently(data),
-            ReadIncomplete = JsonMessageReader<T>.ReadIncomplete,
+            ReadLeniently = data => reader.ReadLeniently(data),
+            ReadIncomplete = reader.ReadIncomplete,
         });
+        _warnings?.Check(typeof(T), JsonReading.Default);
+        return this;
     }
 
     /// <summary>As above, with a serializer of your own.</summary>
@@ -84,6 +92,17 @@ public sealed class MessageTypes
             ref _partitionKeys,
             all => all.Add(message => message is T selected ? key(selected) : null));
         return this;
+    }
+
+    /// <summary>Logs the members that JSON loses, of these types and of later ones.</summary>
+    internal void WarnThrough(ILogger logger)
+    {
+        Json.LeftOut = logger.MembersLeftOut;
+        var warnings = _warnings = new(logger);
+        foreach (var type in _byType.Values.Where(type => type.IsJson))
+        {
+            warnings.Check(type.Type, JsonReading.Default);
+        }
     }
 
     /// <summary>The type name in a payload's content type, registered or not; or null.</summary>

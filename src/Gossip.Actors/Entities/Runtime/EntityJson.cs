@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -22,6 +23,8 @@ internal static class EntityJson
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
+
+    public static JsonReading Reading { get; } = new(Options);
 
     /// <summary>
     /// For what is published. The default escapes every letter outside ASCII and every character of
@@ -62,7 +65,7 @@ internal static class EntityJson
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(bytes, Options);
+            return (T?)Reading.Read(bytes, typeof(T), null);
         }
         catch (Exception e) when (e is JsonException or ArgumentException)
         {
@@ -72,7 +75,12 @@ internal static class EntityJson
 
     /// <exception cref="JsonException">It is no such value.</exception>
     public static T Read<T>(JsonElement json) =>
-        json.Deserialize<T>(Options) ?? throw new JsonException("The value is null.");
+        (T)(Read(json, typeof(T), null) ?? throw new JsonException("The value is null."));
+
+    /// <inheritdoc cref="JsonReading.Read"/>
+    public static object? Read(
+        JsonElement json, Type type, Action<Type, Exception>? onIncomplete) =>
+        Reading.Read(JsonMarshal.GetRawUtf8Value(json), type, onIncomplete);
 
     /// <summary>Whether these bytes are read, and written again as they are.</summary>
     public static bool IsStable<T>(byte[] bytes) =>

@@ -45,6 +45,7 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
             CountsCommandsOnce = host.Node.Options.Entities.CountCommandsOnce,
             Rules = { OnImpure = host.Node.Options.Entities.Verify ? Alarm : null },
         };
+        _replica.Rules.WarnThrough(host.Node.Logger);
         _effects = entity.HasSideEffects ? new(entity, host, StableSelf) : null;
         var self = Self;
         _erasures = host.Log.WatchErasures(

@@ -5,6 +5,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
 using Gossip.Actors.Entities.History;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Entities.Runtime;
 
@@ -32,6 +33,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         ByName.ToFrozenDictionary(named => named.Value, named => named.Key);
 
     private readonly ArrayBufferWriter<byte> _buffer = new();
+    private Action<Type, Exception>? _onIncomplete;
 
     /// <summary>
     /// Identifies the compiled code that computes states: a snapshot of other code is not used.
@@ -79,9 +81,9 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
 
         read =
         [
-            .. named.Select(item => (TEvent)(item.Event.Deserialize(
-                ByName[item.Name], EntityJson.Options) ?? throw new JsonException(
-                    "The event is null."))),
+            .. named.Select(item =>
+                (TEvent)(EntityJson.Read(item.Event, ByName[item.Name], _onIncomplete)
+                    ?? throw new JsonException("The event is null."))),
         ];
         return true;
     }
@@ -128,13 +130,23 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
 
         try
         {
-            JsonSerializer.Deserialize<TState>(
-                JsonSerializer.SerializeToUtf8Bytes(Empty, EntityJson.Options), EntityJson.Options);
+            EntityJson.Reading.Read(EntityJson.Write(Empty), typeof(TState), null);
         }
         catch (Exception e) when (e is JsonException or NotSupportedException
             or InvalidOperationException)
         {
             throw Wrong($"its state does not survive a round trip through JSON: {e.Message}");
+        }
+    }
+
+    /// <summary>Logs the members of the events and the state that JSON loses.</summary>
+    public void WarnThrough(ILogger logger)
+    {
+        var warnings = new JsonWarnings(logger);
+        _onIncomplete = warnings.OnIncomplete;
+        foreach (var type in ByType.Keys.Append(typeof(TState)))
+        {
+            warnings.Check(type, EntityJson.Reading);
         }
     }
 

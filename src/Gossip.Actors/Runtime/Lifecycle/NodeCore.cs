@@ -70,7 +70,7 @@ internal sealed class NodeCore : IAsyncDisposable
 
         // Topic actors, trust, peers and integrity.
         Messages = setup.Parts.Messages;
-        Messages.Json.LeftOut = logger.MembersLeftOut;
+        Messages.WarnThrough(logger);
         Outputs.ReplayHolds.Exceeded = logger.HoldExceeded;
         var host = new TopicActorHost(
             Topics, TopicAdministration, Publisher, Outputs.Facts.Policies, _router);

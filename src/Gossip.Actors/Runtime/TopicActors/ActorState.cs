@@ -155,8 +155,7 @@ internal sealed class DeclaredTypes : ITypeFilter
     /// <summary>The types that are not part of .NET; generic ones by their definition.</summary>
     public IReadOnlyList<Type> OfApplication => _ofApplication;
 
-    public static bool IsOfNet(Type type) =>
-        $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
+    public static bool IsOfNet(Type type) => JsonTypes.IsOfNet(type);
 
     /// <summary>The fields of a type, with the private ones of its base classes.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type type)

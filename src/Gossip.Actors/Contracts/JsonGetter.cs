@@ -1,0 +1,125 @@
+using System.Buffers.Binary;
+using System.Collections;
+using System.Collections.Frozen;
+using System.Reflection;
+using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// Says where the getter of a property takes its value from. It reads the getter's code, because
+/// names cannot tell <c>Total =&gt; _total</c> from <c>Total =&gt; _total * 2</c>.
+/// </summary>
+/// <param name="Fields">The fields that it uses; none if it also uses other members.</param>
+/// <param name="Storage">The field whose value, or a copy of it, is returned; or null.</param>
+internal sealed record JsonGetter(FieldInfo[] Fields, FieldInfo? Storage)
+{
+    private static readonly JsonGetter Computed = new([], null);
+
+    private static readonly FrozenDictionary<short, OpCode> OpCodeByValue = typeof(OpCodes)
+        .GetFields().Select(field => (OpCode)field.GetValue(null)!)
+        .ToFrozenDictionary(code => code.Value);
+
+    /// <summary>How the names of the instructions begin that move values unchanged.</summary>
+    private static readonly string[] Moves =
+        ["nop", "ldarg.0", "ldloc", "stloc", "ldc.i4", "br.s", "box", "castclass", "ret"];
+
+    /// <summary>The methods of .NET that return a collection with the same elements.</summary>
+    private static readonly string[] Copies =
+    [
+        ".ctor", "AsEnumerable", "AsReadOnly", "ToArray", "ToDictionary", "ToHashSet",
+        "ToImmutableArray", "ToImmutableDictionary", "ToImmutableHashSet", "ToImmutableList",
+        "ToList",
+    ];
+
+    /// <summary>Describes a property, or a field that is itself a member of the JSON.</summary>
+    public static JsonGetter Of(ICustomAttributeProvider? member) => member switch
+    {
+        FieldInfo field => new([field], field),
+        PropertyInfo { GetMethod: { } getter } => OfMethod(getter),
+        _ => Computed,
+    };
+
+    private static JsonGetter OfMethod(MethodInfo getter)
+    {
+        if (AutomaticFieldOf(getter) is { } automatic)
+        {
+            return new([automatic], automatic);
+        }
+
+        var code = InstructionsOf(getter).ToArray();
+        FieldInfo[] uses = [.. code.Select(one => OwnField(one.Operand)).OfType<FieldInfo>()];
+        if (code.Count(one => one.Code == OpCodes.Ldarg_0) > uses.Length)
+        {
+            return Computed;
+        }
+
+        // A getter such as "_lines ??= []" also returns what its field holds.
+        FieldInfo[] fields = [.. uses.Distinct()];
+        var isStorage = fields.Length == 1
+            && (code.All(one => OwnField(one.Operand) is not null || KeepsValue(one))
+                || code.Any(one => one.Code == OpCodes.Stfld && OwnField(one.Operand) is not null));
+        return new(fields, isStorage ? fields[0] : null);
+
+        FieldInfo? OwnField(MemberInfo? operand) => operand switch
+        {
+            _ when operand?.DeclaringType?.IsAssignableFrom(getter.DeclaringType) != true => null,
+            FieldInfo { IsStatic: false } field => field,
+            MethodInfo { IsStatic: false, IsPublic: false } other => AutomaticFieldOf(other),
+            _ => null,
+        };
+    }
+
+    private static FieldInfo? AutomaticFieldOf(MethodInfo getter) =>
+        getter.IsDefined(typeof(CompilerGeneratedAttribute))
+        && getter.Name.StartsWith("get_", StringComparison.Ordinal)
+            ? getter.DeclaringType!.GetField(
+                $"<{getter.Name[4..]}>k__BackingField",
+                BindingFlags.Instance | BindingFlags.NonPublic)
+            : null;
+
+    private static bool KeepsValue(Instruction instruction) => instruction.Operand switch
+    {
+        // Tools that measure test coverage add such calls.
+        MethodInfo { IsStatic: true } method when method.ReturnType == typeof(void) => true,
+        MethodBase { DeclaringType: { } type } method => Copies.Contains(method.Name)
+            && method.GetParameters().Length <= 1
+            && (method is MethodInfo || type.IsAssignableTo(typeof(IEnumerable)))
+            && (JsonTypes.IsOfNet(type) || type.IsDefined(typeof(CompilerGeneratedAttribute))),
+        _ => Moves.Any(move => instruction.Code.Name!.StartsWith(move, StringComparison.Ordinal)),
+    };
+
+    /// <summary>Decodes a method as ECMA-335, partition III, describes it.</summary>
+    private static IEnumerable<Instruction> InstructionsOf(MethodInfo method)
+    {
+        const byte TwoBytePrefix = 0xFE;
+        var bytes = method.GetMethodBody()?.GetILAsByteArray() ?? [];
+        var typeArguments = method.DeclaringType!.GetGenericArguments();
+        for (var at = 0; at < bytes.Length;)
+        {
+            var code = OpCodeByValue[bytes[at] == TwoBytePrefix
+                ? BinaryPrimitives.ReadInt16BigEndian(bytes.AsSpan(at))
+                : bytes[at]];
+            at += code.Size;
+            var operand = code.OperandType is OperandType.InlineField or OperandType.InlineMethod
+                ? method.Module.ResolveMember(IntegerAt(at), typeArguments, null)
+                : null;
+            yield return new(code, operand);
+            at += code.OperandType switch
+            {
+                OperandType.InlineNone => 0,
+                OperandType.ShortInlineBrTarget or OperandType.ShortInlineI
+                    or OperandType.ShortInlineVar => 1,
+                OperandType.InlineVar => 2,
+                OperandType.InlineI8 or OperandType.InlineR => 8,
+                OperandType.InlineSwitch => 4 + (4 * IntegerAt(at)),
+                _ => 4,
+            };
+        }
+
+        int IntegerAt(int at) => BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(at));
+    }
+
+    private readonly record struct Instruction(OpCode Code, MemberInfo? Operand);
+}

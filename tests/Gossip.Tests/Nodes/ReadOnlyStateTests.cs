@@ -1,0 +1,133 @@
+using Akka.Actor;
+using Gossip.Actors;
+using Gossip.Actors.Entities;
+using Gossip.Actors.Entities.Testing;
+using Money = Gossip.Tests.Library.ReadOnlyMemberTests.Money;
+
+namespace Gossip.Tests.Nodes;
+
+/// <summary>Events and states keep their read-only members through a restart.</summary>
+[Row("G1")]
+public sealed class ReadOnlyStateTests
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+    private static readonly Money Price = new(19.9m, "EUR");
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_topic_actor_has_the_same_total_after_a_restart(bool savesState)
+    {
+        using var log = new LoggedWarnings();
+        await using var cluster = new Cluster { Logs = log };
+        cluster.Messages.Add<Sold>("sold");
+        var node = await cluster.StartAsync("a", null);
+        var till = await node.AttachAsync("news", "till", () => new Till(savesState));
+        Assert.Equal(Price, await till.Ask<Money>(new Sold(Price), Deadline));
+        await cluster.StopAsync(node);
+
+        node = await cluster.StartAsync("a", null);
+        till = await node.AttachAsync("news", "till", () => new Till(savesState));
+
+        Assert.Equal(new(39.8m, "EUR"), await till.Ask<Money>(new Sold(Price), Deadline));
+        Assert.Empty(log.With("JSON"));
+    }
+
+    [Fact]
+    public async Task An_entity_has_the_same_total_on_every_node()
+    {
+        using var log = new LoggedWarnings();
+        await using var cluster = new Cluster { Logs = log };
+        var a = await cluster.StartAsync("a", null);
+        var first = await a.AttachEntitiesAsync(Cluster.Topic, new Account());
+        await first.AskAsync<Balance>("1", Price, default);
+        var b = await cluster.StartAsync("b", null, a);
+        var second = await b.AttachEntitiesAsync(Cluster.Topic, new Account());
+
+        using var deadline = new CancellationTokenSource(Deadline, TimeProvider.System);
+        var balance = await second.WatchAsync<Balance>("1", deadline.Token)
+            .FirstAsync(state => state.Count == 1, deadline.Token);
+
+        Assert.Equal(Price, balance.Total);
+        Assert.Equal(2, log.With("read back: Annotated.Note.").Length);
+    }
+
+    [Fact]
+    public void An_entity_keeps_its_state_in_snapshots_and_checkpoints() =>
+        EntityLaws.Check(_ => new Account(), Money (random) => new(random.Next(1, 9), "EUR"));
+
+    private sealed record Sold(Money Price);
+
+    private sealed class Takings
+    {
+        public List<Money> Sales { get; } = [];
+
+        public Money Total { get; private set; }
+
+        public void Add(Money price)
+        {
+            Sales.Add(price);
+            Total = new(Sales.Sum(sale => sale.Amount), price.Currency);
+        }
+    }
+
+    private sealed class Till : TopicActor<string>
+    {
+        private Takings _takings = new();
+
+        public Till(bool savesState)
+        {
+            if (savesState)
+            {
+                State(() => _takings, takings => _takings = takings);
+            }
+
+            ReceiveAsync<Sold>(async sold =>
+            {
+                await PersistAsync(sold);
+                Sender.Tell(_takings.Total);
+            });
+        }
+
+        protected override void OnEvent(object persisted) => _takings.Add(((Sold)persisted).Price);
+
+        protected override Task OnMessageAsync(string message, CancellationToken stop) =>
+            Task.CompletedTask;
+    }
+
+    private abstract record AccountEvent;
+
+    [EventName("deposited")]
+    private sealed record Deposited(Money Sum) : AccountEvent;
+
+    [EventName("annotated")]
+    private sealed record Annotated : AccountEvent
+    {
+        public Note? Note { get; }
+    }
+
+    private sealed class Note(string text)
+    {
+        public int Length { get; } = text.Length;
+    }
+
+    private sealed record Balance(Money Total)
+    {
+        public int Count { get; private init; }
+
+        public Balance Add(Money sum) =>
+            new(new Money(Total.Amount + sum.Amount, "EUR")) { Count = Count + 1 };
+    }
+
+    private sealed class Account : ReplicatedEntity<Money, AccountEvent, Balance>
+    {
+        protected internal override Balance Empty { get; } = new(new Money(0, "EUR"));
+
+        protected internal override Decision Decide(Balance state, Money command) =>
+            Store(new Deposited(command));
+
+        protected internal override Balance Apply(
+            Balance state, AccountEvent change, EventContext context) =>
+            state.Add(((Deposited)change).Sum);
+    }
+}
