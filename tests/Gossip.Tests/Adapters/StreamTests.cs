@@ -82,6 +82,46 @@ public sealed class StreamTests : IAsyncLifetime
         Assert.Equal(Texts(50), await Cluster.ReadAllAsync(_node));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_strategy_on_the_flow_itself_acknowledges_nothing_unpublished(bool resumes)
+    {
+        await _node.PublishManyAsync("orders", Texts(100));
+        var strategy = ActorAttributes.CreateSupervisionStrategy(
+            resumes ? Deciders.ResumingDecider : Deciders.RestartingDecider);
+        var flow = GossipFlow.PublishEach<Message<string>>(
+            _node, "news", order => order.Value == "50" ? new Version(1, 0) : order.Value);
+
+        var done = GossipSource.Committable<string>(_node, "orders", "billing").Take(100)
+            .Via(resumes ? flow.WithAttributes(strategy) : flow.AddAttributes(strategy))
+            .RunWith(GossipSink.Acknowledge<string>(), _streams);
+
+        var error = await Assert.ThrowsAsync<GossipException>(() => done.WaitAsync(Deadline));
+        Assert.Equal("message-type-unknown", error.Code);
+        Assert.Equal(Texts(50), await Cluster.ReadAllAsync(_node));
+    }
+
+    [Fact]
+    public async Task A_strategy_on_a_sink_or_a_source_itself_hides_no_failure()
+    {
+        var resume = ActorAttributes.CreateSupervisionStrategy(Deciders.ResumingDecider);
+        var message = new Message<string>("late")
+        {
+            OnAcknowledge = (_, _) => throw new GossipException("store-full", "The disk is full."),
+        };
+
+        await Assert.ThrowsAsync<GossipException>(() => Source.Single(message)
+            .RunWith(GossipSink.Acknowledge<string>().WithAttributes(resume), _streams)
+            .WaitAsync(Deadline));
+        await Assert.ThrowsAsync<GossipException>(() => Source.Single(new Version(1, 0))
+            .RunWith(GossipSink.Publish<Version>(_node, "news").WithAttributes(resume), _streams)
+            .WaitAsync(Deadline));
+        await Assert.ThrowsAsync<ArgumentException>(() => GossipSource
+            .Subscribe<string>(_node, "no spaces").WithAttributes(resume)
+            .RunWith(Sink.Ignore<Message<string>>(), _streams).WaitAsync(Deadline));
+    }
+
     [Fact]
     public Task A_publish_that_fails_at_once_fails_the_stream_with_its_own_exception() =>
         Assert.ThrowsAsync<GossipException>(() => Source.Single(new Version(1, 0))

@@ -1,7 +1,5 @@
 using Akka;
-using Akka.Streams;
 using Akka.Streams.Dsl;
-using Akka.Streams.Supervision;
 using Gossip.Actors.Adapters;
 
 namespace Gossip.Actors;
@@ -54,10 +52,8 @@ public static class GossipFlow
         }
 
         return BatchPublisher.Collect<TIn>()
-            .SelectAsync(1, PublishAsync)
-            .SelectError(StreamErrors.Unwrap)
-            .SelectMany(results => results)
-            .WithAttributes(ActorAttributes.CreateSupervisionStrategy(Deciders.StoppingDecider));
+            .Via(new UnsupervisedCall<List<TIn>, List<TOut>>(PublishAsync))
+            .SelectMany(results => results);
 
         async Task<List<TOut>> PublishAsync(List<TIn> batch)
         {

@@ -1,7 +1,5 @@
 using Akka;
-using Akka.Streams;
 using Akka.Streams.Dsl;
-using Akka.Streams.Supervision;
 using Gossip.Actors.Adapters;
 
 namespace Gossip.Actors;
@@ -30,12 +28,10 @@ public static class GossipSink
         where T : notnull =>
         Flow.Create<Message<T>>()
             .Conflate((_, later) => later)
-            .SelectAsync(1, async message =>
+            .Via(new UnsupervisedCall<Message<T>, Done>(async message =>
             {
                 await message.AcknowledgeAsync().ConfigureAwait(false);
                 return Done.Instance;
-            })
-            .SelectError(StreamErrors.Unwrap)
-            .WithAttributes(ActorAttributes.CreateSupervisionStrategy(Deciders.StoppingDecider))
+            }))
             .ToMaterialized(Sink.Ignore<Done>(), Keep.Right);
 }
