@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -21,7 +22,7 @@ namespace Gossip.Tests.Adapters;
 /// <summary>Runs an application whose events are in a SQLite journal of its own.</summary>
 public sealed class OutboxTests : IDisposable
 {
-    private const string Query = "akka.persistence.query.journal.sql";
+    internal const string Query = "akka.persistence.query.journal.sql";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
 
@@ -103,9 +104,10 @@ public sealed class OutboxTests : IDisposable
         var node = await cluster.StartAsync("a", null);
         var outbox = new OutboxPublisher(node, Options(envelope => envelope.Event));
 
-        await outbox.PublishAsync([At(1, "same"), At(2, "old format"), At(3, "again")], default);
         await outbox.PublishAsync(
-            [At(1, "same"), At(2, "new format"), At(3, "again", timestamp: 2)], default);
+            [At(1, "same"), At(2, "old format"), At(3, "again")], false, default);
+        await outbox.PublishAsync(
+            [At(1, "same"), At(2, "new format"), At(3, "again", timestamp: 2)], false, default);
 
         Assert.Equal(
             ["same", "old format", "again", "new format", "again"],
@@ -114,12 +116,69 @@ public sealed class OutboxTests : IDisposable
         var next = await cluster.StartAsync("b", null, node);
         await Cluster.ConvergeAsync(5, node, next);
         await new OutboxPublisher(next, Options(envelope => envelope.Event))
-            .PublishAsync([At(1, "same"), At(2, "newest format")], default);
+            .PublishAsync([At(1, "same"), At(2, "newest format")], false, default);
         Assert.Equal(["newest format"], (await Cluster.ReadAllAsync(next)).Skip(5));
+    }
 
-        static (EventEnvelope, OutboxProgress) At(long number, string text, long timestamp = 1) => (
-            new(Offset.Sequence(number), "a", number, text, timestamp, []),
-            OutboxProgress.Start.Next(Offset.Sequence(number)));
+    [Fact]
+    public async Task The_partition_key_is_the_persistence_id_unless_the_type_has_its_own()
+    {
+        await using var cluster = new Cluster();
+        cluster.Messages.Add<int>("number").PartitionBy<int>(number => $"own {number}");
+        var node = await cluster.StartAsync("a", null);
+
+        await new OutboxPublisher(node, Options(e => e.Event is "typed" ? 7 : e.Event))
+            .PublishAsync([At(1, "text"), At(2, "typed")], false, default);
+
+        Assert.Equal(
+            ["a", "own 7"],
+            await node.SubscribeAsync<object>("news").Take(2)
+                .Select(message => message.Headers["partition-key"]).ToListAsync());
+    }
+
+    [Fact]
+    public async Task The_application_chooses_the_key_the_subject_the_headers_and_the_trace()
+    {
+        const string Trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        var options = Options(envelope => envelope.Event) with
+        {
+            PartitionKeyOf = _ => "customer",
+            SubjectOf = envelope => $"orders.{envelope.Event}",
+            HeadersOf = _ => new Dictionary<string, string>
+            {
+                ["tenant"] = "north",
+                ["sequence-nr"] = "not the outbox's",
+            },
+            TraceContextOf = _ => ActivityContext.Parse(Trace, "vendor=1"),
+        };
+
+        await new OutboxPublisher(node, options).PublishAsync([At(1, "placed")], false, default);
+
+        var message = await node.SubscribeAsync<string>("news").FirstAsync();
+        string[] names =
+            ["partition-key", "subject", "tenant", "sequence-nr", "traceparent", "tracestate"];
+        Assert.Equal(
+            ["customer", "orders.placed", "north", "1", Trace, "vendor=1"],
+            names.Select(name => message.Headers[name]));
+    }
+
+    [Fact]
+    public async Task An_event_that_was_published_with_fewer_headers_is_not_published_again()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        var usual = Options(envelope => envelope.Event);
+        await node.PublishAsync("news", "one", FormerOptions("outbox/orders/1/1/1", "a", 1));
+
+        foreach (var options in new[] { usual, usual with { SubjectOf = _ => "orders" } })
+        {
+            await new OutboxPublisher(node, options)
+                .PublishAsync([At(1, "one"), At(2, "two")], false, default);
+        }
+
+        Assert.Equal(["one", "two"], await Cluster.ReadAllAsync(node));
     }
 
     [Fact]
@@ -185,6 +244,28 @@ public sealed class OutboxTests : IDisposable
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_negative_window_is_refused() => Assert.Throws<ArgumentException>(
+        () => GossipOutbox.Props(
+            null!, Options(e => e.Event) with { LateCommitWindow = TimeSpan.FromSeconds(-1) }));
+
+    /// <summary>The options with which release 0.2.0 published an event.</summary>
+    internal static PublishOptions FormerOptions(string id, string actor, int sequenceNr) => new()
+    {
+        MessageId = id,
+        Key = new(id),
+        Headers = new Dictionary<string, string>
+        {
+            ["persistence-id"] = actor,
+            ["sequence-nr"] = $"{sequenceNr}",
+        },
+    };
+
+    private static (EventEnvelope, OutboxProgress) At(
+        long number, string text, long timestamp = 1) => (
+        new(Offset.Sequence(number), "a", number, text, timestamp, []),
+        OutboxProgress.Start.Next(Offset.Sequence(number)));
+
     private static OutboxOptions Options(Func<EventEnvelope, object?> messageOf) => new()
     {
         Name = "orders",
@@ -239,11 +320,14 @@ public sealed class OutboxTests : IDisposable
         return host;
     }
 
-    private Config Settings()
+    private Config Settings() =>
+        Settings("SQLite.MS", $"Data Source={_directory.FullName}/shop.db;Pooling=false");
+
+    internal static Config Settings(string provider, string connection)
     {
         var database = $"""
-            provider-name = "SQLite.MS"
-            connection-string = "Data Source={_directory.FullName}/shop.db;Pooling=false"
+            provider-name = "{provider}"
+            connection-string = "{connection}"
             """;
         var sql = System.Reflection.Assembly.Load("Akka.Persistence.Sql");
         return ConfigurationFactory
@@ -254,6 +338,7 @@ public sealed class OutboxTests : IDisposable
                 akka.persistence.journal.sql {
                   {{database}}
                   recovery-event-timeout = 2m
+                  circuit-breaker.call-timeout = 2m
                   event-adapters.orders = "{{typeof(Adapter).AssemblyQualifiedName}}"
                   event-adapter-bindings { "System.String" = orders }
                 }
@@ -261,16 +346,19 @@ public sealed class OutboxTests : IDisposable
                   {{database}}
                   refresh-interval = 100ms
                   journal-sequence-retrieval.query-delay = 100ms
+                  journal-sequence-retrieval.ask-timeout = 2m
                 }
                 """)
             .WithFallback(ConfigurationFactory.FromResource(
                 "Akka.Persistence.Sql.persistence.conf", sql));
     }
 
-    private static async Task StoreAsync(IHost host, string id, params string[] events)
+    private static Task StoreAsync(IHost host, string id, params string[] events) =>
+        StoreAsync(host.Services.GetRequiredService<ActorSystem>(), id, events);
+
+    internal static async Task StoreAsync(ActorSystem system, string id, params string[] events)
     {
-        var writer = host.Services.GetRequiredService<ActorSystem>()
-            .ActorOf(Props.Create(() => new Writer(id)));
+        var writer = system.ActorOf(Props.Create(() => new Writer(id)));
         foreach (var stored in events)
         {
             await writer.Ask<bool>(stored, Deadline);

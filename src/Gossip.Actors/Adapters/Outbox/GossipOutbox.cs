@@ -31,7 +31,7 @@ public static class GossipOutbox
     /// </summary>
     /// <param name="publisher">The node, or the service of the same type.</param>
     /// <param name="options">The events and the topic.</param>
-    /// <exception cref="ArgumentException">The name, the tag or the topic is invalid.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public static Props Props(IGossipPublisher publisher, OutboxOptions options) =>
         Props(publisher, options, _ => { });
 
@@ -59,6 +59,8 @@ public static class GossipOutbox
             ? $"The name of an outbox must be 1 to {NameLengthMax} letters, digits, '.', '_' or "
                 + $"'-', but is '{options.Name}'."
         : options.Tag.Length == 0 ? "The tag of an outbox must not be empty."
+        : options.LateCommitWindow < TimeSpan.Zero
+            ? "The LateCommitWindow of an outbox must not be negative."
         : TopicRef.TryParse(options.Topic, out _, out _) ? null
         : TopicName.Refusal(options.Topic);
 }

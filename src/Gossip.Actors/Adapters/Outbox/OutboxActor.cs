@@ -1,58 +1,58 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
-using Akka.Persistence.Query;
 using Akka.Streams;
-using Akka.Streams.Dsl;
 
 namespace Gossip.Actors.Adapters;
 
 /// <summary>
-/// One attempt to run an outbox: recovers its progress, and then publishes events until something
-/// fails. The progress is stored in the journal of the events, so that it is shared, backed up and
-/// restored together with them.
+/// One attempt to run an outbox: reads its records, and then publishes events until something
+/// fails. The records are stored in the journal of the events, so that they are shared, backed up
+/// and restored together with them.
 /// </summary>
+/// <remarks>
+/// Old records are never deleted, because the SQL read journal takes deleted rows for pending
+/// commits and waits for them after each start. The actor replays only the newest instead.
+/// </remarks>
 internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
 {
-    /// <summary>Old progress is deleted after this many writes, to keep a start short.</summary>
-    private const int DeleteInterval = 100;
-
     /// <summary>An outbox counts as healthy if it finds no event for this long.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(5);
 
-    private readonly OutboxPublisher _publisher;
+    /// <summary>A journal that restarts forgets a replay. Any other answers much sooner.</summary>
+    private static readonly TimeSpan ReplayTimeout = TimeSpan.FromMinutes(2);
+
     private readonly OutboxOptions _options;
+    private readonly OutboxRelay _relay;
     private readonly Action<string?> _report;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stop = new();
-    private OutboxProgress _progress = OutboxProgress.Start;
-    private volatile bool _hasFoundEvents;
+    private List<IPersistentRepresentation> _replayed = [];
+    private long _replayedFrom;
 
     public OutboxActor(IGossipPublisher publisher, OutboxOptions options, Action<string?> report)
     {
-        (_publisher, _options, _report) = (new(publisher, options), options, report);
+        (_options, _report) = (options, report);
         JournalPluginId = options.JournalPluginId ?? "";
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
+        var self = Self;
+        _relay = new(
+            new(publisher, options), options, record => StoreAsync(self, record),
+            Context.Materializer(), _log);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public override string PersistenceId => $"gossip-outbox-{_options.Name}";
+    public override string PersistenceId => _options.PersistenceId;
 
-    public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
+    /// <summary>Finds only the last sequence number.</summary>
+    public override Recovery Recovery => Recovery.None;
 
     protected override void OnRecover(object message)
     {
-        switch (message)
+        if (message is RecoveryCompleted)
         {
-            case string stored:
-                _progress = OutboxProgress.Parse(stored);
-                break;
-            case RecoveryCompleted:
-                RunAsync(Self, Context.System, Context.Materializer())
-                    .PipeTo(Self, failure: cause => new Failed(StreamErrors.Unwrap(cause)));
-                Timers.StartSingleTimer(nameof(Idle), new Idle(), IdleTime);
-                break;
+            ReplayFrom(Math.Max(1, LastSequenceNr));
         }
     }
 
@@ -60,24 +60,28 @@ internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
     {
         switch (message)
         {
-            case Published(var progress, var saved):
-                Persist(progress.ToString(), _ => OnSaved(saved));
+            case ReplayedMessage replayed:
+                _replayed.Add(replayed.Persistent);
                 break;
-            case Failed(var cause) when cause is not GossipException { Code: "stopped" }:
-                Report(cause);
-                _log.Error(
-                    cause is GossipException ? null : cause,
-                    "The outbox '{0}' failed, and will try again: {1}",
-                    _options.Name, cause.Message);
+            case RecoverySuccess:
+                OnReplayed();
+                break;
+            case ReplayMessagesFailure failure:
+                Fail(failure.Cause);
+                break;
+            case Published(var record, var stored):
+                Persist(record.ToString(), _ => OnStored(stored));
+                break;
+            case Failed(GossipException { Code: "stopped" }):
                 Context.Stop(Self);
                 break;
-            case Failed:
-                Context.Stop(Self);
+            case Failed(var cause):
+                Fail(cause);
                 break;
-            case Idle when !_hasFoundEvents:
+            case Idle when !_relay.HasFoundEvents:
                 _report(null);
                 break;
-            case Idle or DeleteMessagesSuccess:
+            case Idle:
                 break;
             default:
                 Unhandled(message);
@@ -112,60 +116,76 @@ internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
         base.PostStop();
     }
 
+    private void ReplayFrom(long sequenceNr)
+    {
+        (_replayed, _replayedFrom) = ([], sequenceNr);
+        Journal.Tell(
+            new ReplayMessages(sequenceNr, LastSequenceNr, long.MaxValue, PersistenceId, Self));
+        var timeout = new TimeoutException("The journal did not replay the outbox's progress.");
+        Timers.StartSingleTimer(nameof(ReplayTimeout), new Failed(timeout), ReplayTimeout);
+    }
+
+    private void OnReplayed()
+    {
+        OutboxRecord[] records;
+        try
+        {
+            records =
+            [
+                .. _replayed.Where(one => one.Payload is string)
+                    .Select(one => OutboxRecord.Parse(one.SequenceNr, (string)one.Payload)),
+            ];
+        }
+        catch (FormatException e)
+        {
+            Fail(e);
+            return;
+        }
+
+        if (records is [.., var last] && last.NeededFrom < _replayedFrom)
+        {
+            ReplayFrom(last.NeededFrom);
+            return;
+        }
+
+        _replayed = [];
+        Timers.Cancel(nameof(ReplayTimeout));
+        Timers.StartSingleTimer(nameof(Idle), new Idle(), IdleTime);
+        RunAsync(Context.System, records).PipeTo(Self, failure: cause => new Failed(cause));
+    }
+
+    /// <summary>It is asynchronous so that a failure to get the read journal is reported too.
+    /// </summary>
+    private async Task RunAsync(ActorSystem system, OutboxRecord[] records) => await _relay
+        .RunAsync(_options.ReadJournal(system), records, LastSequenceNr, _stop.Token)
+        .ConfigureAwait(false);
+
+    private Task StoreAsync(IActorRef self, OutboxRecord record)
+    {
+        var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        self.Tell(new Published(record, stored));
+        return stored.Task.WaitAsync(_stop.Token);
+    }
+
+    private void OnStored(TaskCompletionSource stored)
+    {
+        _report(null);
+        stored.SetResult();
+    }
+
+    private void Fail(Exception cause)
+    {
+        Report(cause);
+        _log.Error(
+            cause is GossipException ? null : cause,
+            "The outbox '{0}' failed, and will try again: {1}", _options.Name, cause.Message);
+        Context.Stop(Self);
+    }
+
     private void Report(Exception cause) =>
         _report($"The outbox '{_options.Name}' cannot publish: {cause.Message}");
 
-    private void OnSaved(TaskCompletionSource saved)
-    {
-        if (LastSequenceNr % DeleteInterval == 0)
-        {
-            DeleteMessages(LastSequenceNr - 1);
-        }
-
-        _report(null);
-        saved.SetResult();
-    }
-
-    private async Task RunAsync(IActorRef self, ActorSystem system, IMaterializer materializer)
-    {
-        var (resumed, place, own) = (_progress, _progress.Rewound, PersistenceId);
-        await _options.ReadJournal(system).EventsByTag(_options.Tag, resumed.After)
-            .Where(envelope => envelope.PersistenceId != own) // An adapter may tag every event.
-            .Select(envelope => (Event: envelope, Place: place = place.Next(envelope.Offset)))
-            .Via(BatchPublisher.Collect<(EventEnvelope Event, OutboxProgress Place)>())
-            .SelectAsync(1, PublishAsync)
-            .RunWith(Sink.Ignore<bool>(), materializer)
-            .ConfigureAwait(false);
-        throw new InvalidOperationException("The read journal has ended its query.");
-
-        async Task<bool> PublishAsync(List<(EventEnvelope Event, OutboxProgress Place)> batch)
-        {
-            batch.RemoveAll(item => resumed.Includes(item.Place));
-            if (batch.Count > 0)
-            {
-                _hasFoundEvents = true;
-                var saved = new TaskCompletionSource(
-                    TaskCreationOptions.RunContinuationsAsynchronously);
-                try
-                {
-                    await _publisher.PublishAsync(batch, _stop.Token).ConfigureAwait(false);
-                    self.Tell(new Published(batch[^1].Place, saved));
-                }
-                catch (Exception cause)
-                {
-                    // A stage that fails would log an error of its own and wrap the cause. The
-                    // stream waits below instead, until the actor has stopped.
-                    self.Tell(new Failed(cause));
-                }
-
-                await saved.Task.WaitAsync(_stop.Token).ConfigureAwait(false);
-            }
-
-            return true;
-        }
-    }
-
-    private sealed record Published(OutboxProgress Progress, TaskCompletionSource Saved)
+    private sealed record Published(OutboxRecord Record, TaskCompletionSource Stored)
         : IDeadLetterSuppression;
 
     private sealed record Failed(Exception Cause) : IDeadLetterSuppression;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Persistence.Query;
 
@@ -34,8 +35,47 @@ public sealed record OutboxOptions
     public Func<EventEnvelope, object?> MessageOf { get; init; } = envelope => envelope.Event;
 
     /// <summary>
+    /// Returns the partition key of an event, or null for none. By default it is the persistence
+    /// id, so that a consumer group handles the events of one actor in order. The key of
+    /// <see cref="MessageTypes.PartitionBy{T}"/> takes precedence.
+    /// </summary>
+    public Func<EventEnvelope, string?> PartitionKeyOf { get; init; } =
+        envelope => envelope.PersistenceId;
+
+    /// <summary>
+    /// Returns the <see cref="PublishOptions.Subject"/> of an event, or null for none.
+    /// </summary>
+    public Func<EventEnvelope, string?> SubjectOf { get; init; } = _ => null;
+
+    /// <summary>
+    /// Returns further headers for an event, or null. They must be the same each time, or an event
+    /// that is published again after a failure is not recognized as a copy.
+    /// </summary>
+    public Func<EventEnvelope, IReadOnlyDictionary<string, string>?> HeadersOf { get; init; } =
+        _ => null;
+
+    /// <summary>
+    /// Returns the trace that the consumers of an event continue, or the default value for none.
+    /// The journal keeps no trace context, so the event itself must contain it.
+    /// </summary>
+    public Func<EventEnvelope, ActivityContext> TraceContextOf { get; init; } = _ => default;
+
+    /// <summary>
+    /// How long the outbox looks for an event that is committed after the read journal has passed
+    /// its offset. The default of 10 minutes outlasts the usual timeouts of a database connection.
+    /// Whatever the length, the search reads each event three more times. Zero turns it off.
+    /// </summary>
+    public TimeSpan LateCommitWindow { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>
     /// Who must hold a message before its event counts as published. With peers, no event is lost
     /// together with this node's disk, but the outbox waits while too few of them are reachable.
     /// </summary>
     public Acks Acks { get; init; } = Acks.Local;
+
+    /// <summary>The clock that measures <see cref="LateCommitWindow"/>.</summary>
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>The id under which the outbox stores its progress.</summary>
+    internal string PersistenceId => $"gossip-outbox-{Name}";
 }

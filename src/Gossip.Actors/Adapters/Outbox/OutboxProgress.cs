@@ -33,7 +33,7 @@ internal sealed record OutboxProgress(Offset After, Offset Last, int Count)
     /// <summary>Whether an event that a resumed query returned had been read before.</summary>
     public bool Includes(OutboxProgress place) => place.Last.Equals(Last) && place.Count <= Count;
 
-    /// <summary>The stored form. It is text, because every journal can serialize that.</summary>
+    /// <summary>Part of an <see cref="OutboxRecord"/>, and all that release 0.2.0 stored.</summary>
     public override string ToString() => $"{Version} {TextOf(After)} {TextOf(Last)} {Count}";
 
     /// <exception cref="NotSupportedException">The read journal has its own kind.</exception>
