@@ -94,7 +94,7 @@ public sealed partial class GossipNode : IGossipPublisher
         PublishValidator.Check(options);
         if (options.MessageId is { } id)
         {
-            payloads = MessageIdPublisher.Identify(payloads, id);
+            payloads = BatchIds.Identify(payloads, id);
         }
 
         PublishValidator.Check(payloads.AsSpan(), _node.Options.Sizes);

@@ -10,6 +10,7 @@ public sealed class Message<T>
     private readonly ImmutableArray<KeyValuePair<string, string>> _headers;
     private readonly MessageOrigin _origin;
     private readonly int _index;
+    private readonly string? _sharedKey;
 
     /// <summary>Creates a message for a test. All other properties are optional.</summary>
     /// <param name="value">The content of the message.</param>
@@ -20,8 +21,8 @@ public sealed class Message<T>
 
     internal Message(
         T value, MessageOrigin origin, int index,
-        ImmutableArray<KeyValuePair<string, string>> headers) =>
-        (Value, _origin, _index, _headers) = (value, origin, index, headers);
+        ImmutableArray<KeyValuePair<string, string>> headers, string? sharedKey = null) =>
+        (Value, _origin, _index, _headers, _sharedKey) = (value, origin, index, headers, sharedKey);
 
     /// <summary>The content of the message.</summary>
     public T Value { get; }
@@ -33,10 +34,25 @@ public sealed class Message<T>
         init => _origin = _origin with { Topic = value };
     }
 
-    /// <summary>Identifies the message on every node.</summary>
+    /// <summary>
+    /// Identifies the stored message on every node. A publish that was retried on another node can
+    /// be stored twice, with two ids. To recognize repetitions, use <see cref="IdempotencyKey"/>.
+    /// </summary>
     public string Id
     {
         get => field ??= _origin.Entry is { } entry ? MessageOrigin.IdOf(entry, _index) : "";
+        init;
+    }
+
+    /// <summary>
+    /// The key by which to recognize a message that was already handled, for example as a unique
+    /// key in a database. It is the same on every node, and for all messages of a topic that have
+    /// the same <see cref="MessageId"/> and content. Without a message id, it is <see cref="Id"/>.
+    /// It has at most 69 ASCII characters.
+    /// </summary>
+    public string IdempotencyKey
+    {
+        get => field ?? _sharedKey ?? Id;
         init;
     }
 
@@ -94,7 +110,9 @@ public sealed class Message<T>
     /// </summary>
     public IReadOnlyDictionary<string, string> Headers
     {
-        get => field ??= _headers.DistinctBy(header => header.Key).ToDictionary();
+        get => field ??= Value is string or byte[] or ReadOnlyMemory<byte>
+            ? _headers.DistinctBy(header => header.Key).ToDictionary()
+            : new TypedMessageHeaders(_headers.DistinctBy(header => header.Key));
         init;
     }
 

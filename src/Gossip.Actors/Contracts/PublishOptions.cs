@@ -11,7 +11,8 @@ public sealed record PublishOptions
 
     /// <summary>
     /// How long to wait for peers; null takes the node's own (acks-timeout). The entry stays
-    /// published whatever happens.
+    /// published whatever happens. A retry with a <see cref="MessageId"/> also waits up to this
+    /// long for entries that must be delivered before its first attempt.
     /// </summary>
     public TimeSpan? AcksTimeout { get; init; }
 
@@ -19,9 +20,9 @@ public sealed record PublishOptions
     /// Identifies the message in its topic, so that a retry on any node is safe: 1 to 256 bytes. A
     /// node that already has the message writes nothing, waits for <see cref="Acks"/> and returns
     /// the receipt of that message. Other content fails with message-id-conflict. The second
-    /// message of a batch gets the id <c>ID#1</c>, the third <c>ID#2</c>, and so on. The id is
-    /// stored in the header <c>message-id</c>, and is recognized for
-    /// <see cref="GossipRetentionOptions.MessageIdWindow"/>.
+    /// message of a batch gets the id <c>ID#1</c>, the third <c>ID#2</c>, and so on, so do not use
+    /// such ids for other messages. The id is stored in the header <c>message-id</c>, and is
+    /// recognized for <see cref="GossipRetentionOptions.MessageIdWindow"/>.
     /// </summary>
     public string? MessageId { get; init; }
 
@@ -34,14 +35,16 @@ public sealed record PublishOptions
 
     /// <summary>
     /// Headers for every message of the call. A <c>content-type</c> applies only to strings and
-    /// bytes, because a registered type sets its own.
+    /// bytes, because a registered type sets its own. A string that is clearly not of that type is
+    /// published as text, so the headers of a received message can be passed on.
     /// </summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
     /// <summary>
     /// Messages with the same partition key are handled by one worker of a consumer group at a
     /// time, in causal order. It is stored in the header <c>partition-key</c>, and is ignored for a
-    /// message whose type has its own: see <see cref="MessageTypes.PartitionBy{T}"/>.
+    /// message whose type has its own: see <see cref="MessageTypes.PartitionBy{T}"/>. An empty key
+    /// counts as none.
     /// </summary>
     public string? PartitionKey { get; init; }
 
@@ -61,6 +64,16 @@ public sealed record PublishOptions
     /// compute other bytes.
     /// </summary>
     internal bool AllowsAnyContent { get; init; }
+
+    /// <summary>
+    /// The payloads of the call as release 0.2.0 wrote them, if that differs: with uncorrected
+    /// headers, or with other derived ids. A first attempt may be stored in that form.
+    /// </summary>
+    internal ImmutableArray<Payload>? FormerPayloads { get; init; }
+
+    /// <summary>Receives ASCII text about input that is accepted but is probably a mistake.
+    /// </summary>
+    internal Action<string>? OnWarning { get; init; }
 
     private static IReadOnlyDictionary<string, string>? With(
         IReadOnlyDictionary<string, string>? headers, string name, string? value) => value is null

@@ -9,7 +9,8 @@ namespace Gossip.Actors.Hosting;
 /// store; degraded if peers cannot connect to it, an event of an entity failed, or a consumer is
 /// stuck. Its data is the lag of each topic actor and durable subscription.
 /// <c>gossip-caught-up</c>: whether it has been equal with each connected peer since that
-/// connected; otherwise degraded. Healthy without peers.
+/// connected; otherwise degraded. Healthy without peers, unless it has just started and expects
+/// some.
 /// </summary>
 internal static class GossipHealth
 {
@@ -88,8 +89,16 @@ internal static class GossipHealth
 
     private static Task<HealthCheckResult> IsCaughtUpAsync(GossipNode node, CancellationToken stop)
     {
+        // A topic learns of a peer only after the connection is made. The wait for the first one
+        // is limited, because the node may be the first of its cluster or alone in a topic.
+        var status = node.Status();
+        var expectsPeers = (node.Options.Bootstrap.Count > 0 || status.PeersConnected > 0)
+            && status.UptimeMilliseconds < node.Options.Times.KeyRecoveryTimeout.TotalMilliseconds;
         var behind = string.Join(
-            ", ", node.NotCaughtUp.Select(open => $"{open.Topic} with {open.Peers}"));
+            ", ",
+            from open in node.NotCaughtUp
+            where open.Peers > 0 || expectsPeers
+            select open.Peers > 0 ? $"{open.Topic} with {open.Peers}" : $"{open.Topic} with any");
         return Task.FromResult(behind.Length == 0
             ? HealthCheckResult.Healthy()
             : HealthCheckResult.Degraded(

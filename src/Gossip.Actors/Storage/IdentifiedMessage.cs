@@ -15,6 +15,9 @@ internal sealed record IdentifiedMessage(
 {
     private static readonly byte[] HeaderName = Encoding.UTF8.GetBytes(Payload.MessageIdHeader);
 
+    /// <summary>Whether a lookup found its entry stored, but waiting for earlier entries.</summary>
+    public bool IsUndelivered { get; init; }
+
     public MessageSlot Slot => new(Receipt.Dot.Seq, Receipt.Index);
 
     /// <summary>Stands for a message id in one topic.</summary>

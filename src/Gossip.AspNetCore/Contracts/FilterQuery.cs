@@ -4,8 +4,8 @@ using Gossip.Actors.Protocol;
 namespace Gossip.AspNetCore.Contracts;
 
 /// <summary>
-/// Reads and writes the filter of a reader: <c>subject=orders.*.placed</c>, and
-/// <c>header=region=eu</c> any number of times.
+/// Reads and writes the filter of a reader: <c>subject=orders.*.placed</c> and
+/// <c>header=region=eu</c>, each any number of times.
 /// </summary>
 internal static class FilterQuery
 {
@@ -16,16 +16,19 @@ internal static class FilterQuery
 
     /// <summary>Returns null if the query has no filter.</summary>
     public static MessageSelector? Read(IQueryCollection query) =>
-        Parse(PublishQuery.One(query, Subject), [.. query[Header].OfType<string>()]);
+        Parse([.. query[Subject].OfType<string>()], [.. query[Header].OfType<string>()]);
 
-    /// <param name="subject">A pattern, or null.</param>
+    /// <param name="subjects">Patterns, of which a message must match one.</param>
     /// <param name="headers">Each as NAME=VALUE.</param>
     /// <exception cref="ApiException">subject-invalid, header-invalid.</exception>
-    public static MessageSelector? Parse(string? subject, string[] headers)
+    public static MessageSelector? Parse(string[] subjects, string[] headers)
     {
-        if (subject is not null && SubjectPattern.RefusalOf(subject, isPattern: true) is { } reason)
+        foreach (var subject in subjects)
         {
-            throw ApiException.Invalid("subject-invalid", reason);
+            if (SubjectPattern.RefusalOf(subject, isPattern: true) is { } reason)
+            {
+                throw ApiException.Invalid("subject-invalid", reason);
+            }
         }
 
         Dictionary<string, string> values = [];
@@ -40,9 +43,9 @@ internal static class FilterQuery
             }
         }
 
-        return subject is null && values.Count == 0
+        return subjects.Length == 0 && values.Count == 0
             ? null
-            : new() { Subject = subject, Headers = values };
+            : new() { Subjects = subjects.Length == 0 ? null : subjects, Headers = values };
     }
 
     /// <summary>Returns a path, which may have a query, with the parameters of a filter.</summary>
@@ -50,7 +53,7 @@ internal static class FilterQuery
     {
         var query = QueryString.Create(
             (filter?.Headers?.Select(h => Pair(Header, $"{h.Key}={h.Value}")) ?? [])
-            .Concat(filter?.Subject is { } subject ? [Pair(Subject, subject)] : []));
+            .Concat(filter?.Patterns.Select(pattern => Pair(Subject, pattern)) ?? []));
         return !query.HasValue ? path
             : $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}"
                 + query.Value![1..];

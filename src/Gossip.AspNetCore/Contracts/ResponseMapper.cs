@@ -40,10 +40,21 @@ internal static class ResponseMapper
             Missed = delivered.Missed,
         };
 
-    public static EntryShape Shape(Entry entry, long? position) => new(
-        position, $"{entry.Id}", $"{entry.Header.Log.Author}", Name(entry.Header.Log),
-        entry.Header.Seq, entry.Header.Time, [.. entry.Payloads.Select(Shape)],
-        entry.IsErased ? true : null);
+    public static EntryShape Shape(Entry entry, long? position)
+    {
+        var payloads = entry.Payloads;
+        string?[] shared =
+            [.. payloads.Select(p => IdempotencyKeys.SharedBy(entry.SignedHeader.Topic, p))];
+        return new(
+            position, $"{entry.Id}", $"{entry.Header.Log.Author}", Name(entry.Header.Log),
+            entry.Header.Seq, entry.Header.Time, [.. payloads.Select(Shape)],
+            entry.IsErased ? true : null)
+        {
+            IdempotencyKeys = shared.All(key => key is null)
+                ? null
+                : [.. shared.Select((key, index) => key ?? MessageOrigin.IdOf(entry.Id, index))],
+        };
+    }
 
     /// <summary>
     /// Maps an entry to one item per payload. An entry without payloads, which ends its log,
@@ -54,7 +65,10 @@ internal static class ResponseMapper
         .Select((payload, index) => new StreamShape(
             entry.Position!.Value, index, entry.Payloads.Length, entry.Id, entry.Author,
             entry.Log, entry.Seq, entry.Time, payload.Data, payload.Base64, payload.Headers,
-            entry.Late, index == 0 ? entry.Missed : null));
+            entry.Late, index == 0 ? entry.Missed : null)
+        {
+            IdempotencyKey = entry.IdempotencyKeys?[index] ?? IdAsKey(entry, index),
+        });
 
     public static TopicShape Shape(TopicStatus topic) => new(
         topic.Name.Value, $"{topic.Id}", $"{topic.Root}", topic.Statistics.Entries,
@@ -146,6 +160,13 @@ internal static class ResponseMapper
 
     /// <summary>Full name of a log: author, incarnation, and invitation if there is one.</summary>
     public static string Name(LogId log) => log.Name;
+
+    /// <summary>Null for a message with a message id, whose key an older node did not send.
+    /// </summary>
+    private static string? IdAsKey(EntryShape entry, int index) => entry.Payloads.Length == 0
+        || entry.Payloads[index].Headers?.ContainsKey(Payload.MessageIdHeader) == true
+            ? null
+            : $"{entry.Id}:{index}";
 
     private static string Name(Dot dot) => dot.Name;
 

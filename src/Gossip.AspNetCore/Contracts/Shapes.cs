@@ -45,7 +45,15 @@ internal sealed record EntryShape(
     PayloadShape[] Payloads,
     [property: JsonIgnore(Condition = WhenWritingNull)] bool? Erased = null,
     [property: JsonIgnore(Condition = WhenWritingNull)] bool? Late = null,
-    [property: JsonIgnore(Condition = WhenWritingNull)] MissedEntries? Missed = null);
+    [property: JsonIgnore(Condition = WhenWritingNull)] MissedEntries? Missed = null)
+{
+    /// <summary>
+    /// The key of each payload, if one of them has a message id. They are not in the payloads,
+    /// because released commands refuse unknown members there.
+    /// </summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string[]? IdempotencyKeys { get; init; }
+}
 
 internal sealed record ErasedShape(string Entry, bool Erased);
 
@@ -69,6 +77,10 @@ internal sealed record StreamShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] bool? Late = null,
     [property: JsonIgnore(Condition = WhenWritingNull)] MissedEntries? Missed = null)
 {
+    /// <summary>See <see cref="Message{T}.IdempotencyKey"/>.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? IdempotencyKey { get; init; }
+
     /// <summary>The id of the event. Only <c>gossip tail</c> adds it to the data.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? Cursor { get; init; }

@@ -73,7 +73,8 @@ public sealed class SubjectCommandTests : IDisposable
         var http = rig.Client();
 
         Assert.Matches(
-            """^{"entries":\[{[^[]*\[{"data":"x",.*"index":1},{.*"index":2}]}],"next":2}$""",
+            """^{"entries":\[{[^[]*\[{"data":"x",.*"index":1},{.*"index":2}]"""
+            + ""","idempotencyKeys":\["\w+","\w+"]}],"next":2}$""",
             await http.GetStringAsync("/topics/news/entries?subject=a"));
         Assert.Equal(2, await CountAsync("subject=a"));
         Assert.Equal(1, await CountAsync("subject=a&cursor="));

@@ -86,6 +86,27 @@ public sealed class AkkaHostingTests
         await HealthAsync(host, "gossip", HealthStatus.Unhealthy, "stopping");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_new_node_is_not_caught_up_while_it_expects_its_first_peer(bool peerComes)
+    {
+        var address = Ports.FindAddress();
+        var options = OptionsOf(address);
+        var patience = peerComes ? TimeSpan.FromHours(1) : TimeSpan.FromMilliseconds(100);
+        using var host = await StartAsync(akka => akka.WithGossip(
+            options with { Times = options.Times with { KeyRecoveryTimeout = patience } }));
+        await using var nodes = new Cluster();
+        if (peerComes)
+        {
+            await HealthAsync(host, "gossip-caught-up", HealthStatus.Degraded, "news with any");
+            await nodes.StartAsync("peer", o => o with { Listen = address }, NodeOf(host));
+        }
+
+        await HealthAsync(host, "gossip-caught-up", HealthStatus.Healthy);
+        await host.StopAsync();
+    }
+
     private static GossipOptions OptionsOf(params string[] bootstrap) => new()
     {
         Network = "test",
@@ -148,10 +169,10 @@ public sealed class AkkaHostingTests
             {
                 var report = await health.CheckHealthAsync(found => found.Name == check);
                 entry = Assert.Single(report.Entries).Value;
-                return entry.Status == status;
+                return entry.Status == status
+                    && (entry.Description ?? "").Contains(why, StringComparison.Ordinal);
             },
             () => $"{check} is {entry.Status}: {entry.Description}");
-        Assert.Contains(why, entry.Description ?? "", StringComparison.Ordinal);
     }
 
     private static async Task ExecuteAsync(SqliteStore store, string sql) =>

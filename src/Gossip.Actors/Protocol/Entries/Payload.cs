@@ -48,4 +48,10 @@ public sealed record Payload(
 
         return null;
     }
+
+    /// <summary>Replaces an id that was copied with the headers of another message.</summary>
+    internal Payload WithMessageId(string id) => this with
+    {
+        Headers = [.. Headers.Where(h => h.Key != MessageIdHeader), new(MessageIdHeader, id)],
+    };
 }

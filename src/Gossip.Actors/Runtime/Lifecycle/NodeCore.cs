@@ -58,7 +58,10 @@ internal sealed class NodeCore : IAsyncDisposable
 
         // Publishing.
         _keyRecovery = new(node, Storage, Outputs, Topics, Calls);
-        Publisher = new(_router, Outputs, _keyRecovery, options.Sizes.PublishesMax);
+        Publisher = new(_router, Outputs, _keyRecovery, options.Sizes.PublishesMax)
+        {
+            Headers = new(logger),
+        };
         MessageIds = new(node, Storage, Outputs, Topics);
         MessageIdPublisher = new(
             node, MessageIds, Publisher, _keyRecovery,

@@ -40,6 +40,69 @@ internal sealed class MessageIdIndex(
         }
     }
 
+    /// <summary>Waits until the entries of some messages are delivered, or for a time.</summary>
+    /// <exception cref="GossipException">store-…, stopped, topic-unknown.</exception>
+    public async Task WaitForDeliveryAsync(
+        TopicId topic, IEnumerable<EntryId> entries, TimeSpan timeout, CancellationToken stop)
+    {
+        using var deadline = new CancellationTokenSource(timeout, node.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
+        try
+        {
+            foreach (var entry in entries)
+            {
+                var position = outputs.Watermarks.Of(topic);
+                while (await LocateAsync(entry, stop).ConfigureAwait(false) is { Position: 0 })
+                {
+                    await outputs.Watermarks.WaitBeyondAsync(topic, position, either.Token)
+                        .ConfigureAwait(false);
+                    either.Token.ThrowIfCancellationRequested();
+                    position = outputs.Watermarks.Of(topic);
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            // The caller looks the messages up again, and sees which are still undelivered.
+        }
+        catch (StoreException e)
+        {
+            throw CallErrors.Of(e);
+        }
+    }
+
+    /// <summary>
+    /// Whether the id of a message counts, and every earlier message with this id and content is a
+    /// copy of it. An id that is used again after its window means a new message.
+    /// </summary>
+    /// <exception cref="GossipException">store-….</exception>
+    public async Task<bool> IsFirstUseOfIdAsync(
+        TopicName topic, Entry entry, Payload payload, CancellationToken stop)
+    {
+        var (id, header) = (payload.HeaderOf(Payload.MessageIdHeader), entry.Header);
+        if (Store is null || id is null || !Counts(topic, header.Log.Author, header.Time))
+        {
+            return false;
+        }
+
+        var content = IdentifiedMessage.ContentOf(payload);
+        try
+        {
+            UInt128[] hashes = [IdentifiedMessage.HashOf(entry.SignedHeader.Topic, id)];
+            return await Store.FindIdsAsync(entry.SignedHeader.Topic, hashes, IsEarlierUse, stop)
+                .ConfigureAwait(false) is [[]];
+        }
+        catch (StoreException e)
+        {
+            throw CallErrors.Of(e);
+        }
+
+        bool IsEarlierUse(IdentifiedMessage other) =>
+            other.Content == content && other.Receipt.Entry != entry.Id && other.Time < header.Time
+            && !node.Options.Retention.AreInOneIdWindow(header.Time, other.Time)
+            && Counts(topic, other.Receipt.Dot.Log.Author, other.Time);
+    }
+
     /// <summary>Returns the copies of the messages in some slots, also deleted ones.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public Task<ILookup<MessageSlot, IdentifiedMessage>> FindCopiesAsync(
@@ -65,16 +128,22 @@ internal sealed class MessageIdIndex(
             {
                 if (messages[i].Receipt is { Position: 0, Entry: var id } receipt)
                 {
-                    last = last?.Id == id ? last : (await storage.Store.LocateAsync(id, id, 1, stop)
-                        .ConfigureAwait(false)).FirstOrDefault();
+                    last = last?.Id == id
+                        ? last
+                        : await LocateAsync(id, stop).ConfigureAwait(false);
                     messages[i] = messages[i] with
                     {
                         Receipt = receipt with { Position = last?.Position ?? 0 },
+                        IsUndelivered = last is { Position: 0 },
                     };
                 }
             }
         }
     }
+
+    private async Task<StoredEntry?> LocateAsync(EntryId entry, CancellationToken stop) =>
+        (await storage.Store.LocateAsync(entry, entry, 1, stop).ConfigureAwait(false))
+        .FirstOrDefault();
 
     private bool Counts(TopicName topic, long time, IdentifiedMessage other) =>
         node.Options.Retention.AreInOneIdWindow(time, other.Time)

@@ -77,7 +77,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
         error = reason is null ? null : new(
             reason,
             MessageTypes.NameOf(payload),
-            new(payload.Data, _origin, index, payload.Headers));
+            new(payload.Data, _origin, index, payload.Headers, SharedKey()));
         if (value is not T selected)
         {
             return null;
@@ -85,7 +85,10 @@ internal sealed class MessageReader<T>(MessageTypes types)
 
         var origin = _missed == 0 ? _origin : _origin with { MissedEntries = _missed };
         _missed = 0;
-        return new(selected, origin, index, payload.Headers);
+        return new(selected, origin, index, payload.Headers, SharedKey());
+
+        // Computed now, because a message that an application keeps must not keep its entry.
+        string? SharedKey() => IdempotencyKeys.SharedBy(entry.Entry.SignedHeader.Topic, payload);
     }
 
     /// <summary>

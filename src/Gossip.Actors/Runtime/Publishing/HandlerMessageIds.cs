@@ -11,6 +11,11 @@ namespace Gossip.Actors.Runtime;
 /// type, subject and partition key, because a run that reports a success must not be taken for one
 /// that reported a failure, nor a message about one item for that about another. Thread-safe.
 /// </summary>
+/// <remarks>
+/// An id is first derived from the input's entry, as in release 0.2.0, whose workers may have run
+/// the handler before. If the input can have copies, the id that is written is derived from their
+/// shared key instead.
+/// </remarks>
 internal sealed class HandlerMessageIds : IDisposable
 {
     private static readonly AsyncLocal<HandlerMessageIds?> Running = new();
@@ -18,6 +23,7 @@ internal sealed class HandlerMessageIds : IDisposable
     private readonly GroupId _group;
     private readonly EntryId _entry;
     private readonly int _index;
+    private readonly Input? _identified;
     private State? _state;
     private volatile bool _hasEnded;
 
@@ -28,9 +34,21 @@ internal sealed class HandlerMessageIds : IDisposable
         Running.Value = this;
     }
 
+    /// <summary>Applies to the calling asynchronous method, and to all that it calls.</summary>
+    public HandlerMessageIds(GroupId group, TopicName topic, GroupDelivery input)
+        : this(group, input.Entry.Entry.Id, input.Index)
+    {
+        var payload = input.Entry.Payloads[input.Index];
+        _identified = payload.HeaderOf(Payload.MessageIdHeader) is null
+            ? null
+            : new(topic, input.Entry.Entry, payload);
+    }
+
     /// <summary>Null outside a handler, and in a task that has outlived its handler.</summary>
     public static HandlerMessageIds? Current =>
         Running.Value is { _hasEnded: false } running ? running : null;
+
+    public bool InputHasMessageId => _identified is not null;
 
     public void Dispose() => _hasEnded = true;
 
@@ -39,7 +57,33 @@ internal sealed class HandlerMessageIds : IDisposable
         var state = LazyInitializer.EnsureInitialized(ref _state, () => new());
         lock (state)
         {
-            return [.. payloads.Select(p => MessageIdPublisher.Identify(p, Next(state, topic, p)))];
+            return [.. payloads.Select(p => p.WithMessageId(Next(state, topic, p)))];
+        }
+    }
+
+    /// <summary>
+    /// Replaces the ids from <see cref="Identify"/> with those that a run for any copy of the input
+    /// gets. They stay if another input has the same key, because its results must not hide these.
+    /// </summary>
+    /// <exception cref="GossipException">store-….</exception>
+    public async Task<ImmutableArray<Payload>> ShareWithCopiesAsync(
+        ImmutableArray<Payload> identified, MessageIdIndex index, CancellationToken stop)
+    {
+        var (topic, entry, payload) = _identified!;
+        if (!await index.IsFirstUseOfIdAsync(topic, entry, payload, stop).ConfigureAwait(false))
+        {
+            return identified;
+        }
+
+        var key = IdempotencyKeys.SharedBy(entry.SignedHeader.Topic, payload);
+        lock (_state!)
+        {
+            return
+            [
+                .. from output in identified
+                   let place = _state.Places[output.HeaderOf(Payload.MessageIdHeader)!]
+                   select output.WithMessageId(Derive($"{key}\n{place}")),
+            ];
         }
     }
 
@@ -61,7 +105,7 @@ internal sealed class HandlerMessageIds : IDisposable
     }
 
     private static (TopicName, UInt128) KeyOf(TopicName topic, Payload payload) =>
-        (topic, IdentifiedMessage.ContentOf(MessageIdPublisher.Identify(payload, "")));
+        (topic, IdentifiedMessage.ContentOf(payload.WithMessageId("")));
 
     private string Next(State state, TopicName topic, Payload payload)
     {
@@ -74,14 +118,27 @@ internal sealed class HandlerMessageIds : IDisposable
         var kind = $"{topic}\n{ContentTypes.Of(payload)}\n"
             + $"{payload.HeaderOf(Payload.SubjectHeader)}\n{payload.HeaderOf(Buckets.KeyHeader)}";
         var number = state.Counts[kind] = state.Counts.GetValueOrDefault(kind) + 1;
-        var source = $"{_group.Name}\n{_entry}\n{_index}\n{number}\n{kind}";
-        return $"{Hash.Of("gossip/handler-message/1", Encoding.UTF8.GetBytes(source)).Prefix:x32}";
+        var place = $"{number}\n{kind}";
+        var id = Derive($"{_entry}\n{_index}\n{place}");
+        state.Places[id] = place;
+        return id;
     }
+
+    private string Derive(string source)
+    {
+        var bytes = Encoding.UTF8.GetBytes($"{_group.Name}\n{source}");
+        return $"{Hash.Of("gossip/handler-message/1", bytes).Prefix:x32}";
+    }
+
+    private sealed record Input(TopicName Topic, Entry Entry, Payload Payload);
 
     /// <summary>Made at the first publish, because most handlers publish nothing.</summary>
     private sealed class State
     {
         public Dictionary<string, int> Counts { get; } = [];
+
+        /// <summary>The number and the kind of the message that each id was given to.</summary>
+        public Dictionary<string, string> Places { get; } = [];
 
         public Dictionary<(TopicName, UInt128), Queue<string>> Failed { get; } = [];
     }

@@ -14,14 +14,25 @@ internal sealed class MessageBatch(
         where T : notnull
     {
         var headers = options.AllHeaders;
+        T[] given = [.. messages];
         ImmutableArray<Payload> payloads =
-            [.. messages.Select(message => Serialize(message, headers, types))];
+            [.. given.Select(message => Serialize(message, headers, types))];
 
         // A key may stand for the same message from another input, which would have another id.
         var handler = options is { MessageId: null, Key: null } ? HandlerMessageIds.Current : null;
         payloads = options.MessageId is { } id
-            ? MessageIdPublisher.Identify(payloads, id)
+            ? BatchIds.Identify(payloads, id)
             : handler?.Identify(topic, payloads) ?? payloads;
+        if (options.Headers is not null)
+        {
+            var labelled = payloads.Zip(
+                given, (p, message) => ContentTypeCorrection.Apply(message, p, options, types));
+            ImmutableArray<Payload> corrected = [.. labelled];
+            if (!corrected.SequenceEqual(payloads))
+            {
+                (payloads, options) = (corrected, options with { FormerPayloads = payloads });
+            }
+        }
 
         // The node stores a key with one entry, so the messages of a keyed call must share it.
         var entries = options.Key is null || payloads.IsEmpty ? Split(payloads) : [payloads];
@@ -138,14 +149,22 @@ internal sealed class MessageBatch(
         TopicRef topic, MessageIdPublisher publisher, CancellationToken stop)
     {
         ImmutableArray<Payload> payloads = [.. entries.SelectMany(entry => entry)];
+        var (former, how) = (options.FormerPayloads ?? payloads, options);
         try
         {
+            if (handler is { InputHasMessageId: true })
+            {
+                how = options with { FormerPayloads = former };
+                payloads = await handler.ShareWithCopiesAsync(payloads, publisher.Index, stop)
+                    .ConfigureAwait(false);
+            }
+
             return ReceiptsOf(
-                await publisher.PublishAsync(topic, payloads, options, stop).ConfigureAwait(false));
+                await publisher.PublishAsync(topic, payloads, how, stop).ConfigureAwait(false));
         }
         catch (Exception e)
         {
-            handler?.KeepForRetry(topic.Name, payloads);
+            handler?.KeepForRetry(topic.Name, former);
             if (e is AcknowledgementException missing)
             {
                 throw new AcknowledgementException(missing.Receipts, options.Acks.PeerCount)

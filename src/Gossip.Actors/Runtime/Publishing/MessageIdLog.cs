@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>The log messages about message ids.</summary>
+/// <summary>The log messages about message ids and other headers of a publish.</summary>
 internal static partial class MessageIdLog
 {
     [LoggerMessage(420, LogLevel.Warning,
@@ -16,4 +16,14 @@ internal static partial class MessageIdLog
         + "message, {id}, stands, and the new one was not published. If they are different "
         + "messages, give each a MessageId of its own.")]
     public static partial void FirstMessageStands(this ILogger logger, TopicName topic, string id);
+
+    [LoggerMessage(423, LogLevel.Warning, "Check a publish to topic '{topic}'. {warning}")]
+    public static partial void PublishWarning(this ILogger logger, TopicName topic, string warning);
+
+    [LoggerMessage(424, LogLevel.Warning,
+        "A publish to topic '{topic}' repeats message {id}, which this node has stored but cannot "
+        + "deliver before earlier entries arrive. The node stores a copy, so that later messages "
+        + "do not overtake it. Subscriptions and consumer groups deliver only one of the two.")]
+    public static partial void UndeliveredMessageCopied(
+        this ILogger logger, TopicName topic, string id);
 }

@@ -16,21 +16,10 @@ internal sealed class MessageIdPublisher(
 
     /// <summary>The ids that a call is looking up or writing, and the end of that call.</summary>
     private readonly Dictionary<UInt128, Task> _busy = [];
+    private readonly BatchIds _batches = new(index);
     private int _hasWarned;
 
-    /// <summary>Gives each payload of a call its id.</summary>
-    public static ImmutableArray<Payload> Identify(ImmutableArray<Payload> payloads, string id) =>
-        [.. payloads.Select((payload, i) => Identify(payload, i == 0 ? id : $"{id}#{i}"))];
-
-    /// <summary>Replaces an id that was copied with the headers of another message.</summary>
-    public static Payload Identify(Payload payload, string id) => payload with
-    {
-        Headers =
-        [
-            .. payload.Headers.Where(header => header.Key != Payload.MessageIdHeader),
-            new(Payload.MessageIdHeader, id),
-        ],
-    };
+    public MessageIdIndex Index => index;
 
     /// <param name="topic">The topic.</param>
     /// <param name="payloads">Checked payloads, each with an id of its own.</param>
@@ -47,7 +36,12 @@ internal sealed class MessageIdPublisher(
             node.Logger.MessageIdsNotIndexed();
         }
 
-        var receipts = await StoreAloneAsync(topic, payloads, options, stop).WaitAsync(stop)
+        Attempt[] attempts =
+        [
+            .. publisher.Headers.Apply(topic.Name, payloads, options).Zip(
+                options.FormerPayloads ?? payloads, (now, former) => new Attempt(now, former)),
+        ];
+        var receipts = await StoreAloneAsync(topic, attempts, options, stop).WaitAsync(stop)
             .ConfigureAwait(false);
         if (options.Acks.PeerCount is not (> 0 and var peers))
         {
@@ -67,10 +61,12 @@ internal sealed class MessageIdPublisher(
 
     /// <summary>Lets calls with a common id take turns, so that only the first writes.</summary>
     private async Task<ImmutableArray<Receipt>> StoreAloneAsync(
-        TopicRef topic, ImmutableArray<Payload> payloads, PublishOptions options,
-        CancellationToken stop)
+        TopicRef topic, Attempt[] attempts, PublishOptions options, CancellationToken stop)
     {
-        UInt128[] hashes = [.. payloads.Select(p => IdentifiedMessage.HashOf(topic.Id, IdOf(p)))];
+        // With the id after its last, a call never shares an entry with one that would look like
+        // the rest of its batch.
+        string[] next = options.MessageId is { } id ? [BatchIds.IdAt(id, attempts.Length)] : [];
+        var hashes = HashesOf(topic, attempts.SelectMany(attempt => attempt.Ids).Concat(next));
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         while (TryBegin(hashes, ended.Task) is { } other)
         {
@@ -79,8 +75,7 @@ internal sealed class MessageIdPublisher(
 
         try
         {
-            var found = await FindAsync(topic, hashes, stop).ConfigureAwait(false);
-            return await StoreAsync(topic, payloads, found, options, stop).ConfigureAwait(false);
+            return await StoreAsync(topic, attempts, options, stop).ConfigureAwait(false);
         }
         finally
         {
@@ -112,29 +107,75 @@ internal sealed class MessageIdPublisher(
         }
     }
 
-    /// <summary>After a restore, an unknown id may be in an entry that is coming back.</summary>
-    private async Task<IdentifiedMessage[][]> FindAsync(
-        TopicRef topic, UInt128[] hashes, CancellationToken stop)
+    private async Task<ImmutableArray<Receipt>> StoreAsync(
+        TopicRef topic, Attempt[] attempts, PublishOptions options, CancellationToken stop)
     {
-        publisher.ThrowIfClosed();
-        var isRecovered = recovery.IsDone(topic.Id);
-        var found = await index.FindAsync(topic, hashes, stop).ConfigureAwait(false);
-        if (isRecovered || found.All(messages => messages.Length > 0))
+        var earlier = await FindAfterRecoveryAsync(topic, attempts, options, stop)
+            .ConfigureAwait(false);
+        if (UndeliveredIn(earlier) is [_, ..] undelivered)
         {
-            return found;
+            // This node's next entry follows only what it has delivered. With the receipt of an
+            // undelivered message, the caller's next message could overtake that one.
+            var timeout = options.AcksTimeout ?? node.Options.Times.AcksTimeout;
+            var entries = undelivered.Select(receipt => receipt.Entry).Distinct();
+            await index.WaitForDeliveryAsync(topic.Id, entries, timeout, stop)
+                .ConfigureAwait(false);
+            earlier = await FindAsync(topic, attempts, options, stop).ConfigureAwait(false);
         }
 
-        await recovery.WaitAsync(topic.Id, publisher.ThrowIfClosed, stop).ConfigureAwait(false);
-        return await index.FindAsync(topic, hashes, stop).ConfigureAwait(false);
+        var warning = await CompareBatchAsync(topic, attempts, earlier, options, stop)
+            .ConfigureAwait(false);
+        var receipts = await WriteNewAsync(topic, attempts, earlier, options, stop)
+            .ConfigureAwait(false);
+        if (warning is not null)
+        {
+            options.OnWarning?.Invoke(warning);
+            node.Logger.PublishWarning(topic.Name, $"{warning} See message {IdOf(receipts[0])}.");
+        }
+
+        return receipts;
     }
 
-    private async Task<ImmutableArray<Receipt>> StoreAsync(
-        TopicRef topic, ImmutableArray<Payload> payloads, IdentifiedMessage[][] found,
-        PublishOptions options, CancellationToken stop)
+    private async Task<string?> CompareBatchAsync(
+        TopicRef topic, Attempt[] attempts, IdentifiedMessage?[] earlier, PublishOptions options,
+        CancellationToken stop)
     {
-        Receipt?[] known = [.. payloads.Select((p, i) => ReceiptOf(topic, p, found[i], options))];
-        var (local, written) = (options with { Acks = Acks.Local }, new List<Receipt>());
-        foreach (var entry in MessageBatch.Split([.. payloads.Where((_, i) => known[i] is null)]))
+        if (options.MessageId is not { } id || earlier.All(message => message is null))
+        {
+            return null;
+        }
+
+        var size = default(PayloadListSize).With([.. attempts.Select(a => a.Payload)]);
+        return await _batches
+            .CompareAsync(topic, id, [.. earlier.Select(m => m?.Receipt)], size.FitsEntry, stop)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Writes the messages that the node has not delivered; returns all receipts.
+    /// </summary>
+    private async Task<ImmutableArray<Receipt>> WriteNewAsync(
+        TopicRef topic, Attempt[] attempts, IdentifiedMessage?[] earlier, PublishOptions options,
+        CancellationToken stop)
+    {
+        if (UndeliveredIn(earlier) is [var copied, ..])
+        {
+            node.Logger.UndeliveredMessageCopied(topic.Name, IdOf(copied));
+        }
+
+        Receipt?[] known =
+            [.. earlier.Select(m => m is { IsUndelivered: false } ? m.Receipt : null)];
+        for (var i = 0; i < known.Length; i++)
+        {
+            if (known[i] is { } first && !attempts[i].Repeats(earlier[i]!))
+            {
+                node.Logger.FirstMessageStands(topic.Name, IdOf(first));
+            }
+        }
+
+        var local = options with { Acks = Acks.Local, FormerPayloads = null };
+        var unknown = attempts.Where((_, i) => known[i] is null).Select(attempt => attempt.Payload);
+        List<Receipt> written = [];
+        foreach (var entry in MessageBatch.Split([.. unknown]))
         {
             // A commit goes on without its caller, and the ids must stay taken until it has ended.
             stop.ThrowIfCancellationRequested();
@@ -146,35 +187,71 @@ internal sealed class MessageIdPublisher(
         return [.. known.Select(receipt => receipt ?? written[next++])];
     }
 
-    private static string IdOf(Payload payload) => payload.HeaderOf(Payload.MessageIdHeader)!;
-
-    /// <summary>Returns the receipt of the message that a payload repeats; null if it is new.
-    /// </summary>
-    private Receipt? ReceiptOf(
-        TopicRef topic, Payload payload, IdentifiedMessage[] found, PublishOptions options)
+    /// <summary>After a restore, an unknown id may be in an entry that is coming back.</summary>
+    private async Task<IdentifiedMessage?[]> FindAfterRecoveryAsync(
+        TopicRef topic, Attempt[] attempts, PublishOptions options, CancellationToken stop)
     {
-        if (found.Length == 0)
+        publisher.ThrowIfClosed();
+        var isRecovered = recovery.IsDone(topic.Id);
+        var earlier = await FindAsync(topic, attempts, options, stop).ConfigureAwait(false);
+        if (isRecovered || earlier.All(message => message is not null))
         {
-            return null;
+            return earlier;
         }
 
-        var content = IdentifiedMessage.ContentOf(payload);
-        var first = found.MinBy(message => (message.Content != content, message.Time))!;
-        if (first.Content != content)
+        await recovery.WaitAsync(topic.Id, publisher.ThrowIfClosed, stop).ConfigureAwait(false);
+        return await FindAsync(topic, attempts, options, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns, for each attempt, the message that has its id; null if it is new.
+    /// </summary>
+    /// <exception cref="GossipException">message-id-conflict, store-….</exception>
+    private async Task<IdentifiedMessage?[]> FindAsync(
+        TopicRef topic, Attempt[] attempts, PublishOptions options, CancellationToken stop)
+    {
+        var hashes = HashesOf(topic, attempts.SelectMany(attempt => attempt.Ids));
+        var found = await index.FindAsync(topic, hashes, stop).ConfigureAwait(false);
+        var earlier = new IdentifiedMessage?[attempts.Length];
+        for (int i = 0, at = 0; i < attempts.Length; at += attempts[i++].Ids.Length)
         {
-            var id = MessageOrigin.IdOf(first.Receipt.Entry, first.Receipt.Index);
-            if (options.MessageId is not null)
+            var attempt = attempts[i];
+            earlier[i] = found.Skip(at).Take(attempt.Ids.Length).SelectMany(messages => messages)
+                .MinBy(message => (!attempt.Repeats(message), message.IsUndelivered, message.Time));
+            if (earlier[i] is { } other && options.MessageId is not null && !attempt.Repeats(other))
             {
-                throw new GossipException(
-                    "message-id-conflict",
-                    $"This message id was already used for other content, in message {id}. "
-                    + "Nothing was published. Repeat the same messages and headers, or use a new "
-                    + "message id.");
+                throw BatchIds.Conflict(
+                    other.Receipt, "for other content",
+                    "Repeat the same messages and headers, or use a new message id.");
             }
-
-            node.Logger.FirstMessageStands(topic.Name, id);
         }
 
-        return first.Receipt;
+        return earlier;
+    }
+
+    private static Receipt[] UndeliveredIn(IdentifiedMessage?[] earlier) =>
+        [.. earlier.Where(m => m is { IsUndelivered: true }).Select(m => m!.Receipt)];
+
+    private static UInt128[] HashesOf(TopicRef topic, IEnumerable<string> ids) =>
+        [.. ids.Select(id => IdentifiedMessage.HashOf(topic.Id, id))];
+
+    private static string IdOf(Receipt receipt) => MessageOrigin.IdOf(receipt.Entry, receipt.Index);
+
+    /// <summary>One message of a call; see <see cref="PublishOptions.FormerPayloads"/>.</summary>
+    private sealed class Attempt(Payload payload, Payload former)
+    {
+        private UInt128? _content;
+        private UInt128? _formerContent;
+
+        public Payload Payload => payload;
+
+        /// <summary>The ids under which the message may be stored.</summary>
+        public string[] Ids { get; } =
+            IdIn(payload) == IdIn(former) ? [IdIn(payload)] : [IdIn(payload), IdIn(former)];
+
+        public bool Repeats(IdentifiedMessage stored) =>
+            stored.Content == (_content ??= IdentifiedMessage.ContentOf(payload))
+            || stored.Content == (_formerContent ??= IdentifiedMessage.ContentOf(former));
+
+        private static string IdIn(Payload message) => message.HeaderOf(Payload.MessageIdHeader)!;
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Actors.Runtime;
 
@@ -24,6 +25,9 @@ internal sealed class Publisher
         _accumulator = new(router, outputs.Calls, _room);
     }
 
+    /// <summary>Sees all that applications publish.</summary>
+    public HeaderReview Headers { get; init; } = new(NullLogger.Instance);
+
     /// <summary>Calls that wait for their commit.</summary>
     public int Waiting => _callsMax - _room.CurrentCount;
 
@@ -46,6 +50,7 @@ internal sealed class Publisher
     /// <summary>Publishes one payload; waits for the commit.</summary>
     public Task<Receipt> PublishAsync(TopicRef topic, Payload payload, CancellationToken stop)
     {
+        payload = Headers.Apply(topic.Name, payload, null);
         if (MessageTracing.IsOn || !TryEnter())
         {
             return FirstAsync(PublishAsync(topic, [payload], new(), stop));
@@ -62,9 +67,14 @@ internal sealed class Publisher
     /// <summary>Publishes payloads; waits for the commit and, if asked to, for peers.</summary>
     public Task<ImmutableArray<Receipt>> PublishAsync(
         TopicRef topic, ImmutableArray<Payload> payloads, PublishOptions how,
-        CancellationToken stop) => MessageTracing.PublishAsync(
-            topic.Name, payloads, stamped => PublishAsync(topic.Id, stamped, how, stop),
-            static receipts => MessageOrigin.IdOf(receipts[0].Entry, receipts[0].Index));
+        CancellationToken stop)
+    {
+        var reviewed = Headers.Apply(topic.Name, payloads, how);
+        var former = how.FormerPayloads ?? payloads;
+        return how.Key is null || reviewed == former
+            ? TraceAsync(topic, reviewed, how, stop)
+            : PublishOrRepeatFormerAsync(topic, reviewed, former, how, stop);
+    }
 
     /// <summary>As above, for what the node itself writes: it is in no trace.</summary>
     public Task<ImmutableArray<Receipt>> PublishAsync(
@@ -103,6 +113,28 @@ internal sealed class Publisher
     public Task<ImmutableArray<Receipt>> AskAsync(
         TopicId topic, Func<CallId, Signal.Called> ask, CancellationToken stop) =>
         EnterAsync(() => _accumulator.SendAsync(topic, ask), stop);
+
+    private Task<ImmutableArray<Receipt>> TraceAsync(
+        TopicRef topic, ImmutableArray<Payload> payloads, PublishOptions how,
+        CancellationToken stop) => MessageTracing.PublishAsync(
+            topic.Name, payloads, stamped => PublishAsync(topic.Id, stamped, how, stop),
+            static receipts => MessageOrigin.IdOf(receipts[0].Entry, receipts[0].Index));
+
+    /// <summary>See <see cref="PublishOptions.FormerPayloads"/>.</summary>
+    private async Task<ImmutableArray<Receipt>> PublishOrRepeatFormerAsync(
+        TopicRef topic, ImmutableArray<Payload> payloads, ImmutableArray<Payload> former,
+        PublishOptions how, CancellationToken stop)
+    {
+        try
+        {
+            return await TraceAsync(topic, payloads, how, stop).ConfigureAwait(false);
+        }
+        catch (GossipException e) when (e.Code == "key-conflict")
+        {
+            // The key is taken, so this writes nothing.
+            return await TraceAsync(topic, former, how, stop).ConfigureAwait(false);
+        }
+    }
 
     private bool TryEnter()
     {

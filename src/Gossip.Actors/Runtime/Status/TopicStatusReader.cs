@@ -12,13 +12,13 @@ internal sealed class TopicStatusReader(
 
     /// <summary>
     /// Connected peers, by topic, with which no comparison has ended equal since they connected:
-    /// they may hold entries that this node lacks.
+    /// they may hold entries that this node lacks. A topic that has no peers is listed with 0.
     /// </summary>
     public IEnumerable<(TopicName Topic, int Peers)> NotCaughtUp =>
         from carried in topics.All
-        let topic = shown.Latest<StatusView.Topic>(carried.Id)
-        let peers = topic?.Lags.Count(lag => lag.ComparedAt == 0) ?? 0
-        where peers > 0
+        let lags = shown.Latest<StatusView.Topic>(carried.Id)?.Lags ?? []
+        let peers = lags.Count(lag => lag.ComparedAt == 0)
+        where peers > 0 || lags.IsEmpty
         select (carried.Name, peers);
 
     public async Task<TopicStatus> ReadAsync(TopicId id, TopicName name, CancellationToken stop)

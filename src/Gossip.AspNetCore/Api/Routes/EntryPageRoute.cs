@@ -33,15 +33,19 @@ internal sealed class EntryPageRoute(GossipNode node)
         ],
         entries.IsEmpty ? after : entries[^1].Position);
 
-    private static EntryShape Shape(DeliveredEntry entry, PayloadFilter filter) =>
-        ResponseMapper.Shape(entry) with
+    private static EntryShape Shape(DeliveredEntry entry, PayloadFilter filter)
+    {
+        var whole = ResponseMapper.Shape(entry);
+        int[] selected =
+            [.. entry.Payloads.Index().Where(p => filter.Matches(p.Item)).Select(p => p.Index)];
+        return whole with
         {
-            Payloads =
-            [
-                .. entry.Payloads.Index().Where(payload => filter.Matches(payload.Item))
-                    .Select(p => ResponseMapper.Shape(p.Item) with { Index = p.Index }),
-            ],
+            Payloads = [.. selected.Select(index => whole.Payloads[index] with { Index = index })],
+            IdempotencyKeys = whole.IdempotencyKeys is { } keys
+                ? [.. selected.Select(index => keys[index])]
+                : null,
         };
+    }
 
     private async Task<PageShape> ReadAsync(HttpContext context)
     {

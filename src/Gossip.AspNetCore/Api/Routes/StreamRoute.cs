@@ -167,7 +167,10 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
             {
                 Append(
                     StreamEvents.Passed,
-                    item with { Of = 0, Data = null, Base64 = null, Headers = null });
+                    item with
+                    {
+                        Of = 0, Data = null, Base64 = null, Headers = null, IdempotencyKey = null,
+                    });
             }
         }
 

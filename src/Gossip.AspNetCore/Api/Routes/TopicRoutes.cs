@@ -73,7 +73,10 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
     {
         RefuseWhenStopping();
         var name = RequestParameters.Topic(context);
-        var how = PublishQuery.Read(context.Request.Query);
+        var how = PublishQuery.Read(context.Request.Query) with
+        {
+            OnWarning = warning => AddWarning(context.Response, warning),
+        };
         var payloads = await PublishBody.ReadAsync(
             context.Request, options, context.RequestAborted);
         try
@@ -88,6 +91,15 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             await WriteAsync(
                 context, StatusCodes.Status504GatewayTimeout,
                 ResponseMapper.Shape(missing, how.Acks));
+        }
+    }
+
+    /// <summary>The messages of a batch often cause the same warning.</summary>
+    private static void AddWarning(HttpResponse response, string warning)
+    {
+        if (!response.Headers[ApiNames.WarningHeader].Contains(warning))
+        {
+            response.Headers.Append(ApiNames.WarningHeader, warning);
         }
     }
 

@@ -10,9 +10,10 @@ namespace Gossip.Host.Commands;
 /// </summary>
 internal sealed class FilterOptions
 {
-    public Option<string?> Subject { get; } = Option<string?>("--subject", "PATTERN",
+    public Option<string[]> Subject { get; } = Option<string[]>("--subject", "PATTERN",
         "Select the messages whose subject matches, as in 'orders.*.placed' or 'orders.eu.>'. The "
-        + "token * matches one token, and a final > matches the rest.");
+        + "token * matches one token, and a final > matches the rest. Can be repeated, to select "
+        + "the messages that match any of the patterns.");
 
     public Option<string[]> Headers { get; } = Option<string[]>("--header", "NAME=VALUE",
         "Select the messages that have this header. Can be repeated.");
@@ -23,7 +24,8 @@ internal sealed class FilterOptions
     {
         try
         {
-            return FilterQuery.Parse(result.GetValue(Subject), result.GetValue(Headers) ?? []);
+            return FilterQuery.Parse(
+                result.GetValue(Subject) ?? [], result.GetValue(Headers) ?? []);
         }
         catch (ApiException e)
         {

@@ -19,7 +19,7 @@ internal static class PublishCommand
         var inputs = new PublishInputOptions();
         var partitionKey = Option<string?>("--partition-key", "KEY",
             "The partition key of all messages. A consumer group handles messages with the same "
-            + "key one at a time and in order.");
+            + "key one at a time and in order. An empty key counts as none.");
         var subject = Option<string?>("--subject", "SUBJECT",
             "The subject of all messages, such as orders.eu.placed. Readers can select by it.")
             .Check(text => SubjectPattern.RefusalOf(text!, isPattern: false));
@@ -73,7 +73,7 @@ internal static class PublishCommand
         private string[] _holders = [];
         private string _entry = "";
         private long _positionBefore;
-        private bool _isRetry;
+        private int _repeated;
 
         public async Task<int> RunAsync(PublishInput input, CancellationToken stop)
         {
@@ -161,8 +161,8 @@ internal static class PublishCommand
             _entries += receipts.Receipts.DistinctBy(receipt => receipt.Entry).Count();
             _holders = receipts.Receipts is [.., { Holders: { } holders }] ? holders : [];
             _entry = receipts.Receipts is [.., var last] ? last.Entry : _entry;
-            _isRetry = receipts.Receipts.Length > 0
-                && receipts.Receipts.All(r => r.Position > 0 && r.Position <= _positionBefore);
+            _repeated += receipts.Receipts
+                .Count(receipt => receipt.Position > 0 && receipt.Position <= _positionBefore);
             Print(receipts.Receipts);
             var elapsed = time.GetElapsedTime(_started);
             if (elapsed - _told >= ProgressInterval)
@@ -211,9 +211,11 @@ internal static class PublishCommand
             {
                 var what = $"{Plural.Messages(_payloads)} in {Plural.Entries(_entries)}";
                 terminal.Print(
-                    (_isRetry
+                    (_repeated == 0 ? $"published {what}, {seconds:F3} s"
+                        : _repeated == _payloads
                         ? $"nothing was written: this {terms.RetryName} already published {what}"
-                        : $"published {what}, {seconds:F3} s")
+                        : $"published {Plural.Messages(_payloads - _repeated)}, {seconds:F3} s; "
+                            + $"this {terms.RetryName} already published {_repeated} more")
                     + (_entries == 1 ? $"; entry {_entry}" : "")
                     + (_holders.Length == 0 ? ""
                         : $"; also stored on {string.Join(", ", _holders)}"));

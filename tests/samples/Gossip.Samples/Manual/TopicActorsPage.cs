@@ -90,7 +90,9 @@ public sealed class Mailer : TopicActor<Sale>
     }
 
     protected override Task OnMessageAsync(Sale message, CancellationToken stop) =>
-        IsReplaying ? Task.CompletedTask : _mail.SendAsync(CurrentMessage.Id, message, stop);
+        IsReplaying
+            ? Task.CompletedTask
+            : _mail.SendAsync(CurrentMessage.IdempotencyKey, message, stop);
 }
 
 /// <summary>Version 2 of <see cref="Sales"/>, which has renamed a member of its state.</summary>

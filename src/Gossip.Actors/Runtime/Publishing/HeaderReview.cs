@@ -1,0 +1,108 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Looks at the headers that have a meaning for the node, however a publisher has set them. It
+/// removes empty keys and ids, and warns of other probable mistakes. It refuses nothing, because
+/// programs may have used these names for their own purposes. Thread-safe.
+/// </summary>
+internal sealed class HeaderReview(ILogger logger)
+{
+    private static readonly string[] Reserved =
+        [Payload.SubjectHeader, Buckets.KeyHeader, Payload.MessageIdHeader];
+
+    /// <summary>Warnings contain no input, so a topic can have only a few.</summary>
+    private readonly ConcurrentDictionary<(TopicName, string), bool> _logged = new();
+
+    /// <summary>Returns the payloads to write: the same array if none has changed.</summary>
+    public ImmutableArray<Payload> Apply(
+        TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options)
+    {
+        ImmutableArray<Payload>.Builder? changed = null;
+        for (var i = 0; i < payloads.Length; i++)
+        {
+            var reviewed = Apply(topic, payloads[i], options);
+            if (!ReferenceEquals(reviewed, payloads[i]))
+            {
+                changed ??= payloads.ToBuilder();
+                changed[i] = reviewed;
+            }
+        }
+
+        return changed?.DrainToImmutable() ?? payloads;
+    }
+
+    /// <summary>Returns the payload to write: the same one if it has not changed.</summary>
+    public Payload Apply(TopicName topic, Payload payload, PublishOptions? options)
+    {
+        var hasEmpty = false;
+        foreach (var header in payload.Headers)
+        {
+            hasEmpty |= IsEmptyKey(header);
+            if (WarningAbout(header, options) is { } warning)
+            {
+                Warn(topic, warning, options);
+            }
+        }
+
+        return hasEmpty ? WithoutEmptyKeys(payload, options?.PartitionKey) : payload;
+    }
+
+    /// <summary>
+    /// Messages with an empty key or id would all share one bucket, and those with an empty id
+    /// would hide each other. Only the publisher can correct that: workers of all releases must
+    /// find the same bucket for what is stored.
+    /// </summary>
+    private static bool IsEmptyKey(KeyValuePair<string, string> header) =>
+        header is { Value: "", Key: Buckets.KeyHeader or Payload.MessageIdHeader };
+
+    private static Payload WithoutEmptyKeys(Payload payload, string? keyOfCall)
+    {
+        payload = payload with { Headers = payload.Headers.RemoveAll(IsEmptyKey) };
+        return string.IsNullOrEmpty(keyOfCall) || payload.HeaderOf(Buckets.KeyHeader) is not null
+            ? payload
+            : payload with { Headers = payload.Headers.Add(new(Buckets.KeyHeader, keyOfCall)) };
+    }
+
+    private static string? WarningAbout(
+        KeyValuePair<string, string> header, PublishOptions? options)
+    {
+        if (IsEmptyKey(header))
+        {
+            return $"The {header.Key} of a message is empty, so it is left out.";
+        }
+
+        // The subject of the call has been checked already.
+        if (header.Key == Payload.SubjectHeader && header.Value != options?.Subject
+            && SubjectPattern.RefusalOf(header.Value, isPattern: false) is not null)
+        {
+            return "The header 'subject' of a message is not a valid subject, so subject patterns "
+                + "may not select it. A subject consists of tokens that are separated by dots, has "
+                + $"at most {SubjectPattern.BytesMax} bytes, and contains no white space, * or >.";
+        }
+
+        foreach (var name in Reserved)
+        {
+            if (header.Key != name && PayloadFilter.IsSpellingOf(header.Key, name))
+            {
+                return $"The name of a header differs from '{name}' only in case or white space. "
+                    + "The node treats it as an ordinary header.";
+            }
+        }
+
+        return null;
+    }
+
+    private void Warn(TopicName topic, string warning, PublishOptions? options)
+    {
+        options?.OnWarning?.Invoke(warning);
+        if (_logged.TryAdd((topic, warning), true))
+        {
+            logger.PublishWarning(topic, warning);
+        }
+    }
+}
