@@ -10,8 +10,8 @@ unset LANGUAGE Platform TargetFramework RuntimeIdentifier NUGET_XMLDOC_MODE VSTE
 unset Configuration Dependencies
 mkdir -p "$HOME" artifacts
 
-# The release whose programs must keep working, and whose nodes must replicate with this build.
-baseline_release=50a6274
+# The releases whose programs must keep working, and whose nodes must replicate with this build.
+releases=(50a6274 b8309c05)
 
 # Prints the code block that follows <!-- ci: NAME --> in README.md. Fails if there is none.
 readme_block() {

@@ -1,15 +1,25 @@
 using Gossip.Actors;
 using Gossip.Tests.Releases;
 
-// Usage: (write | report) DIRECTORY [CONNECTION-STRING]
+// Usage: (write | report | die) DIRECTORY [CONNECTION-STRING]
 var options = ReleaseNode.Options(args[1], args.ElementAtOrDefault(2));
 if (args[0] == "write")
 {
     await Scenario.WriteAsync(options);
+#if MESSAGING
+    await MessagingScenario.WriteAsync(options);
+#endif
     return;
 }
 
-await using var release = await ReleaseNode.StartAsync(options, TimeProvider.System);
+#if MESSAGING
+if (args[0] == "die")
+{
+    await MessagingScenario.PublishAndDieAsync(options);
+}
+#endif
+
+await using var release = await ReleaseNode.StartAsync(options, new ReleaseClock());
 
 // A node reports its topics and peers shortly after it has started.
 await Task.Delay(TimeSpan.FromSeconds(2), TimeProvider.System);
@@ -22,5 +32,10 @@ await Scenario.UntilAsync(
 lines.AddRange(ReleaseReport.OfActors(release));
 #if !RELEASE_228347b
 lines.AddRange(await ReleaseReport.OfEntitiesAsync(release));
+#endif
+#if MESSAGING
+lines.AddRange(ReleaseOrders.DescribeGroups(release.Node));
+lines.AddRange(await ReleaseOrders.ContinueAsync(release.Node));
+lines.Add(await ReleaseOutbox.ContinueAsync(release.Node, args[1]));
 #endif
 lines.ForEach(Console.WriteLine);

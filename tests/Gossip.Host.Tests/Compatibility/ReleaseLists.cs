@@ -4,7 +4,7 @@ namespace Gossip.Host.Tests.Compatibility;
 /// Stores what each release offered, as one sorted text file for each release and kind of item.
 /// To record a new release, run this command at its commit and commit the new folder:
 /// <code>
-/// RECORD_RELEASE=0.2.0 dotnet test tests/Gossip.Host.Tests --filter ReleasedSurfaceTests
+/// RECORD_RELEASE=COMMIT dotnet test tests/Gossip.Host.Tests --filter ReleasedSurfaceTests
 /// </code>
 /// </summary>
 internal sealed class ReleaseLists(string folder)

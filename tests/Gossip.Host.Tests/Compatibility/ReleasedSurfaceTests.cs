@@ -1,9 +1,12 @@
+using Gossip.Tests;
+
 namespace Gossip.Host.Tests.Compatibility;
 
 /// <summary>
 /// Checks that the program still offers everything that a release offered. Additions always pass.
 /// <see cref="ReleaseLists"/> explains how to record a new release.
 /// </summary>
+[Slow]
 public sealed class ReleasedSurfaceTests
 {
     [Fact]

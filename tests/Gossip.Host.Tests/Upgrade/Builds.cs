@@ -12,6 +12,9 @@ internal static class Builds
     /// <summary>The oldest release that every later one must replicate with.</summary>
     public const string OldestCompatible = "50a6274";
 
+    /// <summary>Version 0.2.0.</summary>
+    public const string FirstWithGroups = "b8309c05";
+
     public static string FolderOf(string build) => build == Current
         ? AppContext.BaseDirectory
         : Path.Combine(SourceTree.Root, "artifacts", "releases", build);

@@ -1,10 +1,12 @@
 using Gossip.Host.Contracts;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>
 /// Runs a process of release 228347b, which cannot replicate with later releases, beside them.
 /// </summary>
+[Slow]
 public sealed class FirstReleaseTests : IDisposable
 {
     /// <summary>The first release bans a peer at its third malformed frame.</summary>

@@ -1,12 +1,14 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>
-/// Runs a process of release 50a6274 beside one of the current build, and then upgrades it.
+/// Runs a process of a release beside one of the current build, and then upgrades it.
 /// </summary>
+[Slow]
 public sealed class RollingUpgradeTests : IDisposable
 {
     /// <summary>Large enough to be stored in a payload file, and just below the limit.</summary>
@@ -34,11 +36,7 @@ public sealed class RollingUpgradeTests : IDisposable
         await PublishAsync(listener);
         using var dialer = await RunningBuild.StartAsync(dialing, DataOf(dialing), listener);
         var (old, current) = dialing == Builds.Current ? (listener, dialer) : (dialer, listener);
-        await ShareTopicAsync("of-old", owner: old, writer: current);
-        await ShareTopicAsync("of-current", owner: current, writer: old);
-        await EraseAsync(author: old, reader: current);
-        await EraseAsync(author: current, reader: old);
-        await ExchangeAsync(old, current);
+        await ShareTopicsAndErasuresAsync(old, current);
         await using var dispute = new VoidTakeOver();
         await dispute.RunAsync(old, current);
         _isDisputed = true;
@@ -52,6 +50,27 @@ public sealed class RollingUpgradeTests : IDisposable
         await upgraded.ExpectAsync(dispute.Topic, [.. VoidTakeOver.Kept, .. DuringDispute]);
         await ExchangeAsync(upgraded, current);
         Assert.Empty((await current.GetAsync("/status"))["accessWarnings"]!.AsArray());
+    }
+
+    [ReleaseTheory(Builds.FirstWithGroups)]
+    [InlineData(Builds.FirstWithGroups, Builds.Current)]
+    [InlineData(Builds.Current, Builds.FirstWithGroups)]
+    public async Task Nodes_replicate_before_and_after_one_of_0_2_0_is_upgraded(
+        string listening, string dialing)
+    {
+        using var listener = await RunningBuild.StartAsync(listening, DataOf(listening));
+        await PublishAsync(listener);
+        using var dialer = await RunningBuild.StartAsync(dialing, DataOf(dialing), listener);
+        var (old, current) = dialing == Builds.Current ? (listener, dialer) : (dialer, listener);
+        await ShareTopicsAndErasuresAsync(old, current);
+
+        await old.StopAsync();
+        await PublishAsync(current);
+        using var upgraded = await RunningBuild.StartAsync(
+            Builds.Current, DataOf(Builds.FirstWithGroups), dialer == old ? current : null);
+
+        Assert.Equal(old.Did, upgraded.Did);
+        await ExchangeAsync(upgraded, current);
     }
 
     /// <summary>The old node dials, because only the accepting side behaves differently.</summary>
@@ -156,6 +175,15 @@ public sealed class RollingUpgradeTests : IDisposable
     }
 
     private string DataOf(string build) => Path.Combine(_directory.FullName, build);
+
+    private async Task ShareTopicsAndErasuresAsync(RunningBuild old, RunningBuild current)
+    {
+        await ShareTopicAsync("of-old", owner: old, writer: current);
+        await ShareTopicAsync("of-current", owner: current, writer: old);
+        await EraseAsync(author: old, reader: current);
+        await EraseAsync(author: current, reader: old);
+        await ExchangeAsync(old, current);
+    }
 
     private async Task ShareTopicAsync(string label, RunningBuild owner, RunningBuild writer)
     {

@@ -11,6 +11,9 @@ internal static class ReleaseComparison
     private const string Actor = "actor ";
     private const string Entity = "entity ";
 
+    private static readonly string[] ReadLater =
+        [Actor, Entity, ReleaseOrders.Prefix, ReleaseOutbox.Prefix];
+
     /// <summary>Compares the whole report, then publishes to each topic and restarts.</summary>
     /// <param name="fixture">The store to open.</param>
     /// <param name="report">What the release read back.</param>
@@ -24,13 +27,14 @@ internal static class ReleaseComparison
         await using (var release = await fixture.StartAsync())
         {
             await EqualAsync(
-                [.. report.Where(line => !Has(line, Actor) && !Has(line, Entity))],
+                [.. report.Where(line => !ReadLater.Any(prefix => Has(line, prefix)))],
                 () => ReleaseReport.OfStoreAsync(release));
             await ExpectTombstonesAsync(release, report);
             await release.AttachActorsAsync();
             await (operate?.Invoke(release) ?? Task.CompletedTask);
             await ActorsEqualAsync(LinesOf(report, Actor), release);
             Assert.Equal(entities, await ReleaseReport.OfEntitiesAsync(release));
+            await ContinueMessagingAsync(release.Node, fixture, report);
 
             var topics = (await release.Node.TopicsAsync(default))
                 .Select(topic => topic.Name).Where(name => name != SystemTopic.Trust).ToArray();
@@ -67,6 +71,24 @@ internal static class ReleaseComparison
 
     public static string[] LinesOf(string[] report, string prefix) =>
         [.. report.Where(line => Has(line, prefix))];
+
+    /// <summary>Checks groups, message ids, cursors and the outbox, if the release had them.
+    /// </summary>
+    private static async Task ContinueMessagingAsync(
+        GossipNode node, ReleaseFixture fixture, string[] report)
+    {
+        if (LinesOf(report, ReleaseOutbox.Prefix) is not [var outbox])
+        {
+            return;
+        }
+
+        var groups = LinesOf(report, $"{ReleaseOrders.Prefix}group ");
+        await EqualAsync(groups, () => Task.FromResult(ReleaseOrders.DescribeGroups(node)));
+        Assert.Equal(
+            LinesOf(report, ReleaseOrders.Prefix).Except(groups),
+            await ReleaseOrders.ContinueAsync(node));
+        Assert.Equal(outbox, await ReleaseOutbox.ContinueAsync(node, fixture.DataDirectory));
+    }
 
     /// <summary>Checks that the migration made a tombstone of each erased entry.</summary>
     private static Task ExpectTombstonesAsync(ReleaseNode release, string[] report) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using Gossip.Actors;
@@ -12,10 +11,10 @@ namespace Gossip.Tests.Releases;
 internal sealed class ReleaseFixture : IDisposable
 {
     /// <summary>Only a test that fails waits this long.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan Patience = ReleaseNode.Patience;
 
     private readonly TestDirectory _directory = new();
-    private readonly FixedStart _time = new();
+    private readonly ReleaseClock _time = new();
 
     /// <param name="name">The commit and the archive, such as "50a6274/sqlite".</param>
     public ReleaseFixture(string name)
@@ -66,14 +65,4 @@ internal sealed class ReleaseFixture : IDisposable
 
     private static string PathOf(string file) =>
         Path.Combine(SourceTree.Root, "tests/Gossip.Tests/Releases", file);
-
-    /// <summary>Starts years after the fixtures were written, whatever today's date is.</summary>
-    private sealed class FixedStart : TimeProvider
-    {
-        private static readonly DateTimeOffset Start = new(2040, 1, 1, 0, 0, 0, TimeSpan.Zero);
-
-        private readonly Stopwatch _running = Stopwatch.StartNew();
-
-        public override DateTimeOffset GetUtcNow() => Start + _running.Elapsed;
-    }
 }

@@ -21,6 +21,9 @@ internal sealed class ReleaseNode(GossipNode node) : IAsyncDisposable
     /// <summary>Has what the actor "careful" published.</summary>
     public static readonly TopicName Echoes = new("echoes");
 
+    /// <summary>Only a test that fails waits this long.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
     private readonly ConcurrentDictionary<string, string> _states = new();
 
     public GossipNode Node => node;

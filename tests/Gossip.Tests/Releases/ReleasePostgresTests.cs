@@ -6,11 +6,30 @@ using Npgsql;
 namespace Gossip.Tests.Releases;
 
 /// <summary>The current build opens the PostgreSQL database of each release.</summary>
+[Slow]
 public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
     [StoreFact]
     public Task The_database_of_50a6274_has_everything_that_it_read_back() =>
         CompareAsync("50a6274/postgres");
+
+    [StoreFact]
+    public Task The_database_of_b8309c05_has_everything_that_it_read_back() =>
+        CompareAsync("b8309c05/postgres");
+
+    /// <summary>This fails if a released migration is edited instead of adding a new one.</summary>
+    [StoreFact]
+    public async Task The_migrated_database_of_b8309c05_has_the_schema_of_a_new_one()
+    {
+        using var migrated = new ReleaseFixture("b8309c05/postgres");
+        migrated.Database = await server.CreateDatabaseAsync();
+        await LoadAsync(new(migrated.Database), migrated.FileOf("dump.sql"));
+        using var created = new ReleaseFixture("b8309c05/postgres");
+        created.Database = await server.CreateDatabaseAsync();
+        Directory.Delete(created.DataDirectory, recursive: true);
+
+        Assert.Equal(await ReadSchemaAsync(created), await ReadSchemaAsync(migrated));
+    }
 
     /// <summary>
     /// Behind PgBouncer, that release wrote to public. Connected directly, it then created an empty
@@ -60,6 +79,21 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
         await LoadAsync(new(fixture.Database), fixture.FileOf("dump.sql"));
 
         await ReleaseComparison.RunAsync(fixture, ReleaseFixture.ReportOf(name));
+    }
+
+    /// <summary>Leaves out the tables that Akka.Persistence.Sql creates on demand.</summary>
+    private static async Task<string[]> ReadSchemaAsync(ReleaseFixture fixture)
+    {
+        await (await fixture.StartAsync()).DisposeAsync();
+        var schema = await PostgresServer.QueryAsync(fixture.Database!, """
+            SELECT string_agg(item, ';' ORDER BY item) FROM (
+                SELECT table_name, concat_ws(' ', table_name, column_name, data_type, is_nullable)
+                    FROM information_schema.columns WHERE table_schema = 'gossip'
+                UNION SELECT tablename, indexdef FROM pg_indexes WHERE schemaname = 'gossip'
+            ) AS parts(owner, item) WHERE owner NOT IN ('journal', 'snapshot', 'tags')
+            """);
+        Assert.Contains("consumer_groups", $"{schema}", StringComparison.Ordinal);
+        return $"{schema}".Split(';');
     }
 
     private static async Task LoadAsync(NpgsqlConnectionStringBuilder database, string dump)

@@ -1,3 +1,4 @@
+using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 
@@ -9,6 +10,7 @@ public sealed class ReleaseStoreTests
     [Theory]
     [InlineData("228347b/sqlite")]
     [InlineData("50a6274/sqlite")]
+    [InlineData("b8309c05/sqlite")]
     public async Task A_store_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -18,6 +20,7 @@ public sealed class ReleaseStoreTests
 
     [Theory]
     [InlineData("50a6274/sqlite")]
+    [InlineData("b8309c05/sqlite")]
     public async Task A_backup_has_everything_that_its_release_read_back(string name)
     {
         using var fixture = new ReleaseFixture(name);
@@ -26,6 +29,48 @@ public sealed class ReleaseStoreTests
         GossipBackup.Restore(fixture.FileOf("backup.zip"), fixture.DataDirectory, null, default);
 
         await ReleaseComparison.RunAsync(fixture, ReleaseFixture.ReportOf(name));
+    }
+
+    [Theory]
+    [InlineData("b8309c05/killed")]
+    public async Task The_store_of_a_killed_node_has_its_last_commits_and_their_ids(string name)
+    {
+        using (var untouched = new ReleaseFixture(name))
+        {
+            Assert.NotEqual(0L, untouched.Query("gossip.db", "SELECT count(*) FROM tail"));
+        }
+
+        using var fixture = new ReleaseFixture(name);
+        await using var release = await fixture.StartAsync();
+        var node = release.Node;
+
+        await node.PublishAsync(ReleaseOrders.Topic, "30", new() { MessageId = "order-30" });
+
+        var entries = await ReleaseReport.EntriesAsync(node, new(ReleaseOrders.Topic));
+        Assert.Equal(
+            Enumerable.Range(1, 30).Select(number => $"{number}"),
+            entries.Select(entry => Encoding.UTF8.GetString(entry.Payloads[0].Data.Span)));
+    }
+
+    /// <summary>This fails if a released migration is edited instead of adding a new one.</summary>
+    [Theory]
+    [InlineData("50a6274/sqlite")]
+    [InlineData("b8309c05/sqlite")]
+    public async Task A_migrated_store_has_the_schema_of_a_new_one(string name)
+    {
+        using var migrated = new ReleaseFixture(name);
+        using var created = new ReleaseFixture(name);
+        Directory.Delete(created.DataDirectory, recursive: true);
+
+        Assert.Equal(await ReadSchemaAsync(created), await ReadSchemaAsync(migrated));
+
+        static async Task<string[]> ReadSchemaAsync(ReleaseFixture fixture)
+        {
+            await (await fixture.StartAsync()).DisposeAsync();
+            var schema = (string)fixture.Query(
+                "gossip.db", "SELECT group_concat(sql, ';' ORDER BY name) FROM sqlite_master")!;
+            return [.. schema.Split(';').Select(sql => string.Concat(sql.Split()))];
+        }
     }
 
     [Fact]

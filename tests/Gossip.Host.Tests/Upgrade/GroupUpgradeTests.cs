@@ -1,0 +1,113 @@
+using System.Collections.Concurrent;
+using Gossip.Tests;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Host.Tests.Upgrade;
+
+/// <summary>Runs a consumer group with workers on release 0.2.0 and on the current build.</summary>
+[Slow]
+[Row("G23")]
+public sealed class GroupUpgradeTests : IDisposable
+{
+    private const string Topic = RunningBuild.PublicTopic;
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");
+    private readonly List<string> _published = [];
+    private int _lastNumber;
+
+    public void Dispose() => _directory.Delete(recursive: true);
+
+    [ReleaseFact(Builds.FirstWithGroups)]
+    public async Task Both_builds_share_the_work_and_the_upgraded_node_keeps_the_progress()
+    {
+        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, DataOf("old"));
+        using var current = await RunningBuild.StartAsync(Builds.Current, DataOf("current"), old);
+        HttpWorker[] workers = [new(old), new(current)];
+        await ShareWorkAsync(old, workers);
+
+        // Each build follows a reset that the other one made.
+        foreach (var resetting in workers)
+        {
+            Array.ForEach(workers, worker => worker.Handled.Clear());
+            await resetting.ResetAsync();
+            await FinishAsync(workers);
+        }
+
+        await old.StopAsync();
+        _published.Clear();
+        using var upgraded = await RunningBuild.StartAsync(Builds.Current, DataOf("old"), current);
+
+        await ShareWorkAsync(upgraded, [new(upgraded), new(current)]);
+    }
+
+    [ReleaseFact(Builds.FirstWithGroups)]
+    public async Task A_handler_shares_the_work_and_its_dead_letters_with_an_old_worker()
+    {
+        using var old = await RunningBuild.StartAsync(Builds.FirstWithGroups, DataOf("old"));
+        await using var cluster = new Cluster(onDisk: false);
+        var current = await cluster.StartAsync(
+            "current", o => o with { Network = "default", Bootstrap = [old.Listen] });
+        ConcurrentQueue<string> failed = [];
+        await using var handler = await current.Groups.JoinAsync<string>(
+            Topic,
+            HttpWorker.Group,
+            (message, _) =>
+            {
+                failed.Enqueue(message.Value);
+                throw new InvalidOperationException("This handler gives up on every message.");
+            },
+            new() { MaxAttempts = 1 });
+        var worker = new HttpWorker(old);
+
+        await old.UntilAsync("work for both workers", async () =>
+        {
+            await PublishAsync(old);
+            await worker.WorkAsync();
+            return worker.Handled.Count > 0 && !failed.IsEmpty;
+        });
+
+        await old.UntilAsync("that each message is handled or a dead letter", async () =>
+        {
+            await worker.WorkAsync();
+            return !_published.Except(worker.Handled).Except(failed).Any()
+                && await worker.FigureAsync("lag") == 0
+                && await worker.FigureAsync("deadLetters") > 0;
+        });
+    }
+
+    /// <summary>Publishes until each worker has had work, and lets them finish it.</summary>
+    private async Task ShareWorkAsync(RunningBuild publisher, HttpWorker[] workers)
+    {
+        await publisher.UntilAsync("work for both workers", async () =>
+        {
+            await PublishAsync(publisher);
+            await Task.WhenAll(workers.Select(worker => worker.WorkAsync()));
+            return workers.All(worker => worker.Handled.Count > 0);
+        });
+        await FinishAsync(workers);
+    }
+
+    /// <summary>A slow machine can cause repeats, but not of messages that were finished.</summary>
+    private async Task FinishAsync(HttpWorker[] workers)
+    {
+        var handled = workers.SelectMany(worker => worker.Handled);
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                await Task.WhenAll(workers.Select(worker => worker.WorkAsync()));
+                var lags = await Task.WhenAll(workers.Select(worker => worker.FigureAsync("lag")));
+                return !_published.Except(handled).Any() && lags.All(lag => lag == 0);
+            },
+            () => $"Not handled: {string.Join(", ", _published.Except(handled))}");
+        Assert.Empty(handled.Except(_published));
+    }
+
+    private async Task PublishAsync(RunningBuild node)
+    {
+        var message = $"order {++_lastNumber}";
+        await node.PublishAsync(Topic, message);
+        _published.Add(message);
+    }
+
+    private string DataOf(string node) => Path.Combine(_directory.FullName, node);
+}
