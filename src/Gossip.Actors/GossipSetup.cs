@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Gossip.Actors.Discovery;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Runtime;
@@ -121,6 +122,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
         GossipOptions options, GossipDependencies parts, bool isOwn, TimeProvider time,
         CancellationToken stop)
     {
+        Trimming.ThrowIfTrimmed();
         AkkaVersions.Check(AkkaVersions.Loaded);
         var refusals = options.Refusals();
         if (refusals.Count > 0)

@@ -1,0 +1,27 @@
+namespace Gossip.Actors.Platform;
+
+/// <summary>
+/// Detects that the trimmer has removed code from this library. Akka.NET creates types by name, and
+/// settings are bound by reflection, so a trimmed node would fail with an unrelated error.
+/// </summary>
+internal static class Trimming
+{
+    /// <summary>Only Akka.NET calls the constructor of this type, which a trimmer cannot see.
+    /// </summary>
+    private const string CreatedByName = "Gossip.Actors.Remoting.GossipActorRefProvider";
+
+    /// <exception cref="GossipException">system-unfit.</exception>
+    public static void ThrowIfTrimmed()
+    {
+        // The trimmer understands typeof and Type.GetType, and would keep the constructor for them.
+        var type = typeof(Trimming).Assembly.GetType(CreatedByName);
+        if (type?.GetConstructors() is null or [])
+        {
+            throw new GossipException(
+                "system-unfit",
+                "Gossip does not support trimming or Native AOT, because it and Akka.NET use "
+                + "reflection. Publish the application without PublishTrimmed and PublishAot. "
+                + "PublishSingleFile and PublishReadyToRun are supported.");
+        }
+    }
+}
