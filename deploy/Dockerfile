@@ -5,6 +5,7 @@ RUN apt-get update \
     && rm -rf /var/lib/apt/lists/* \
     && install -d -o 7700 -g 7700 -m 700 /var/lib/gossip
 COPY gossip /usr/local/bin/
+COPY notices /usr/local/share/doc/gossip/
 
 # Only nodes that have the member secret can connect. The first node creates it. These settings are
 # in a file, because variables would override the file that a user passes with --config.

@@ -1,7 +1,12 @@
-# A patch for kubernetes.yaml that opens the HTTP API to other pods, with tokens and TLS:
+# A patch for kubernetes.yaml that opens the HTTP API to other pods, with tokens and TLS.
+# kustomization.yaml combines both files:
 #   kubectl create secret generic gossip-api \
 #     --from-file=api.tokens --from-file=api.crt --from-file=api.key
-#   kubectl patch statefulset gossip --patch-file deploy/kubernetes-api.yaml
+#   kubectl apply -k deploy
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: gossip
 spec:
   template:
     spec:
