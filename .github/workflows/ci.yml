@@ -41,7 +41,7 @@ jobs:
       matrix:
         command: ${{ fromJSON(needs.plan.outputs.commands) }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ matrix.command == '.ci/run' && 40 || 360 }}
+    timeout-minutes: ${{ matrix.command == '.ci/run' && 90 || 360 }}
     # The tests need Debian's Chromium, and root for network namespaces and loop mounts.
     container:
       image: debian:12
@@ -49,6 +49,13 @@ jobs:
     steps:
       - name: Install what the checkout and the SDK need
         run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git libicu72
+      # Debian has no libmsquic, and the QUIC tests are skipped without it.
+      - name: Install libmsquic from Microsoft's repository
+        run: |
+          curl -fsSL -o /tmp/microsoft.deb https://packages.microsoft.com/config/debian/12/packages-microsoft-prod.deb
+          dpkg -i /tmp/microsoft.deb
+          apt-get update && apt-get install -y --no-install-recommends libmsquic
+          echo REQUIRE_QUIC=true >> "$GITHUB_ENV"
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # Earlier releases are built from the history.

@@ -1,4 +1,5 @@
 using Gossip.Adversary.Connections;
+using Gossip.Tests;
 
 namespace Gossip.Adversary.Tests;
 
@@ -9,6 +10,7 @@ namespace Gossip.Adversary.Tests;
 [Trait("Row", "D9")]
 [Trait("Row", "C7")]
 [Trait("Row", "C9")]
+[Slow]
 public sealed class ConnectionTests(ConnectionTests.Run run) : IClassFixture<ConnectionTests.Run>
 {
     private const int NegativeMin = 60;

@@ -1,9 +1,11 @@
 using Gossip.Adversary.Replays;
+using Gossip.Tests;
 
 namespace Gossip.Adversary.Tests;
 
 /// <summary>Does anything that was once said do anything when it is said again?</summary>
 [Trait("Row", "D4")]
+[Slow]
 public sealed class ReplayTests
 {
     private const int EntriesOfEach = 20;

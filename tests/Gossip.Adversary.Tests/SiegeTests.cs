@@ -1,6 +1,7 @@
 using Gossip.Adversary.Attacks;
 using Gossip.Adversary.Sieges;
 using Gossip.Host.Output;
+using Gossip.Tests;
 
 namespace Gossip.Adversary.Tests;
 
@@ -8,6 +9,7 @@ namespace Gossip.Adversary.Tests;
 /// A short siege of three kinds: is nothing lost? How much slower honest peers become is for a
 /// machine that does nothing else, and for the command.
 /// </summary>
+[Slow]
 public sealed class SiegeTests : IDisposable
 {
     /// <summary>Thousands of slow requests, and a full store, take too long for a test.</summary>

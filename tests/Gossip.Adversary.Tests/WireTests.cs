@@ -1,4 +1,5 @@
 using Gossip.Adversary.Wires;
+using Gossip.Tests;
 
 namespace Gossip.Adversary.Tests;
 
@@ -8,6 +9,7 @@ namespace Gossip.Adversary.Tests;
 [Trait("Row", "D3")]
 [Trait("Row", "D8")]
 [Trait("Row", "D9")]
+[Slow]
 public sealed class WireTests(WireTests.Run run) : IClassFixture<WireTests.Run>
 {
     public static TheoryData<string> Names => [.. WireRun.Cases.Select(c => c.Name)];

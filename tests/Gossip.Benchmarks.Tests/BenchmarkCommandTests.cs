@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using Gossip.Benchmarks.Pictures;
+using Gossip.Tests;
 
 namespace Gossip.Benchmarks.Tests;
 
 /// <summary>What the command takes and draws. Runs beside the cases.</summary>
+[Slow]
 public sealed class BenchmarkCommandTests
 {
     private static readonly string[] Methods = ["clock", "bloom", "merkle", "rateless"];

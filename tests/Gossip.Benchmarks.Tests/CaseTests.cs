@@ -3,6 +3,7 @@ using Gossip.Tests;
 namespace Gossip.Benchmarks.Tests;
 
 /// <summary>Does each case run, and say what others read? Tiny, and no word about speed.</summary>
+[Slow]
 public sealed class CaseTests
 {
     [Theory]

@@ -1,6 +1,9 @@
+using Gossip.Tests;
+
 namespace Gossip.Crash.Tests;
 
 /// <summary>What is left of a node's entries when its disk is lost.</summary>
+[Slow]
 public sealed class DiskLossTests : IDisposable
 {
     private readonly DirectoryInfo _directory =

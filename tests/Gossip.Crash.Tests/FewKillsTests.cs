@@ -1,6 +1,9 @@
+using Gossip.Tests;
+
 namespace Gossip.Crash.Tests;
 
 /// <summary>Do real nodes keep what they promised when they are killed under load?</summary>
+[Slow]
 public sealed class FewKillsTests : IDisposable
 {
     private readonly DirectoryInfo _directory =

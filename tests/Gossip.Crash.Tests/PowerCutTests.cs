@@ -4,6 +4,7 @@ namespace Gossip.Crash.Tests;
 
 /// <summary>A few cuts; the command makes hundreds, and has the control.</summary>
 [Trait("Row", "E2")]
+[Slow]
 public sealed class PowerCutTests
 {
     private const string MountsALoop = """

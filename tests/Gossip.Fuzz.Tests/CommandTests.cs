@@ -2,10 +2,12 @@ using System.Diagnostics;
 using System.Text.Json;
 using Gossip.Fuzz.Commands;
 using Gossip.Fuzz.Loops;
+using Gossip.Tests;
 
 namespace Gossip.Fuzz.Tests;
 
 /// <summary>Does the command do what it says, as a process?</summary>
+[Slow]
 public sealed class CommandTests
 {
     [Fact]

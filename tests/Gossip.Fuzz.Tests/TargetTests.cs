@@ -1,10 +1,12 @@
 using Gossip.Fuzz.Loops;
 using Gossip.Fuzz.Targets;
+using Gossip.Tests;
 
 namespace Gossip.Fuzz.Tests;
 
 /// <summary>Does a small run of each decoder, and every kept input, find nothing?</summary>
 [Trait("Row", "C7")]
+[Slow]
 public sealed class TargetTests
 {
     private const int Inputs = 2000;

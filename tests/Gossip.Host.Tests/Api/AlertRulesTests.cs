@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>The alert rules and the Grafana dashboard, as Prometheus evaluates them.</summary>
 [Row("F3")]
+[Slow]
 public sealed partial class AlertRulesTests : IDisposable
 {
     private const string Promtool = "command -v promtool";

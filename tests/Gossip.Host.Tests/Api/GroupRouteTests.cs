@@ -4,12 +4,14 @@ using Gossip.Actors;
 using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Server;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Checks consumer groups over HTTP.</summary>
+[Row("G23")]
 public sealed class GroupRouteTests : IDisposable
 {
     private const string Group = "/topics/news/groups/g";

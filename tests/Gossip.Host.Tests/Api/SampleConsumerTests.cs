@@ -8,6 +8,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Runs the consumers in samples/ against a node that requires a token.</summary>
+[Slow]
 public sealed class SampleConsumerTests : IDisposable
 {
     private static readonly TopicName Topic = new("eu/orders");

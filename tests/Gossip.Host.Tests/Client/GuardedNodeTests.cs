@@ -3,10 +3,12 @@ using Gossip.Actors.Storage;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Client;
 
 /// <summary>The commands, in processes, against a node that asks for a token over TLS.</summary>
+[Slow]
 public sealed class GuardedNodeTests : IDisposable
 {
     private readonly string _folder =

@@ -5,6 +5,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Client;
 
 /// <summary>A named tail acknowledges only what the reader of its pipe has taken.</summary>
+[Slow]
 public sealed class TailPipeTests
 {
     private const string Linux = "test \"$(uname)\" = Linux";

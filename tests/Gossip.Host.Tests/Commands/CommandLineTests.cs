@@ -7,6 +7,7 @@ using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
+[Slow]
 public sealed class CommandLineTests
 {
     [Theory]

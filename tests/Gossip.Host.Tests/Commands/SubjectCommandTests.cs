@@ -7,6 +7,8 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Checks message ids, subjects and filters in the commands and over HTTP.</summary>
+[Slow]
+[Row("G25")]
 public sealed class SubjectCommandTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -9,6 +9,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Commands that messages suggest can be pasted into a shell.</summary>
+[Slow]
 public sealed class SuggestedCommandTests
 {
     [ShellFact("true")]

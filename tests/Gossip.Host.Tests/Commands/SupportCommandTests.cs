@@ -5,10 +5,12 @@ using System.Text.Json.Nodes;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Commands for whoever looks after a node: top, doctor, bugreport, completions.</summary>
+[Slow]
 public sealed class SupportCommandTests
 {
     [Fact]

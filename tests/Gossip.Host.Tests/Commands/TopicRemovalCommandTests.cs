@@ -4,11 +4,13 @@ using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 using Gossip.Host.Doctor;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>The commands that list, leave and purge topics, and the warnings about size.</summary>
+[Row("G26")]
 public sealed class TopicRemovalCommandTests : IDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("gossip-");

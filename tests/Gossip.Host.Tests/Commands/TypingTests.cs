@@ -9,6 +9,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Command lines that people try without reading the help.</summary>
+[Slow]
 public sealed class TypingTests
 {
     [Theory]

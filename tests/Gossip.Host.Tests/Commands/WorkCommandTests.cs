@@ -7,6 +7,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Checks <c>gossip work</c> with real programs.</summary>
+[Slow]
 public sealed class WorkCommandTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -10,6 +10,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Configuration;
 
 /// <summary>Imitates what systemd and Kubernetes do with a node.</summary>
+[Slow]
 public sealed class DeployedNodeTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-deployed-").FullName;

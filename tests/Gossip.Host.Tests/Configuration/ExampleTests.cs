@@ -7,6 +7,7 @@ using Gossip.Tests.Protocol;
 namespace Gossip.Host.Tests.Configuration;
 
 /// <summary>Do the files in hocon/ do what they say?</summary>
+[Slow]
 public sealed class ExampleTests : IDisposable
 {
     private readonly string _folder =

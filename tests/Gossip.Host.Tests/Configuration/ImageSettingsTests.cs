@@ -6,6 +6,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Configuration;
 
 /// <summary>Runs the program with the variables and the file of the container image.</summary>
+[Slow]
 public sealed partial class ImageSettingsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-").FullName;

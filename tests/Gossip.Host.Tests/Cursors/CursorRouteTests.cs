@@ -1,10 +1,12 @@
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Cursors;
 
 /// <summary>Cursors and starts in the stream of a topic and in its pages.</summary>
+[Row("G22")]
 public sealed class CursorRouteTests(TwoNodes nodes) : IClassFixture<TwoNodes>, IDisposable
 {
     private readonly HttpClient _http = new() { Timeout = GossipProcess.Deadline };

@@ -7,6 +7,7 @@ using Microsoft.Playwright;
 namespace Gossip.Host.Tests.Cursors;
 
 /// <summary>A browser that reads a topic through a load balancer, with real processes.</summary>
+[Slow]
 public sealed class EventSourceTests(Browser browser) : IClassFixture<Browser>, IDisposable
 {
     private const string Script = """

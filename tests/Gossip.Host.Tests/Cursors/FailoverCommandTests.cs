@@ -5,11 +5,13 @@ using System.Text.Json.Nodes;
 using Gossip.Host.Client;
 using Gossip.Host.Commands;
 using Gossip.Host.Output;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Cursors;
 
 /// <summary>Commands with several addresses, and the starts of <c>gossip tail</c>.</summary>
+[Row("G22")]
 public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNodes>
 {
     [Theory]

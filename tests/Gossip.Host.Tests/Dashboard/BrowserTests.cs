@@ -18,6 +18,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Gossip.Host.Tests.Dashboard;
 
 /// <summary>The dashboard as people use it: in a real browser, before real nodes.</summary>
+[Slow]
 public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDisposable
 {
     private readonly string _folder =

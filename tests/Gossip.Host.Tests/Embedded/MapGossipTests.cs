@@ -15,6 +15,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Host.Tests.Embedded;
 
 /// <summary>Checks the API of a node inside an application, and the commands against it.</summary>
+[Row("G21")]
 public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-map-").FullName;

@@ -9,6 +9,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>Topic actors of somebody's own assembly, in the real process.</summary>
+[Slow]
 public sealed class ActorTests : IDisposable
 {
     private static readonly string Assembly =

@@ -1,9 +1,11 @@
 using System.Text.Json;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>Does <c>gossip erase</c> take back what was published, or say why not?</summary>
 [Trait("Row", "G14")]
+[Slow]
 public sealed class ErasureTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");

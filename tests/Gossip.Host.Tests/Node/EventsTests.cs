@@ -5,6 +5,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>Two real nodes: what one tells about the other, and who is apart.</summary>
+[Slow]
 public sealed class EventsTests : IDisposable
 {
     private readonly string _data =

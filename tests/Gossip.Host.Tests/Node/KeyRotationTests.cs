@@ -1,9 +1,11 @@
 using System.Text.Json;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>Does <c>gossip key rotate</c> end well, wherever the process is killed?</summary>
 [Trait("Row", "D14")]
+[Slow]
 public sealed class KeyRotationTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");

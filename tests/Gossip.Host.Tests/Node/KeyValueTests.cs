@@ -6,6 +6,7 @@ namespace Gossip.Host.Tests.Node;
 
 /// <summary><c>gossip kv</c> and <c>gossip entity</c>, with a real node.</summary>
 [Row("B16")]
+[Slow]
 public sealed class KeyValueTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");

@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Node;
 /// interfaces in a network namespace of its own: no packet leaves the test.
 /// </summary>
 [Row("C3")]
+[Slow]
 public sealed class LanTests : IDisposable
 {
     private const string Lan = """

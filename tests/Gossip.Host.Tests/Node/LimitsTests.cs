@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Node;
 
 /// <summary>Can a person see what is used of each limit, and which option to change?</summary>
 [Row("D11")]
+[Slow]
 public sealed class LimitsTests : IDisposable
 {
     private readonly string _data =

@@ -12,6 +12,7 @@ namespace Gossip.Host.Tests.Node;
 /// The first hour of somebody new, as README.md tells it: run two nodes, publish, attach an actor;
 /// then something breaks, and the commands say what, and how to mend it.
 /// </summary>
+[Slow]
 public sealed class NewcomerTests : IDisposable
 {
     private static readonly string Readme = SourceTree.Read("README.md");

@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.Json;
 using Gossip.Host.Contracts;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>The real executable: a node in its own process, as people use it.</summary>
+[Slow]
 public sealed class NodeTests : IDisposable
 {
     private readonly string _data =

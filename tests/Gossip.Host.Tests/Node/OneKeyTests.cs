@@ -14,6 +14,7 @@ namespace Gossip.Host.Tests.Node;
 /// Real processes: no number is used twice where that can be seen, and where it cannot, it heals.
 /// </summary>
 [Row("G6")]
+[Slow]
 public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
 {
     private static readonly HttpClient Http = new();

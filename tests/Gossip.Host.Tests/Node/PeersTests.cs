@@ -16,6 +16,7 @@ namespace Gossip.Host.Tests.Node;
 
 /// <summary>What does an operator see of peers, and what can it decide of them?</summary>
 [Row("D13")]
+[Slow]
 public sealed class PeersTests : IDisposable
 {
     /// <summary>The real thing costs a process each; twenty are cut off without one.</summary>

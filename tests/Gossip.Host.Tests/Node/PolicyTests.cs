@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Node;
@@ -7,6 +8,7 @@ namespace Gossip.Host.Tests.Node;
 /// Does <c>gossip topic</c> let in whom its owner invites, and nobody else? Two real processes.
 /// </summary>
 [Trait("Row", "D6")]
+[Slow]
 public sealed class PolicyTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");

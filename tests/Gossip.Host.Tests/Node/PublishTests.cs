@@ -9,6 +9,7 @@ namespace Gossip.Host.Tests.Node;
 /// <summary>
 /// What does a publisher get from a real node: peers that hold it, and nothing twice?
 /// </summary>
+[Slow]
 public sealed class PublishTests : IDisposable
 {
     private readonly string _data =

@@ -8,6 +8,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>Whom does a stream reader delay that never reads?</summary>
+[Slow]
 public sealed class SlowReaderTests : IDisposable
 {
     // Far more than the sockets between a node and its reader take.

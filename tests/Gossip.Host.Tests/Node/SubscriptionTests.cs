@@ -6,6 +6,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>Consumers that the node remembers by name, and readers that go away.</summary>
+[Slow]
 public sealed class SubscriptionTests : IDisposable
 {
     private readonly string _data =

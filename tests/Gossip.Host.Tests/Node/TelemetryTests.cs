@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using Gossip.Host.Contracts;
 using Gossip.Host.Node;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -15,6 +16,7 @@ using OpenTelemetry.Metrics;
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>A node sends metrics and traces to a collector that speaks OTLP over gRPC.</summary>
+[Slow]
 public sealed class TelemetryTests
 {
     private const string TraceId = "0af7651916cd43dd8448eb211c80319c";

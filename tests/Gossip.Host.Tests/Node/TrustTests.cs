@@ -7,6 +7,7 @@ namespace Gossip.Host.Tests.Node;
 
 /// <summary><c>gossip trust</c> through the real process.</summary>
 [Row("D10")]
+[Slow]
 public sealed class TrustTests : IDisposable
 {
     private readonly string _data =

@@ -9,6 +9,7 @@ using NSwag.CodeGeneration.CSharp;
 namespace Gossip.Host.Tests.OpenApi;
 
 /// <summary>NSwag generates a client from a node's document, and a program uses it.</summary>
+[Slow]
 public sealed class GeneratedClientTests : IDisposable
 {
     private const string ProgramFile = "tests/Gossip.Host.Tests/OpenApi/ClientProgram.cs";

@@ -20,6 +20,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Tests.Adapters;
 
 /// <summary>Runs an application whose events are in a SQLite journal of its own.</summary>
+[Row("G21")]
 public sealed class OutboxTests : IDisposable
 {
     internal const string Query = "akka.persistence.query.journal.sql";

@@ -7,6 +7,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Adapters;
 
+[Row("G21")]
 public sealed class StreamTests : IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);

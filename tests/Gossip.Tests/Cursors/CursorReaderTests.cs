@@ -8,6 +8,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Tests.Cursors;
 
 /// <summary>The size, cost and validity of cursors.</summary>
+[Row("G22")]
 public sealed class CursorReaderTests
 {
     private static readonly TopicName Topic = new("news");

@@ -7,6 +7,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Cursors;
 
 /// <summary>Cursors and starts as applications use them, with whole nodes.</summary>
+[Row("G22")]
 public sealed class SubscriberCursorTests
 {
     private const string News = "news";

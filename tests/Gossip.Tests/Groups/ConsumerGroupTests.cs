@@ -12,6 +12,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Tests.Groups;
 
 /// <summary>The API of consumer groups, on one real node.</summary>
+[Row("G23")]
 public sealed class ConsumerGroupTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

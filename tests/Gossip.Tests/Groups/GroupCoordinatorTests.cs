@@ -7,6 +7,7 @@ using Gossip.Tests.Protocol;
 namespace Gossip.Tests.Groups;
 
 /// <summary>The cases of the group protocol that its simulator scenario does not draw.</summary>
+[Row("G23")]
 public sealed class GroupCoordinatorTests
 {
     private static readonly GroupId Group = new(TopicId.OfPublic(new("news")), "g");

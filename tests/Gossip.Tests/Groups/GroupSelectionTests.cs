@@ -6,6 +6,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Groups;
 
 /// <summary>Copies, the ids of what handlers publish, and filters in consumer groups.</summary>
+[Row("G25")]
 public sealed class GroupSelectionTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

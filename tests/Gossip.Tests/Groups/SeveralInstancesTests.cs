@@ -6,6 +6,7 @@ using Gossip.Tests.Protocol;
 namespace Gossip.Tests.Groups;
 
 /// <summary>Consumer groups on several real nodes.</summary>
+[Row("G23")]
 public sealed class SeveralInstancesTests
 {
     private readonly GroupRig _rig = new();

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Hostile;
 /// How many connections can strangers hold, and does an honest peer get in all the same?
 /// </summary>
 [Row("C9")]
+[Slow]
 public sealed class ConnectionFloodTests
 {
     // Strangers that never say hello stay: these tests are about how many there are.

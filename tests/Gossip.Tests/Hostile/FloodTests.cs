@@ -11,6 +11,7 @@ namespace Gossip.Tests.Hostile;
 /// by its reason; what another peer sends arrives, all of it.
 /// </summary>
 [Row("D11")]
+[Slow]
 public sealed class FloodTests
 {
     private const int Limit = 50;

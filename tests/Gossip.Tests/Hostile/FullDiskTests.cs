@@ -9,6 +9,7 @@ namespace Gossip.Tests.Hostile;
 /// <summary>
 /// What does a node do on a disk that is really full? It says so, serves, and recovers.
 /// </summary>
+[Slow]
 public sealed class FullDiskTests
 {
     private const string MountsATmpfs = """

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>What can somebody do who does not even frame, answer, or read?</summary>
 [Collection(MeasuresMemory.Name)]
+[Slow]
 public sealed class RawSocketTests
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(600);

@@ -3,6 +3,7 @@ using Gossip.TestKit;
 
 namespace Gossip.Tests.Kit;
 
+[Row("G21")]
 public sealed class TestClusterTests
 {
     private static readonly Recorder.Get Get = new();

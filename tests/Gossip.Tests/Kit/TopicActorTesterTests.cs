@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Gossip.Tests.Kit;
 
+[Row("G21")]
 public sealed class TopicActorTesterTests
 {
     private static readonly Recorder.Get Get = new();

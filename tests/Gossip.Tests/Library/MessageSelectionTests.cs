@@ -8,6 +8,7 @@ using static Gossip.Tests.Nodes.MessageIdTests;
 namespace Gossip.Tests.Library;
 
 /// <summary>Which messages a reader gets: filters, and copies with one message id.</summary>
+[Row("G25")]
 public sealed class MessageSelectionTests
 {
     [Fact]

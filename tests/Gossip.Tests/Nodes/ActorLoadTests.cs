@@ -11,6 +11,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Do many actors and readers run in one process, and can a bad one stop gossip?</summary>
 [Trait("Row", "G1")]
+[Slow]
 public sealed class ActorLoadTests
 {
     private const int Topics = 100;

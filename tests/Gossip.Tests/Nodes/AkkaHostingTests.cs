@@ -17,6 +17,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>A node in applications that Akka.Hosting configures.</summary>
 [Row("G9")]
+[Slow]
 public sealed class AkkaHostingTests
 {
     private const string Quiet = "akka { loglevel = OFF, stdout-loglevel = OFF }";

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Nodes;
 /// <summary>Nodes on one machine form one Akka cluster, whose members are peers to be dialled.
 /// </summary>
 [Row("G9")]
+[Slow]
 public sealed class ClusterMembershipTests
 {
     /// <summary>The cluster agrees sooner; nothing but its own list waits for that.</summary>

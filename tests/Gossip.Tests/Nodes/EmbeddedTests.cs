@@ -25,6 +25,7 @@ public sealed class TopicActorTests : TopicActorSuite
     private protected override Cluster NewCluster() => new(_network);
 }
 
+[Slow]
 public sealed class RetentionTests : RetentionSuite
 {
     private readonly MemoryNetwork _network = new();

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Checkpoints, side effects and reading one's writes, on whole nodes.</summary>
 [Row("G16")]
+[Slow]
 public sealed class EntityLifeTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);

@@ -247,6 +247,7 @@ public sealed class LeaveTopicInSqliteTests : LeaveTopicSuite, IDisposable
         await SqliteStore.OpenAsync(_directory.Path, default);
 }
 
+[Slow]
 public sealed class LeaveTopicInPostgresTests(PostgresServer server)
     : LeaveTopicSuite, IClassFixture<PostgresServer>, IDisposable
 {

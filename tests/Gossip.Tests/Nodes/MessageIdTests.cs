@@ -6,6 +6,7 @@ using Gossip.Tests.Protocol;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>Publishes with message ids, on real nodes.</summary>
+[Row("G24")]
 public sealed class MessageIdTests
 {
     private static readonly PublishOptions Order = new() { MessageId = "order-17" };

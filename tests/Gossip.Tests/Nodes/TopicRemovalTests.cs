@@ -7,6 +7,7 @@ using static Gossip.Tests.Nodes.LeaveTopicSuite;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>What leaving a topic deletes, and when it is refused.</summary>
+[Row("G26")]
 public sealed class TopicRemovalTests : IDisposable
 {
     private static readonly TopicName Orders = new("orders");

@@ -7,6 +7,7 @@ using Gossip.Actors.Transport;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>Does a node find what happened to its disk, and name it?</summary>
+[Slow]
 public sealed class VerificationTests
 {
     private const int Entries = 20;

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Protocol;
 
 /// <summary>Which absent peers a node stops waiting for, and whom it tells.</summary>
 [Row("G9")]
+[Row("G26")]
 public sealed class PeerRemovalTests
 {
     private static readonly LocalNode Self = new(Some.Author(1), 1, "test", "a:1");

@@ -3,6 +3,7 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Tests.Protocol;
 
+[Row("G25")]
 public sealed class SubjectPatternTests
 {
     [Theory]

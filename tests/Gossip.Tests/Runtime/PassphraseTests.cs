@@ -7,6 +7,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Tests.Runtime;
 
 /// <summary>A key that is encrypted where it lies.</summary>
+[Slow]
 public sealed class PassphraseTests : IDisposable
 {
     private static readonly Passphrase Right = new("correct horse battery");

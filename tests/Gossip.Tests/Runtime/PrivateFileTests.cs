@@ -2,6 +2,7 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Runtime;
 
+[Slow]
 public sealed class PrivateFileTests : IDisposable
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;

@@ -6,6 +6,7 @@ using Gossip.Simulation.Scripts;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>The simulator's agreement scenario, of which .ci/extended plays 10,000 seeds.</summary>
+[Slow]
 public sealed class AgreementTests
 {
     private const string Folder = "tests/Gossip.Tests/Scenarios/Agreements";

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Scenarios;
 
 /// <summary>Does everybody find everybody, when each knows one address at the start?</summary>
 [Row("C4")]
+[Slow]
 public sealed class DiscoveryTests
 {
     [Theory]

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>How many copies does an entry cost, and how soon is it everywhere?</summary>
+[Slow]
 public sealed class DisseminationTests(ITestOutputHelper output)
 {
     /// <summary>In networks of 25 and 100 nodes, with one seed.</summary>

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>Is a bug that was put in on purpose found, and its schedule made small?</summary>
+[Slow]
 public sealed class MutationTests(ITestOutputHelper output)
 {
     private const int SeedsMax = 1000;

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>Does every rule hold in many seeded worlds? A failure names its seed.</summary>
+[Slow]
 public sealed class SeedTests(ITestOutputHelper output)
 {
     [Theory]

@@ -4,6 +4,7 @@ using Gossip.Simulation.Commands;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>Do several processes find what one finds, and is one that dies told of?</summary>
+[Slow]
 public sealed class WorkerTests
 {
     [Fact]

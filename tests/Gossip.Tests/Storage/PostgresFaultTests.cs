@@ -8,6 +8,7 @@ namespace Gossip.Tests.Storage;
 
 /// <summary>What only a store behind a connection can suffer.</summary>
 [Row("E1")]
+[Slow]
 public sealed class PostgresFaultTests(PostgresServer server)
     : IClassFixture<PostgresServer>, IAsyncLifetime
 {

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Storage;
 
 /// <summary>Where the tables go, for roles that do not own the database.</summary>
 [Row("E1")]
+[Slow]
 public sealed class PostgresPlacementTests(PostgresServer server)
     : IClassFixture<PostgresServer>, IAsyncLifetime
 {

@@ -2,6 +2,7 @@ using Gossip.Actors.Storage;
 
 namespace Gossip.Tests.Storage;
 
+[Slow]
 public sealed class PostgresStoreTests(PostgresServer server)
     : StoreTestBase, IClassFixture<PostgresServer>, IDisposable
 {

@@ -11,6 +11,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Wire;
 
 /// <summary>Is what docs/protocol.md tells other languages true?</summary>
+[Slow]
 public sealed partial class ProtocolPageTests
 {
     private const int Process = 4711;
