@@ -107,7 +107,11 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
                 stop);
         var reader = new DeliveryReader<ReadOnlyMemory<byte>>(
             _worker.Topic, new(NoTypes) { Acknowledger = _ => acknowledge });
-        return [.. deliveries.Select(d => new FetchedMessage(d.Token, d.Attempt, reader.Read(d)!))];
+        return
+        [
+            .. deliveries.Select(delivery => new FetchedMessage(
+                delivery.Token, delivery.Attempt, reader.Read(delivery, out _)!)),
+        ];
     }
 
     private async Task ReleaseLaterAsync(Task<ImmutableArray<GroupDelivery>> fetch)

@@ -15,8 +15,9 @@ public sealed record ConsumerGroupOptions
 
     /// <summary>
     /// The number of attempts after which a failing message becomes a dead letter. With the default
-    /// delays, the default of 10 outlasts an outage of four minutes. The count starts again when
-    /// the message moves to another worker.
+    /// delays, the default of 10 outlasts an outage of four minutes. The count survives restarts
+    /// and moves with the message. A message that ends its process is found after two such ends,
+    /// and each further one counts as an attempt.
     /// </summary>
     public int MaxAttempts { get; init; } = 10;
 
@@ -38,6 +39,20 @@ public sealed record ConsumerGroupOptions
     /// not select, so that no message is taken from a worker that wants it.
     /// </summary>
     public MessageSelector? Filter { get; init; }
+
+    /// <summary>
+    /// Where the group begins if no member knows it yet. The default is the oldest message.
+    /// <see cref="StartAt.Now"/> means the moment at which this worker joins. If the group turns
+    /// out to exist on a member that could not be reached, its progress counts instead.
+    /// </summary>
+    public StartAt Start { get; init; } = StartAt.Beginning;
+
+    /// <summary>
+    /// Whether a message that names no type, or one that this node has not registered, counts as
+    /// handled. By default it is retried and becomes a dead letter, so that a later version can
+    /// handle it. A message of a registered type that cannot be read is never skipped.
+    /// </summary>
+    public bool SkipUnknownTypes { get; init; }
 
     /// <summary>The name of this worker. The default is the node's DID.</summary>
     public string? WorkerName { get; init; }
@@ -79,6 +94,7 @@ public sealed record ConsumerGroupOptions
     {
         var name = WorkerName ?? self.ToString();
         Require(MaxConcurrency is >= 1 and <= Buckets.Count, "MaxConcurrency must be 1 to 64.");
+        Require(Start is not null, "Start must not be null.");
         Require(MaxAttempts >= 1, "MaxAttempts must be at least 1.");
         RequireTime(RetryDelay, 0, nameof(RetryDelay));
         RequireTime(MaxRetryDelay, 1, nameof(MaxRetryDelay));
@@ -102,6 +118,7 @@ public sealed record ConsumerGroupOptions
             RunsOnOneNode = RunOnOneNode,
             Pinned = [.. PinnedWorkers],
             Filter = Filter?.ToFilter(),
+            HasStart = Start is not StartAt.Oldest,
             Timeout = WorkerTimeout,
             JoinTimeout = JoinTimeout,
             AttemptsMax = MaxAttempts,

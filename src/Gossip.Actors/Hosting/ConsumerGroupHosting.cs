@@ -19,7 +19,7 @@ public static class ConsumerGroupHosting
     /// <param name="topic">The name of the topic. A public topic is joined on first use.</param>
     /// <param name="group">
     /// The name under which the progress is kept: 1 to 48 letters, digits, dots, hyphens and
-    /// underscores. A group with a new name begins with the oldest message.
+    /// underscores. A group with a new name begins at <see cref="ConsumerGroupOptions.Start"/>.
     /// </param>
     /// <param name="options">Concurrency, retries and the division of the work.</param>
     public static AkkaConfigurationBuilder WithConsumerGroup<THandler, TMessage>(

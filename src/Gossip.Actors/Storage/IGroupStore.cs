@@ -10,4 +10,7 @@ internal interface IGroupStore
 
     /// <summary>Replaces the state of a group. It is durable when the task completes.</summary>
     Task WriteGroupAsync(GroupId group, byte[] state, CancellationToken stop);
+
+    /// <summary>Removes the state of a group, if there is one.</summary>
+    Task RemoveGroupAsync(GroupId group, CancellationToken stop);
 }

@@ -17,6 +17,12 @@ internal static class GroupStatusFormat
     /// <summary>The progress in a status: about 20,000 logs.</summary>
     private const int ProgressBytesMax = 384 * 1024;
 
+    /// <summary>The messages before a start, which leave room for the progress.</summary>
+    private const int SkippedBytesMax = ProgressBytesMax / 2;
+
+    /// <summary>For the tags and lengths that the progress adds to a status.</summary>
+    private const int FramingBytes = 16;
+
     /// <summary>Each of the other sets, which only affect what is reported.</summary>
     private const int OtherBytesMax = 16 * 1024;
 
@@ -65,10 +71,13 @@ internal static class GroupStatusFormat
                 + $"{signature.Length}.");
     }
 
-    /// <summary>Leaving out progress is safe: it can only repeat messages.</summary>
+    /// <summary>
+    /// Leaving out progress is safe: it can only repeat messages. What a start skips is sent apart,
+    /// because nodes of release 0.2.0 could not take it back if the start loses.
+    /// </summary>
     public static (byte[] Bytes, bool IsTruncated) Encode(GroupStatus status)
     {
-        var (state, isTruncated) = (status.State, false);
+        var state = status.State;
         var message = new Proto.GroupStatus
         {
             Group = ByteString.CopyFromUtf8(status.Group),
@@ -85,11 +94,25 @@ internal static class GroupStatusFormat
             Seen = Pack([.. status.Seen.SelectMany(s => new[] { s.Node, (ulong)s.Version })]),
             Recipients = Pack(status.Recipients),
             Missing = Encode(status.Missing, OtherBytesMax),
-            State = Encode(state, OtherBytesMax),
+            State = Encode(state with { Progress = MessageFrontier.Empty }, OtherBytesMax),
+            Selection = status.Types is { } types
+                ? new() { All = types.IsAll, Hashes = Pack(types.Types) }
+                : null,
         };
-        if (message.State.Progress.Length > ProgressBytesMax)
+        var skipped = state.Epoch.Start?.Skipped ?? MessageFrontier.Empty;
+        var isTruncated = message.State.Start?.Skipped.Length > SkippedBytesMax;
+        if (isTruncated)
         {
-            message.State.Progress = Encode(state.Progress, ProgressBytesMax);
+            message.State.Start!.Skipped = Encode(skipped, SkippedBytesMax);
+        }
+
+        var progress = state.Progress.Except(skipped);
+        var room = WireLimits.GroupStatusBytesMax - FramingBytes - message.CalculateSize();
+        var bytesMax = Math.Min(room, ProgressBytesMax);
+        message.State.Progress = Encode(progress, int.MaxValue);
+        if (message.State.Progress.Length > bytesMax)
+        {
+            message.State.Progress = Encode(progress, bytesMax);
             isTruncated = true;
         }
 
@@ -147,6 +170,14 @@ internal static class GroupStatusFormat
         Lost = Encode(state.Lost, otherBytesMax),
         LostEntries = (ulong)Math.Min(state.LostEntries, NumberMax),
         Duplicates = (ulong)Math.Min(state.Duplicates, NumberMax),
+        DeletedIn = (ulong)state.DeletedIn,
+        Start = state.Epoch.Start is not { } start ? null : new()
+        {
+            Time = (ulong)Math.Max(0, start.Time),
+            Id = start.Id,
+            Skipped = Encode(start.Skipped, int.MaxValue),
+        },
+        Records = BucketRecordsFormat.Encode(state.Records),
     };
 
     private static ByteString Encode(MessageFrontier frontier, int bytesMax)
@@ -182,6 +213,9 @@ internal static class GroupStatusFormat
             Role = (WorkerRole)status.Role,
             WorkerName = LinkMessageDecoder.Text(status.Worker.Memory, WorkerNameBytesMax),
             Rules = status.Rules,
+            Types = status.Selection is { } types
+                ? new(types.All, [.. Unpack(types.Hashes.Span, TypeSelection.TypesMax)])
+                : null,
             Claims = status.Claims,
             Granted = status.Granted,
             Declined = status.Declined,
@@ -196,20 +230,33 @@ internal static class GroupStatusFormat
         };
     }
 
-    private static GroupState Decode(Proto.GroupState state) => new()
+    private static GroupState Decode(Proto.GroupState state)
     {
-        Exists = state.Exists,
-        Epoch = new(Number(state.Epoch), state.EpochId)
+        var epoch = new GroupEpoch(Number(state.Epoch), state.EpochId)
         {
             Parent = state.HasParent ? state.ParentId : null,
             Reopened = FrontierFormat.Decode(state.Reopened.Span),
             SentBack = FrontierFormat.Decode(state.SentBack.Span),
-        },
-        Progress = FrontierFormat.Decode(state.Progress.Span),
-        Lost = FrontierFormat.Decode(state.Lost.Span),
-        LostEntries = Number(state.LostEntries),
-        Duplicates = Number(state.Duplicates),
-    };
+            Start = state.Start is { } start
+                ? new(Number(start.Time), start.Id, FrontierFormat.Decode(start.Skipped.Span))
+                : null,
+        };
+
+        // A node of release 0.2.0 passes a deletion on as a reset of a group that exists.
+        var isDeleted = epoch.Id == GroupEpoch.DeletedId;
+        return new()
+        {
+            Exists = state.Exists && !isDeleted,
+            DeletedIn = isDeleted ? epoch.Number : Math.Min(Number(state.DeletedIn), epoch.Number),
+            Epoch = epoch,
+            Progress = FrontierFormat.Decode(state.Progress.Span)
+                .Union(epoch.Start?.Skipped ?? MessageFrontier.Empty),
+            Lost = FrontierFormat.Decode(state.Lost.Span),
+            LostEntries = Number(state.LostEntries),
+            Duplicates = Number(state.Duplicates),
+            Records = BucketRecordsFormat.Decode(state.Records),
+        };
+    }
 
     private static long Number(ulong number) => number <= NumberMax
         ? (long)number
@@ -233,7 +280,7 @@ internal static class GroupStatusFormat
     {
         var numbers = bytes.Length % 8 == 0 && bytes.Length / 8 <= countMax
             ? new ulong[bytes.Length / 8]
-            : throw new FormatException("A list of nodes in a group's status is malformed.");
+            : throw new FormatException("A list in a group's status is malformed.");
         for (var i = 0; i < numbers.Length; i++)
         {
             numbers[i] = BinaryPrimitives.ReadUInt64BigEndian(bytes[(8 * i)..]);

@@ -204,7 +204,7 @@ public sealed class ConsumerGroupTests
         worker = await node.Groups.JoinAsync(
             "news", "pull", GroupRig.Options with { AckTimeout = TimeSpan.FromMilliseconds(1) });
         var expired = Assert.Single(await worker.FetchAsync(10, Patience));
-        Assert.Equal(("2", 2), Describe(Assert.Single(await worker.FetchAsync(10, Patience))));
+        Assert.Equal(("2", 3), Describe(Assert.Single(await worker.FetchAsync(10, Patience))));
         Assert.Equal(0, await worker.AcknowledgeAsync([expired.Token]));
 
         static (string, int) Describe(FetchedMessage fetched) =>

@@ -3,6 +3,8 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Wire;
 using Gossip.Simulation;
 using Gossip.Tests.Protocol;
+using Google.Protobuf;
+using Proto = Gossip.Actors.Wire.Proto;
 
 namespace Gossip.Tests.Groups;
 
@@ -10,6 +12,8 @@ namespace Gossip.Tests.Groups;
 [Row("G23")]
 public sealed class GroupCoordinatorTests
 {
+    private const long WallClock = 1_000_000;
+
     private static readonly GroupId Group = new(TopicId.OfPublic(new("news")), "g");
     private static readonly SimulatedKeys Keys = new(1);
     private static readonly SimulatedKeys Peer = new(2);
@@ -209,10 +213,20 @@ public sealed class GroupCoordinatorTests
         var nodes = Enumerable.Range(0, WireLimits.GroupNodesMax).Select(n => (ulong)n).ToArray();
         var state = new GroupState { Progress = many, Lost = many }
             .Reopen(1, FrontierFormat.Truncate(Logs(30_000, 5000), 40 * 1024), many);
+        var attempts = new MessageAttempts(Log, new(Dot.SeqMax, int.MaxValue), int.MaxValue, 0);
+        var record = new BucketRecord(long.MaxValue)
+        {
+            Attempts = [.. Enumerable.Repeat(attempts, BucketRecord.MessagesMax)],
+        };
 
         var (bytes, _) = GroupStatusFormat.Encode(StatusOfPeer(1) with
         {
-            State = state,
+            State = state with
+            {
+                Epoch = state.Epoch with { Start = new(1, 1, Logs(40_000, 30_000)) },
+                Records = new([.. Enumerable.Repeat(record, Buckets.Count)]),
+            },
+            Types = new(false, [.. Enumerable.Repeat(1UL, TypeSelection.TypesMax)]),
             Missing = many,
             Seen = [.. nodes.Select(node => (node, 1L))],
             Recipients = [.. nodes],
@@ -271,6 +285,155 @@ public sealed class GroupCoordinatorTests
         Assert.InRange(rounds, 32, 64);
     }
 
+    [Fact]
+    public void A_deleted_group_does_not_come_back_from_a_member_that_missed_the_deletion()
+    {
+        var stale = StateUpTo(9).Reset(1, StateUpTo(7).Progress) with { LostEntries = 4 };
+        Tell(new GroupSignal.Restored(Group, StateUpTo(5)), new GroupCall.Delete(Group, default));
+
+        var idle = StatusOfPeer(1) with { Role = WorkerRole.None, State = stale };
+        var deleted = StateOf(Tell(Heard(idle)));
+        var reused = StateOf(Tell(Join()));
+
+        Assert.Equal((true, false), (deleted.IsDeleted, deleted.Exists));
+        Assert.Equal(
+            deleted, GroupStatusFormat.DecodeStored(GroupStatusFormat.EncodeStored(deleted)));
+        Assert.Equal((true, 0L), (reused.Exists, reused.LostEntries));
+        Assert.Equal(MessageFrontier.Empty, reused.Merge(deleted).Merge(stale).Progress);
+    }
+
+    [Fact]
+    public void A_group_with_a_live_worker_cannot_be_deleted()
+    {
+        var delete = new GroupCall.Delete(Group, new(1));
+        Tell(Heard(StatusOfPeer(1) with { WorkerName = "shop-1" }));
+
+        var (_, code, reason) = Assert.Single(Tell(delete).OfType<Effect.Decline>());
+        Wait(10);
+
+        Assert.Equal("group-in-use", code);
+        Assert.Contains("shop-1", reason);
+        Assert.True(StateOf(Tell(delete)).IsDeleted);
+    }
+
+    [Fact]
+    public void A_worker_that_a_deletion_missed_continues_with_its_own_progress()
+    {
+        JoinAndHandle(1, 2, 3);
+        var deleted = StateUpTo(1).Delete(WallClock);
+
+        var state = StateOf(
+            Tell(Heard(StatusOfPeer(1) with { Role = WorkerRole.None, State = deleted })));
+
+        Assert.True(deleted.Merge(state).Exists);
+        Assert.Equal(StateUpTo(3).Progress, deleted.Merge(state).Progress);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_of_the_last_release_relays_a_deletion_and_only_its_worker_undoes_it(
+        bool hasWorker)
+    {
+        var relayed = StatusOfPeer(1) with
+        {
+            Role = hasWorker ? WorkerRole.Working : WorkerRole.None,
+            State = StateUpTo(5).Delete(WallClock) with { Exists = true },
+        };
+
+        var state = StateOf(Tell(Heard(AsOfLastRelease(relayed))));
+
+        Assert.Equal((hasWorker, !hasWorker), (state.Exists, state.IsDeleted));
+        Assert.Equal(StateUpTo(5).Progress, state.Progress);
+    }
+
+    [Fact]
+    public void Deleted_groups_leave_room_for_others_and_the_oldest_deletion_is_forgotten()
+    {
+        var deletions = Enumerable.Range(1, GroupCoordinator.DeletionsMax + 1).Select(n =>
+            Heard(new($"old-{n}", Peer.Self, 1, StateUpTo(1).Delete(n * 1000L))
+            {
+                Lifetime = TimeSpan.FromSeconds(10),
+            }));
+
+        var effects = Tell([.. deletions, Heard(StatusOfPeer(1)), Join()]);
+
+        Assert.DoesNotContain(effects, effect => effect is Effect.Refuse or Effect.Decline);
+        Assert.Equal("old-1", Assert.Single(effects.OfType<GroupEffect.Forget>()).Group.Name);
+    }
+
+    [Fact]
+    public void A_start_is_taken_back_for_real_progress_or_a_reset_but_not_for_its_own_echo()
+    {
+        var started = GroupState.None.Create(new(20, 1, StateUpTo(9).Progress));
+        var earlier = GroupState.None.Create(new(10, 2, StateUpTo(4).Progress));
+        var echo = AsOfLastRelease(StatusOfPeer(1) with { State = started }).State;
+        var reset = GroupState.None.Reset(1, StateUpTo(2).Progress);
+
+        Assert.True(echo.Progress.IsEmpty);
+        Assert.Equal(started, echo.Merge(started));
+        Assert.Equal(
+            started.Progress, started.Merge(echo.Reopen(1, Logs(0, 1), Logs(0, 1))).Progress);
+        Assert.All(new[] { StateUpTo(3), earlier, reset }, real =>
+        {
+            Assert.Equal(real, started.Merge(real));
+            Assert.Equal(real, real.Merge(started));
+        });
+    }
+
+    [Fact]
+    public void A_worker_of_the_last_release_is_reported_and_makes_no_bucket_wait()
+    {
+        var old = StatusOfPeer(0) with { Role = WorkerRole.Joining, Claims = 0, Granted = 0 };
+        Tell(Join(TypeSelection.Of([("placed", null)])), Heard(old));
+
+        var problems = Wait(1).OfType<GroupEffect.Changed>().Last().View.Problems;
+
+        Assert.Equal(GroupProblems.OldWorker, problems & ~GroupProblems.RulesDiffer);
+    }
+
+    [Fact]
+    public void The_types_of_a_worker_that_has_gone_are_kept_while_it_may_be_restarting()
+    {
+        var settings = Join(TypeSelection.Of([("placed", null)])).Settings;
+        var others = new OtherWorkersTypes(settings);
+        var both = TypeSelection.Of([("placed", null), ("canceled", null)]);
+        others.Follow([StatusOfPeer(1) with { Types = both }], _now);
+        others.Follow([], _now);
+
+        others.Expire(_now + TimeSpan.FromSeconds(59));
+        Assert.Equal(TypeSelection.Of([("canceled", null)]), others.Wanted);
+        others.Expire(_now + TimeSpan.FromSeconds(60));
+        Assert.Equal((TypeSelection.None, GroupProblems.None), (others.Wanted, others.Problems));
+    }
+
+    [Fact]
+    public void A_suspect_waits_until_the_store_and_a_member_have_its_attempt()
+    {
+        var crashed = new BucketRecord(1) { IsHeld = true, Suspects = 1 };
+        var records = new BucketRecords([.. Enumerable.Repeat(crashed, Buckets.Count)]);
+        Tell(new GroupSignal.Restored(Group, StateUpTo(0) with { Records = records }));
+        JoinAndRead(1, 2);
+        var fetch = new GroupCall.Fetch(Group, default, 9, TimeSpan.FromMinutes(1));
+        var member = new Signal.Subscribed(new(1), Peer.Self, Group.Topic, true)
+        {
+            TakesPartInGroups = true,
+        };
+
+        Effect[] waiting = [.. Tell(member, fetch, fetch), .. Wait(0.1)];
+        var seen = Tell(Heard(StatusOfPeer(0) with
+        {
+            Role = WorkerRole.None,
+            Seen = [(GroupStatus.TagOf(Keys.Self), OwnStatus(waiting).Version)],
+        }));
+
+        Assert.Empty(waiting.OfType<GroupEffect.Fetched>());
+        Assert.Equal(
+            [new MessageAttempts(Log, new(1, 0), 0, AttemptState.Running)],
+            StateOf(waiting).Records.All.SelectMany(record => record.Attempts));
+        Assert.Single(Assert.Single(seen.OfType<GroupEffect.Fetched>()).Deliveries);
+    }
+
     /// <summary>If these changed, workers of two versions would pass over each other's messages.
     /// </summary>
     [Fact]
@@ -313,8 +476,24 @@ public sealed class GroupCoordinatorTests
             new Signal.Frame(new(1), MessageCodec.Encode(message, null));
     }
 
-    private static GroupCall.Join Join() => new(
-        Group, default, new ConsumerGroupOptions { JoinTimeout = default }.ToSettings(Keys.Self));
+    private static GroupCall.Join Join(TypeSelection? types = null)
+    {
+        var settings = new ConsumerGroupOptions { JoinTimeout = default }.ToSettings(Keys.Self);
+        return new(Group, default, settings with { Types = types ?? TypeSelection.All });
+    }
+
+    /// <summary>Leaves out the fields that release 0.2.0 does not know.</summary>
+    private static GroupStatus AsOfLastRelease(GroupStatus status)
+    {
+        var message = Proto.GroupStatus.Parser.ParseFrom(GroupStatusFormat.Encode(status).Bytes);
+        (message.Selection, message.State.Start) = (null, null);
+        (message.State.DeletedIn, message.State.Records) = (0, ByteString.Empty);
+        Assert.True(GroupStatusFormat.TryDecode(message.ToByteArray(), out var old));
+        return old;
+    }
+
+    private static GroupState StateOf(Effect[] effects) =>
+        effects.OfType<GroupEffect.Changed>().Last().View.State;
 
     private static MessageFrontier Logs(int first, int count) => MessageFrontier.Of(
         Enumerable.Range(first, count)
@@ -323,7 +502,7 @@ public sealed class GroupCoordinatorTests
     private static GroupState StateUpTo(long seq) => new()
     {
         Exists = true,
-        Progress = MessageFrontier.Of(MessageRange.Of(Log, new SeqRange(1, seq))),
+        Progress = MessageFrontier.Of(new MessageRange(Log, new(1, 0), new(seq + 1, 0))),
     };
 
     private static GroupStatus StatusOfPeer(long seq) => new("g", Peer.Self, 1, StateUpTo(seq))
@@ -353,7 +532,7 @@ public sealed class GroupCoordinatorTests
     private static GroupStatus OwnStatus(Effect[] effects) => effects.OfType<GroupEffect.Changed>()
         .Last().View.Workers.Single(worker => worker.Node == Keys.Self);
 
-    private void JoinAndHandle(params int[] slots)
+    private void JoinAndRead(params int[] slots)
     {
         var locate = Tell(Join()).OfType<GroupEffect.Locate>().Single();
         var read = Tell(
@@ -361,15 +540,19 @@ public sealed class GroupCoordinatorTests
             new GroupSignal.Grown(Group, slots[^1]))
             .OfType<GroupEffect.Read>().Single();
         var page = new GroupPage(0, slots[^1], [.. slots.Select(seq => EntryAt(seq, 1))]);
-        var deliveries = Tell(
-            new GroupSignal.PageRead(Group, read.Request, page),
-            new GroupCall.Fetch(Group, default, slots.Length, default))
+        Tell(new GroupSignal.PageRead(Group, read.Request, page));
+    }
+
+    private void JoinAndHandle(params int[] slots)
+    {
+        JoinAndRead(slots);
+        var deliveries = Tell(new GroupCall.Fetch(Group, default, slots.Length, default))
             .OfType<GroupEffect.Fetched>().Single().Deliveries;
         Tell(new GroupCall.Settle(
             Group, default, [.. deliveries.Select(d => new Settlement(d.Token, default))]));
     }
 
-    private Effect[] Wait(int seconds)
+    private Effect[] Wait(double seconds)
     {
         _now += TimeSpan.FromSeconds(seconds);
         return Tell(new GroupSignal.Due(Group, _now));
@@ -377,7 +560,13 @@ public sealed class GroupCoordinatorTests
 
     private Effect[] Tell(params Signal[] signals)
     {
-        Array.ForEach(signals, signal => _machine.Handle(signal, new(_now, 1000), _outbox));
-        return _outbox.Drain();
+        Array.ForEach(signals, signal => _machine.Handle(signal, new(_now, WallClock), _outbox));
+        var effects = _outbox.Drain();
+        return
+        [
+            .. effects,
+            .. effects.OfType<GroupEffect.Flush>()
+                .SelectMany(flush => Tell(new GroupSignal.Flushed(Group, flush.Version))),
+        ];
     }
 }

@@ -1,7 +1,8 @@
 namespace Gossip.Actors.Protocol;
 
 /// <summary>The messages of one bucket that are read but not handled, in their order.</summary>
-internal sealed class BucketQueue(int number, GroupEpoch epoch, FinishedRanges finished)
+internal sealed class BucketQueue(
+    int number, GroupEpoch epoch, FinishedRanges finished, BucketAttempts attempts)
 {
     private Item? _last;
     private long _bytesRead;
@@ -25,7 +26,15 @@ internal sealed class BucketQueue(int number, GroupEpoch epoch, FinishedRanges f
 
     public TimeSpan LeaseDeadline { get; set; } = TimeSpan.MaxValue;
 
-    public TimeSpan RetryAt { get; set; }
+    public BucketAttempts Attempts => attempts;
+
+    public TimeSpan RetryAt { get; set; } = attempts.RetryAt;
+
+    /// <summary>What <see cref="WriteAhead"/> must confirm before a message may run.</summary>
+    public long AwaitedWrite { get; set; }
+
+    /// <summary>The worker has left while messages were running, which is no clean end.</summary>
+    public bool IsAbandoned { get; set; }
 
     /// <summary>The worker is giving the bucket up, and waits only for its leases.</summary>
     public bool IsClosing { get; set; }
@@ -92,11 +101,12 @@ internal sealed class BucketQueue(int number, GroupEpoch epoch, FinishedRanges f
 
         public (long Position, int Index) Order => (entry!.Position, index);
 
+        /// <summary>Names the message on every node.</summary>
+        public (LogKey Log, MessageSlot Slot) Key => (range.Log, entry!.SlotOf(index));
+
         public Item? Next { get; set; }
 
         public bool IsDone { get; set; }
-
-        public int FailedAttempts { get; set; }
 
         public bool IsBecomingDeadLetter { get; set; }
     }

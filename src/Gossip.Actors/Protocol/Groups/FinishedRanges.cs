@@ -32,7 +32,8 @@ internal sealed class FinishedRanges
 
     public GroupState MoveInto(GroupState state)
     {
-        foreach (var ranges in _ranges.GroupBy(r => (r.Epoch.Number, r.Epoch.Id)))
+        foreach (var ranges in
+            _ranges.GroupBy(r => (r.Epoch.Number, r.Epoch.Id, r.Epoch.Start?.Id)))
         {
             state = state.Merge(new()
             {

@@ -19,6 +19,12 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// </summary>
     public const int GroupsOfPeersMax = 64;
 
+    /// <summary>
+    /// The deleted groups that a node remembers, beside its other groups. Each costs a row in the
+    /// store, and a status when a member connects.
+    /// </summary>
+    public const int DeletionsMax = GroupsMax;
+
     /// <summary>The statuses held for one topic: twice those of the largest group.</summary>
     public const int StatusBytesMax = 64 * 1024 * 1024;
 
@@ -34,7 +40,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// </summary>
     private readonly HashSet<TopicId> _left = [];
 
-    private int _count;
+    private IEnumerable<GroupReplica> All => _groups.Values.SelectMany(topic => topic.Values);
 
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
@@ -55,26 +61,27 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 foreach (var group in GroupsOf(topic))
                 {
                     group.SetUnreadable(MissingMessages.FrontierOf(slots));
-                    group.Advance(now.Elapsed, outbox);
+                    group.Advance(now, outbox);
                 }
 
                 break;
             case GroupSignal.Restored(var id, var state):
-                Open(id, now, outbox)?.Restore(state);
-                Find(id)?.Advance(now.Elapsed, outbox);
+                Open(id, state.IsDeleted, now, outbox)?.Restore(state);
+                Find(id)?.Advance(now, outbox);
                 break;
             case GroupSignal.OfGroup answer:
                 Pass(Find(answer.Group), signal, now, outbox);
                 break;
             case GroupCall.ForgetTopic(var topic, var call):
-                _count -= GroupsOf(topic).Count();
                 _groups.Remove(topic);
                 _missing.Remove(topic);
                 _left.Add(topic);
                 outbox.Add(new GroupEffect.Done(call, 0));
                 break;
-            case GroupCall call when Open(call.Group, now, outbox) is { } group:
+            case GroupCall call
+                when Open(call.Group, call is GroupCall.Delete, now, outbox) is { } group:
                 Pass(group, signal, now, outbox);
+                LimitDeletions(group, outbox);
                 break;
             case GroupCall(_, var call):
                 outbox.Add(new Effect.Decline(call, "groups-too-many",
@@ -89,8 +96,8 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
     private static void Pass(GroupReplica? group, Signal signal, ClockReading now, Outbox outbox)
     {
-        group?.Take(signal, now.Elapsed, outbox);
-        group?.Advance(now.Elapsed, outbox);
+        group?.Take(signal, now, outbox);
+        group?.Advance(now, outbox);
     }
 
     private void Note(Signal.Subscribed subscribed, ClockReading now, Outbox outbox)
@@ -115,7 +122,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         foreach (var group in GroupsOf(topic))
         {
             group.Connect(PeersOf(topic), now.Elapsed, outbox);
-            group.Advance(now.Elapsed, outbox);
+            group.Advance(now, outbox);
         }
     }
 
@@ -149,10 +156,11 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         {
             outbox.Refuse(RefusalCode.LimitReached, $"{sender.Did.Tail}: {limit}");
         }
-        else if (Open(id, now, outbox) is { } group)
+        else if (Open(id, status.State.IsDeleted, now, outbox) is { } group)
         {
-            group.Hear(status, report, sender, now.Elapsed, outbox);
-            group.Advance(now.Elapsed, outbox);
+            group.Hear(status, report, sender, now, outbox);
+            group.Advance(now, outbox);
+            LimitDeletions(group, outbox);
         }
         else
         {
@@ -166,7 +174,8 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     private string? LimitExceededBy(GroupId id, GroupStatus status, int bytes, ClockReading now) =>
         status.State.Epoch.Number > int.MaxValue + now.UnixMilliseconds
             ? $"group '{id.Name}' claims more resets than are possible"
-        : Find(id) is null && GroupsOf(id.Topic).Count() >= GroupsOfPeersMax
+        : Find(id) is null or { IsDeleted: true } && !status.State.IsDeleted
+            && GroupsOf(id.Topic).Count(group => !group.IsDeleted) >= GroupsOfPeersMax
             ? $"more than {GroupsOfPeersMax} consumer groups in one topic"
         : GroupsOf(id.Topic).Sum(group => group.BytesHeld) + bytes > StatusBytesMax
             ? $"more than {StatusBytesMax} bytes of statuses in the consumer groups of one topic"
@@ -175,16 +184,21 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     private GroupReplica? Find(GroupId id) =>
         _groups.GetValueOrDefault(id.Topic)?.GetValueOrDefault(id.Name);
 
-    /// <summary>Finds or creates a group; null if there are too many.</summary>
-    private GroupReplica? Open(GroupId id, ClockReading now, Outbox outbox)
+    /// <summary>Finds or creates a group; null if too many exist.</summary>
+    private GroupReplica? Open(GroupId id, bool isForDeletion, ClockReading now, Outbox outbox)
     {
         var group = Find(id);
-        if (group is null && _count < GroupsMax)
+        if (group is null or { IsDeleted: true } && !isForDeletion
+            && All.Count(other => !other.IsDeleted) >= GroupsMax)
         {
-            group = new(id, self, signer, draw, now);
+            return null;
+        }
+
+        if (group is null)
+        {
+            group = new(id, self, signer, draw, () => All.Any(any => any.IsSuspectRunning), now);
             _groups.TryAdd(id.Topic, new(StringComparer.Ordinal));
             _groups[id.Topic].Add(id.Name, group);
-            _count++;
             group.Connect(PeersOf(id.Topic), now.Elapsed, outbox);
             if (_missing.TryGetValue(id.Topic, out var slots))
             {
@@ -193,6 +207,18 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         }
 
         return group;
+    }
+
+    /// <summary>Forgets the oldest deletion if a group has just made them too many.</summary>
+    private void LimitDeletions(GroupReplica changed, Outbox outbox)
+    {
+        var deleted = All.Where(group => group.IsDeleted);
+        if (changed.IsDeleted && deleted.Count() > DeletionsMax)
+        {
+            var oldest = deleted.MinBy(group => group.DeletedIn)!.Id;
+            _groups[oldest.Topic].Remove(oldest.Name);
+            outbox.Add(new GroupEffect.Forget(oldest));
+        }
     }
 
     private IEnumerable<GroupReplica> GroupsOf(TopicId topic) =>

@@ -21,6 +21,21 @@ internal abstract record GroupEffect : Effect.OfGroups
     /// <summary>Answered by <see cref="GroupSignal.Grown"/> once there is a later entry.</summary>
     public sealed record Watch(GroupId Group, long Position) : GroupEffect;
 
+    /// <summary>
+    /// Answered by <see cref="GroupSignal.Flushed"/> once the state that was last shown is durable,
+    /// or the store has failed.
+    /// </summary>
+    public sealed record Flush(GroupId Group, long Version) : GroupEffect;
+
+    /// <summary>
+    /// Finds the messages before the worker's start, because no member knows the group. Answered by
+    /// <see cref="GroupSignal.StartFound"/>.
+    /// </summary>
+    public sealed record FindStart(GroupId Group, bool HasPeers) : GroupEffect;
+
+    /// <summary>Removes the last trace of a group that was deleted long ago.</summary>
+    public sealed record Forget(GroupId Group) : GroupEffect;
+
     /// <summary>Writes a dead letter, and then settles the delivery.</summary>
     public sealed record WriteDeadLetter(GroupId Group, GroupDelivery Delivery, string Error)
         : GroupEffect;
@@ -37,4 +52,11 @@ internal abstract record GroupEffect : Effect.OfGroups
 }
 
 /// <summary>One attempt at one message. The token settles it, once.</summary>
-internal readonly record struct GroupDelivery(long Token, int Attempt, GroupEntry Entry, int Index);
+internal readonly record struct GroupDelivery(long Token, int Attempt, GroupEntry Entry, int Index)
+{
+    /// <inheritdoc cref="OtherWorkersTypes.Wanted"/>
+    public TypeSelection OtherWorkersTypes { get; init; } = TypeSelection.None;
+
+    /// <summary>Whether a worker ended during the attempt before this one.</summary>
+    public bool WasInterrupted { get; init; }
+}

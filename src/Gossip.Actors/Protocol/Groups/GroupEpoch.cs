@@ -6,6 +6,11 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed record GroupEpoch(long Number, ulong Id)
 {
+    /// <summary>
+    /// Marks the epoch of a deleted group. Nodes of release 0.2.0 pass an id on, but no new field.
+    /// </summary>
+    public const ulong DeletedId = ulong.MaxValue;
+
     public static readonly GroupEpoch First = new(0, 0);
 
     /// <summary>The id of the epoch whose progress still counts; null after a reset.</summary>
@@ -14,15 +19,34 @@ internal sealed record GroupEpoch(long Number, ulong Id)
     /// <summary>The messages for which the progress of the parent does not count.</summary>
     public MessageFrontier Reopened { get; init; } = MessageFrontier.Empty;
 
-    /// <summary>The messages of the dead-letter topic that have been sent back.</summary>
+    /// <summary>The messages of the dead-letter topic that were sent back or discarded.</summary>
     public MessageFrontier SentBack { get; init; } = MessageFrontier.Empty;
 
-    public bool Is(GroupEpoch other) => Number == other.Number && Id == other.Id;
+    /// <summary>Null if the group began with the oldest message, or was reset since.</summary>
+    public GroupStart? Start { get; init; }
+
+    /// <summary>Whether progress means the same in both epochs.</summary>
+    public bool Is(GroupEpoch other) => HasIdOf(other) && Start?.Id == other.Start?.Id;
 
     public bool Replaces(GroupEpoch other) => (Number, Id).CompareTo((other.Number, other.Id)) > 0;
 
+    /// <summary>Whether this is the other epoch or its child.</summary>
+    public bool Continues(GroupEpoch other) =>
+        HasIdOf(other) || (other.Number == Number - 1 && other.Id == Parent);
+
     /// <summary>Returns the part of another epoch's progress that counts in this one.</summary>
-    public MessageFrontier Keep(GroupEpoch other, MessageFrontier progress) => Is(other) ? progress
-        : other.Number == Number - 1 && other.Id == Parent ? progress.Except(Reopened)
-        : MessageFrontier.Empty;
+    public MessageFrontier Keep(GroupEpoch other, MessageFrontier progress)
+    {
+        if (!Continues(other))
+        {
+            return MessageFrontier.Empty;
+        }
+
+        var kept = other.Start is { } start && start.Id != Start?.Id
+            ? progress.Except(start.Skipped)
+            : progress;
+        return HasIdOf(other) ? kept : kept.Except(Reopened);
+    }
+
+    private bool HasIdOf(GroupEpoch other) => Number == other.Number && Id == other.Id;
 }

@@ -5,7 +5,8 @@ namespace Gossip.Actors.Protocol;
 /// worker if it runs one. After each input, <see cref="Advance"/> does what has become possible.
 /// </summary>
 internal sealed class GroupReplica(
-    GroupId id, LocalNode self, ISigner signer, Func<ulong> draw, ClockReading start)
+    GroupId id, LocalNode self, ISigner signer, Func<ulong> draw, Func<bool> isAnySuspectRunning,
+    ClockReading start)
 {
     /// <summary>The work that a crash repeats. A status costs a signature and a commit.</summary>
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
@@ -30,6 +31,16 @@ internal sealed class GroupReplica(
 
     /// <inheritdoc cref="StatusExchange.BytesHeld"/>
     public long BytesHeld => _others.BytesHeld;
+
+    public GroupId Id => id;
+
+    /// <summary>Whether all that is left of the group is the memory of its deletion.</summary>
+    public bool IsDeleted => _state.IsDeleted && _worker is null;
+
+    /// <inheritdoc cref="GroupState.DeletedIn"/>
+    public long DeletedIn => _state.DeletedIn;
+
+    public bool IsSuspectRunning => _worker is { Queue.IsSuspectRunning: true };
 
     public void Restore(GroupState stored) =>
         (_state, _isChanged, _isUrgent) = (_state.Merge(stored), true, true);
@@ -58,8 +69,9 @@ internal sealed class GroupReplica(
 
     public void Hear(
         GroupStatus status, GossipMessage.GroupReport report, (Link Link, Did Did) sender,
-        TimeSpan now, Outbox outbox)
+        ClockReading clock, Outbox outbox)
     {
+        var now = clock.Elapsed;
         NoticePause(now);
         var before = _others.Of(status.Node);
         if (before is null && _worker is not null && status.SeenOf(self.Did) == 0
@@ -69,7 +81,8 @@ internal sealed class GroupReplica(
             _state = _state with { Duplicates = _state.Duplicates + duplicates };
         }
 
-        (_state, var isComplete) = _state.MergeWithinLimits(status.State);
+        var (merged, isComplete) = _state.MergeWithinLimits(status.State);
+        _state = merged.IsDeleted ? ReviveIfInUse(merged, status, clock) : merged;
         _isChanged = true;
         if (!isComplete)
         {
@@ -99,14 +112,21 @@ internal sealed class GroupReplica(
             && (status.Claims != before?.Claims || status.Granted != before.Granted));
     }
 
-    public void Take(Signal signal, TimeSpan now, Outbox outbox)
+    public void Take(Signal signal, ClockReading clock, Outbox outbox)
     {
+        var now = clock.Elapsed;
         NoticePause(now);
         switch (signal)
         {
             case GroupSignal.Due(_, var at):
                 _timerAt = at == _timerAt ? TimeSpan.MaxValue : _timerAt;
                 _worker?.Queue.ExpireLeases(now, outbox);
+                break;
+            case GroupSignal.Flushed(_, var version):
+                _worker?.Queue.WriteAhead.NoteFlushed(version);
+                break;
+            case GroupSignal.StartFound(_, var time, var skipped):
+                _worker?.Start = _worker.Settings.HasStart ? new(time, draw(), skipped) : null;
                 break;
             case GroupSignal answer:
                 _worker?.Queue.Take(answer, _state.Progress);
@@ -129,11 +149,18 @@ internal sealed class GroupReplica(
                 outbox.Add(new GroupEffect.Done(
                     call, settlements.Count(each => _worker.Queue.Settle(each, now, outbox))));
                 break;
-            case GroupCall.Reset(_, var call, var progress):
-                Replace(WithoutPastLosses(_state.Reset(draw(), progress)), call, outbox);
+            case GroupCall.Reset(_, var call, var progress) { Letters: var letters }:
+                var reset = _state.Discard(letters).Reset(draw(), progress);
+                Replace(WithoutPastLosses(reset), call, outbox);
                 break;
-            case GroupCall.Reopen(_, var call, var messages, var letters):
+            case GroupCall.Reopen(_, var call, var messages, var letters) when !_state.IsDeleted:
                 Replace(_state.Reopen(draw(), messages, letters), call, outbox);
+                break;
+            case GroupCall.Discard(_, var call, var letters):
+                Replace(_state.Discard(letters), call, outbox);
+                break;
+            case GroupCall.Delete delete:
+                Delete(delete, clock, outbox);
                 break;
             case GroupCall other:
                 outbox.Add(new GroupEffect.Done(other.Call));
@@ -141,24 +168,25 @@ internal sealed class GroupReplica(
         }
     }
 
-    public void Advance(TimeSpan now, Outbox outbox)
+    public void Advance(ClockReading clock, Outbox outbox)
     {
+        var now = clock.Elapsed;
         NoticePause(now);
         _isChanged |= _others.Expire(now);
         var due = _others.NextExpiry;
         if (_worker is { } worker)
         {
-            due = Earlier(due, Work(worker, now, outbox));
+            due = Earlier(due, Work(worker, clock, outbox));
         }
 
         if (NextStatusAt() <= now)
         {
-            Report(now, outbox);
+            Report(clock, outbox);
 
             // A worker without peers has left as soon as its last status is made.
             if (_worker is { Role: WorkerRole.None })
             {
-                _worker.Proceed(_others, now, outbox);
+                _worker.Proceed(_others, !_state.Exists, now, outbox);
             }
         }
 
@@ -188,7 +216,8 @@ internal sealed class GroupReplica(
         if (_worker is null)
         {
             // Tokens of an earlier worker must not be valid. They stay exact as JSON numbers.
-            _worker = new(id, self.Did, settings, (long)(draw() >> 12), now)
+            var queue = new WorkQueue(id, settings, (long)(draw() >> 12), isAnySuspectRunning);
+            _worker = new(id, self.Did, settings, queue, now)
             {
                 AwaitedVersion = _others.NextVersion,
             };
@@ -196,9 +225,41 @@ internal sealed class GroupReplica(
         }
     }
 
+    private void Delete(GroupCall.Delete call, ClockReading clock, Outbox outbox)
+    {
+        string[] workers =
+        [
+            .. _others.Workers.Select(other => other.WorkerName).Append(_worker?.Settings.Name)
+                .OfType<string>().Order(StringComparer.Ordinal),
+        ];
+        if (workers.Length == 0)
+        {
+            Replace(_state.Discard(call.Letters).Delete(clock.UnixMilliseconds), call.Call, outbox);
+            return;
+        }
+
+        outbox.Add(new Effect.Decline(call.Call, "group-in-use",
+            $"The consumer group '{id.Name}' still has workers: {string.Join(", ", workers)}. Stop "
+            + "them first. A worker that was killed, or that served HTTP clients, is listed for "
+            + "some seconds longer."));
+    }
+
+    /// <summary>
+    /// The node that deleted the group may not have heard of a running worker, which must neither
+    /// stop nor start over. A worker of release 0.2.0 just continues in the deleted epoch.
+    /// </summary>
+    private GroupState ReviveIfInUse(GroupState deleted, GroupStatus status, ClockReading clock)
+    {
+        var inUse = _worker is { Role: WorkerRole.Working } ? _worker.Queue.MoveInto(_state, clock)
+            : status.Role == WorkerRole.Working && status.State.Epoch.Is(deleted.Epoch) ? deleted
+            : null;
+        _isUrgent |= inUse is not null;
+        return inUse?.Revive(deleted.Epoch) ?? deleted;
+    }
+
     /// <summary>What was deleted before a group started is not a loss of that group.</summary>
     private GroupState WithoutPastLosses(GroupState state) =>
-        state with { Exists = true, Lost = state.Lost.Union(_missing.Unhandled(state)) };
+        state with { Lost = state.Lost.Union(_missing.Unhandled(state)) };
 
     private void Replace(GroupState state, CallId call, Outbox outbox)
     {
@@ -223,28 +284,31 @@ internal sealed class GroupReplica(
         _advancedAt = now;
     }
 
-    private TimeSpan Work(GroupWorker worker, TimeSpan now, Outbox outbox)
+    private TimeSpan Work(GroupWorker worker, ClockReading clock, Outbox outbox)
     {
-        var (role, claims) = (worker.Role, worker.Claims);
-        Follow(worker);
-        var due = worker.Proceed(_others, now, outbox);
+        var (role, claims, queue, now) = (worker.Role, worker.Claims, worker.Queue, clock.Elapsed);
+        Follow(worker, clock);
+        var due = worker.Proceed(_others, !_state.Exists, now, outbox);
         if (worker.Role != role)
         {
             _state = _state.Exists || worker.Role != WorkerRole.Working
                 ? _state
-                : WithoutPastLosses(_state);
+                : WithoutPastLosses(_state.Create(worker.Start));
             (_isChanged, _askAt) = (true, now);
-            Follow(worker);
+            Follow(worker, clock);
         }
 
-        _isUrgent |= (worker.Role, claims.Claimed, claims.Granted, worker.Declined)
-            != (_own?.Role, _own?.Claims, _own?.Granted, _own?.Declined);
         var isLeaving = worker.Role is WorkerRole.Leaving or WorkerRole.None;
-        return Earlier(due, worker.Queue.Serve(_state.Progress, isLeaving, now, outbox));
+        due = Earlier(due, queue.WriteAhead.Confirm(_others, now));
+        due = Earlier(due, queue.Serve(_state.Progress, isLeaving, now, outbox));
+        _isUrgent |= queue.WriteAhead.IsRequested
+            || (worker.Role, claims.Claimed, claims.Granted, worker.Declined)
+                != (_own?.Role, _own?.Claims, _own?.Granted, _own?.Declined);
+        return due;
     }
 
     /// <summary>Brings claims and queues in line with what is known of the other workers.</summary>
-    private void Follow(GroupWorker worker)
+    private void Follow(GroupWorker worker, ClockReading clock)
     {
         var (claims, queue) = (worker.Claims, worker.Queue);
         if (_isChanged)
@@ -254,13 +318,15 @@ internal sealed class GroupReplica(
             claims.Assign(worker.Role == WorkerRole.Working, worker.Declined, _others.Workers);
             claims.Claim(_others.NextVersion, _others.Workers);
             queue.Rules.DoWorkersDiffer = _others.Workers.Any(w => w.Rules != worker.Rules);
+            queue.OtherTypes.Follow(_others.Workers, clock.Elapsed);
         }
 
-        queue.Follow(claims.Granted, _state.Epoch);
+        queue.OtherTypes.Expire(clock.Elapsed);
+        queue.Follow(claims.Granted, _state, clock);
         if ((claims.Granted & ~queue.Open) != 0)
         {
-            (_state, _isChanged, _isUrgent) = (queue.Finished.MoveInto(_state), true, true);
-            queue.Follow(claims.Granted, _state.Epoch);
+            (_state, _isChanged, _isUrgent) = (queue.MoveInto(_state, clock), true, true);
+            queue.Follow(claims.Granted, _state, clock);
         }
 
         // A status always has all finished work, so a release never travels without its progress.
@@ -271,18 +337,19 @@ internal sealed class GroupReplica(
     {
         // A large status is sent less often, so that it takes a megabyte a second at most.
         var earliest = _sentAt + TimeSpan.FromMicroseconds(_others.BytesSent);
+        var heartbeat = _worker?.Settings.Heartbeat ?? default;
         return _isUrgent ? earliest + UrgentInterval
             : _worker is null ? TimeSpan.MaxValue
-            : _worker.Queue.Finished.IsEmpty ? earliest + _worker.Heartbeat
-            : earliest + Earlier(ProgressInterval, _worker.Heartbeat);
+            : _worker.Queue.HasNews ? earliest + Earlier(ProgressInterval, heartbeat)
+            : earliest + heartbeat;
     }
 
-    private void Report(TimeSpan now, Outbox outbox)
+    private void Report(ClockReading clock, Outbox outbox)
     {
-        var asks = false;
+        var (now, asks) = (clock.Elapsed, false);
         if (_worker is { } worker)
         {
-            _state = worker.Queue.Finished.MoveInto(_state);
+            _state = worker.Queue.MoveInto(_state, clock);
             if (worker.Role == WorkerRole.Working)
             {
                 ReportLoss(worker, now, outbox);
@@ -290,7 +357,8 @@ internal sealed class GroupReplica(
 
             asks = now >= _askAt
                 && (worker.IsAwaitingAnswers || !_missing.Unreported(_state).IsEmpty);
-            _askAt = asks ? now + worker.Heartbeat : _askAt;
+            _askAt = asks ? now + worker.Settings.Heartbeat : _askAt;
+            asks |= worker.Queue.WriteAhead.IsRequested;
         }
 
         _own = new(id.Name, self.Did, _others.NextVersion, _state)
@@ -299,6 +367,7 @@ internal sealed class GroupReplica(
             Role = _worker?.Role ?? WorkerRole.None,
             WorkerName = _worker?.Settings.Name ?? "",
             Rules = _worker?.Rules ?? 0,
+            Types = _worker?.Settings.Types,
             Claims = _worker?.Claims.Claimed ?? 0,
             Granted = _worker?.Claims.Granted ?? 0,
             Declined = _worker?.Declined ?? 0,
@@ -308,6 +377,7 @@ internal sealed class GroupReplica(
         _others.Send(_own, outbox);
         (_sentAt, _isUrgent, _isChanged) = (now, false, false);
         Show(outbox);
+        _worker?.Queue.WriteAhead.NoteSent(_own.Version, now, outbox);
     }
 
     private void ReportLoss(GroupWorker worker, TimeSpan now, Outbox outbox)
@@ -337,5 +407,7 @@ internal sealed class GroupReplica(
         | ((_missing.Unreported(_state).Buckets & worker.Claims.Granted) != 0
             ? GroupProblems.MessagesMissing
             : 0)
-        | (_others.IsProgressTruncated ? GroupProblems.ProgressTruncated : 0);
+        | (_others.IsProgressTruncated ? GroupProblems.ProgressTruncated : 0)
+        | worker.Queue.OtherTypes.Problems
+        | (worker.Queue.HasSuspects ? GroupProblems.SuspectsRunAlone : 0);
 }

@@ -25,6 +25,13 @@ internal abstract record GroupSignal : Signal.ForGroups
 
     /// <summary>Answers <see cref="GroupEffect.Watch"/> with the newest position.</summary>
     public sealed record Grown(GroupId Group, long Position) : OfGroup(Group);
+
+    /// <summary>Answers <see cref="GroupEffect.Flush"/>.</summary>
+    public sealed record Flushed(GroupId Group, long Version) : OfGroup(Group);
+
+    /// <summary>Answers <see cref="GroupEffect.FindStart"/>.</summary>
+    public sealed record StartFound(GroupId Group, long Time, MessageFrontier Skipped)
+        : OfGroup(Group);
 }
 
 /// <summary>A call to the <see cref="GroupCoordinator"/>, which answers each one.</summary>
@@ -62,6 +69,24 @@ internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(G
 
     /// <inheritdoc cref="GroupState.Reset"/>
     public sealed record Reset(GroupId Group, CallId Call, MessageFrontier Progress)
+        : GroupCall(Group, Call)
+    {
+        /// <summary>The dead letters that the reset closes.</summary>
+        public MessageFrontier Letters { get; init; } = MessageFrontier.Empty;
+    }
+
+    /// <summary>
+    /// Deletes the group on all members. It is declined with <c>group-in-use</c> while this node
+    /// knows a live worker.
+    /// </summary>
+    public sealed record Delete(GroupId Group, CallId Call) : GroupCall(Group, Call)
+    {
+        /// <summary>The dead letters, which a later group of this name must not inherit.</summary>
+        public MessageFrontier Letters { get; init; } = MessageFrontier.Empty;
+    }
+
+    /// <inheritdoc cref="GroupState.Discard"/>
+    public sealed record Discard(GroupId Group, CallId Call, MessageFrontier Letters)
         : GroupCall(Group, Call);
 
     /// <inheritdoc cref="GroupState.Reopen"/>
@@ -82,6 +107,9 @@ internal enum DeliveryOutcome
 
     /// <summary>It was erased or withdrawn after it was read, so its bucket reads again.</summary>
     Removed,
+
+    /// <summary>Only another worker handles its type, so its bucket waits.</summary>
+    LeftToOthers,
 }
 
 internal readonly record struct Settlement(long Token, DeliveryOutcome Outcome, string Error = "");

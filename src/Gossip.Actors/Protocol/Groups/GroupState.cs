@@ -10,10 +10,21 @@ internal sealed record GroupState
     /// <summary>A few megabytes, and three times the logs that one status can carry.</summary>
     private const int ProgressStepsMax = 128 * 1024;
 
-    private const int LostStepsMax = ProgressStepsMax / 8;
+    private const int OtherStepsMax = ProgressStepsMax / 8;
 
-    /// <summary>Whether a worker has ever started, or the group was reset.</summary>
+    /// <summary>Whether a worker has started or the group was reset, since any deletion.</summary>
     public bool Exists { get; init; }
+
+    /// <summary>The state then only keeps members from bringing the group back.</summary>
+    public bool IsDeleted => Epoch.Id == GroupEpoch.DeletedId;
+
+    public bool IsStored => Exists || IsDeleted;
+
+    /// <summary>
+    /// The number of the epoch in which the group was last deleted; 0 for never. Losses, duplicates
+    /// and records from before then belong to another group of the same name.
+    /// </summary>
+    public long DeletedIn { get; init; }
 
     public GroupEpoch Epoch { get; init; } = GroupEpoch.First;
 
@@ -32,37 +43,70 @@ internal sealed record GroupState
     /// <summary>Merged by maximum, because both sides of a partition count them.</summary>
     public long Duplicates { get; init; }
 
+    public BucketRecords Records { get; init; } = BucketRecords.None;
+
     /// <summary>Returns this very object if the other state adds nothing.</summary>
     public GroupState Merge(GroupState other)
     {
         var (newer, older) = other.Epoch.Replaces(Epoch) ? (other, this) : (this, other);
+        var epoch = !newer.Epoch.Continues(older.Epoch) ? newer.Epoch : newer.Epoch with
+        {
+            SentBack = newer.Epoch.SentBack.Union(older.Epoch.SentBack),
+            Start = ChooseStart(newer, older),
+        };
+        var one = DeletedIn >= other.DeletedIn ? this : other;
+        var two = DeletedIn == other.DeletedIn ? other : one;
         var merged = new GroupState
         {
-            Exists = Exists || other.Exists,
-            Epoch = newer.Epoch,
-            Progress = newer.Progress.Union(newer.Epoch.Keep(older.Epoch, older.Progress)),
-            Lost = Lost.Union(other.Lost),
-            LostEntries = Math.Max(LostEntries, other.LostEntries),
-            Duplicates = Math.Max(Duplicates, other.Duplicates),
+            Exists = !newer.IsDeleted && (Exists || other.Exists),
+            DeletedIn = one.DeletedIn,
+            Epoch = epoch,
+            Progress = epoch.Keep(newer.Epoch, newer.Progress)
+                .Union(epoch.Keep(older.Epoch, older.Progress)),
+            Lost = one.Lost.Union(two.Lost),
+            LostEntries = Math.Max(one.LostEntries, two.LostEntries),
+            Duplicates = Math.Max(one.Duplicates, two.Duplicates),
+            Records = one.Records.Merge(two.Records),
         };
         return merged == this ? this : merged;
     }
 
     /// <summary>
     /// Merges the state of a peer, but leaves out a set that would grow beyond its limit: a peer
-    /// can name ever new logs. That can only repeat messages, or the report of their loss.
+    /// can name ever new logs. That can only repeat messages or the report of their loss, or leave
+    /// dead letters open.
     /// </summary>
     public (GroupState State, bool IsComplete) MergeWithinLimits(GroupState other)
     {
         var merged = Merge(other);
+        var newer = other.Epoch.Replaces(Epoch) ? other.Epoch : Epoch;
         var limited = merged with
         {
+            Epoch = merged.Epoch.SentBack.StepCount <= OtherStepsMax
+                ? merged.Epoch
+                : merged.Epoch with { SentBack = newer.SentBack },
             Progress = merged.Progress.StepCount <= ProgressStepsMax
                 ? merged.Progress
                 : merged.Epoch.Keep(Epoch, Progress),
-            Lost = merged.Lost.StepCount <= LostStepsMax ? merged.Lost : Lost,
+            Lost = merged.Lost.StepCount <= OtherStepsMax ? merged.Lost : Lost,
         };
         return limited == merged ? (merged, true) : (limited, false);
+    }
+
+    /// <summary>
+    /// Creates the group for its first worker. Workers that do so at the same time choose the same
+    /// epoch, and a reset replaces it.
+    /// </summary>
+    public GroupState Create(GroupStart? start)
+    {
+        var epoch = IsDeleted ? new(Epoch.Number + 1, 0) { SentBack = Epoch.SentBack } : Epoch;
+        var progress = IsDeleted ? MessageFrontier.Empty : Progress;
+        return this with
+        {
+            Exists = true,
+            Epoch = epoch with { Start = start },
+            Progress = progress.Union(start?.Skipped ?? MessageFrontier.Empty),
+        };
     }
 
     /// <summary>Starts an epoch in which only these messages count as handled.</summary>
@@ -71,6 +115,7 @@ internal sealed record GroupState
         Exists = true,
         Epoch = new(Epoch.Number + 1, id) { SentBack = Epoch.SentBack },
         Progress = progress,
+        Records = Records.WithoutAttempts(),
     };
 
     /// <summary>Starts an epoch in which the messages of dead letters are handled again.</summary>
@@ -82,7 +127,56 @@ internal sealed record GroupState
                 Parent = Epoch.Id,
                 Reopened = messages,
                 SentBack = Epoch.SentBack.Union(letters),
+                Start = Epoch.Start?.Except(messages),
             },
             Progress = Progress.Except(messages),
+        };
+
+    /// <summary>Closes dead letters. It starts no epoch, so it never repeats work.</summary>
+    public GroupState Discard(MessageFrontier letters) =>
+        this with { Epoch = Epoch with { SentBack = Epoch.SentBack.Union(letters) } };
+
+    /// <summary>
+    /// Starts the epoch of a deleted group. Its number is at least the time in seconds, so that it
+    /// also replaces resets that this node has not heard of. The progress is kept for nodes of
+    /// release 0.2.0, which take the epoch for a reset and would otherwise start over.
+    /// </summary>
+    public GroupState Delete(long unixMilliseconds)
+    {
+        var number = Math.Max(Epoch.Number + 1, unixMilliseconds / 1000);
+        return new()
+        {
+            DeletedIn = number,
+            Epoch = new(number, GroupEpoch.DeletedId) { SentBack = Epoch.SentBack },
+            Progress = Progress,
+        };
+    }
+
+    /// <summary>
+    /// Carries this state past a deletion that missed a running worker. Nodes that do so from the
+    /// same epoch choose the same id, so they keep each other's progress.
+    /// </summary>
+    public GroupState Revive(GroupEpoch deletion) => this with
+    {
+        Exists = true,
+        DeletedIn = deletion.Number,
+        Epoch = Epoch with
+        {
+            Number = deletion.Number + 1,
+            Id = (Epoch.Id >> 1) | 1,
+            Parent = IsDeleted ? Epoch.Id : null,
+        },
+    };
+
+    /// <summary>A start loses against an earlier one, and against a group that had none.</summary>
+    private static GroupStart? ChooseStart(GroupState newer, GroupState older) =>
+        (newer.Epoch.Start, older.Epoch.Start?.Except(newer.Epoch.Reopened)) switch
+        {
+            ({ } one, { } other) => one.Id == other.Id && !newer.Epoch.Is(older.Epoch)
+                ? one
+                : one.Earlier(other),
+            ({ } one, null) => one.IsContradictedBy(older.Progress) ? null : one,
+            (null, { } other) => other.IsContradictedBy(newer.Progress) ? null : other,
+            _ => null,
         };
 }

@@ -34,6 +34,9 @@ internal sealed record GroupStatus(string Group, Did Node, long Version, GroupSt
     /// <inheritdoc cref="WorkerSettings.Rules"/>
     public ulong Rules { get; init; }
 
+    /// <summary>Null without a worker, and for a worker of release 0.2.0.</summary>
+    public TypeSelection? Types { get; init; }
+
     /// <summary>The buckets that the worker has, or waits for.</summary>
     public ulong Claims { get; init; }
 

@@ -2,12 +2,14 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>This node's worker in one group, from its joining until it has left.</summary>
 internal sealed class GroupWorker(
-    GroupId group, Did self, WorkerSettings settings, long firstToken, TimeSpan joinedAt)
+    GroupId group, Did self, WorkerSettings settings, WorkQueue queue, TimeSpan joinedAt)
 {
     private readonly List<CallId> _leaveCalls = [];
 
     /// <summary>When the present role ends, even if something is still awaited.</summary>
     private TimeSpan _deadline = joinedAt + settings.JoinTimeout + settings.Timeout;
+
+    private bool _hasAskedForStart;
 
     public WorkerSettings Settings => settings;
 
@@ -18,7 +20,10 @@ internal sealed class GroupWorker(
 
     public BucketClaims Claims { get; } = new(self, settings);
 
-    public WorkQueue Queue { get; } = new(group, settings, firstToken);
+    public WorkQueue Queue => queue;
+
+    /// <summary>Where it begins the group if that is new; null until it is found.</summary>
+    public GroupStart? Start { get; set; }
 
     public ulong Declined { get; set; }
 
@@ -28,9 +33,6 @@ internal sealed class GroupWorker(
     public bool IsAwaitingAnswers => Role is WorkerRole.Joining or WorkerRole.None;
 
     public bool HasLeft { get; private set; }
-
-    /// <summary>Ten statuses can be late before the others take the worker for dead.</summary>
-    public TimeSpan Heartbeat => settings.Timeout / 10;
 
     public void Leave(CallId call, TimeSpan deadline)
     {
@@ -42,7 +44,7 @@ internal sealed class GroupWorker(
     }
 
     /// <summary>Takes the next role if it can. Returns when it should be called again.</summary>
-    public TimeSpan Proceed(StatusExchange others, TimeSpan now, Outbox outbox)
+    public TimeSpan Proceed(StatusExchange others, bool isGroupNew, TimeSpan now, Outbox outbox)
     {
         switch (Role)
         {
@@ -55,12 +57,18 @@ internal sealed class GroupWorker(
                     return now < alone ? alone : _deadline;
                 }
 
+                if (isGroupNew && settings.HasStart && Start is null)
+                {
+                    AskForStart(others.Peers, outbox);
+                    break;
+                }
+
                 Role = WorkerRole.Working;
                 break;
             case WorkerRole.Leaving when Queue.Open != 0 && now < _deadline:
                 return _deadline;
             case WorkerRole.Leaving:
-                Queue.Abandon(now, outbox);
+                Queue.Abandon();
                 (Role, _deadline) = (WorkerRole.None, now + settings.Timeout);
                 AwaitedVersion = others.NextVersion;
                 return _deadline;
@@ -74,5 +82,14 @@ internal sealed class GroupWorker(
         }
 
         return TimeSpan.MaxValue;
+    }
+
+    private void AskForStart(GroupPeers peers, Outbox outbox)
+    {
+        if (!_hasAskedForStart)
+        {
+            _hasAskedForStart = true;
+            outbox.Add(new GroupEffect.FindStart(group, peers.HasOthers || !peers.Members.IsEmpty));
+        }
     }
 }

@@ -60,6 +60,10 @@ internal sealed class StatusExchange(GroupId group, LocalNode self, ISigner sign
     public bool HaveAllSeen(long awaited) =>
         Peers.Members.All(peer => Of(peer.Did)?.SeenOf(self.Did) >= awaited);
 
+    /// <summary>Whether any node has seen this version of the own status, or none can.</summary>
+    public bool HasAnySeen(long awaited) =>
+        Peers.Members.IsEmpty || Statuses.Any(other => other.SeenOf(self.Did) >= awaited);
+
     public void Connect(GroupPeers peers, TimeSpan now, Outbox outbox)
     {
         foreach (var (link, _) in peers.Members.Except(Peers.Members))

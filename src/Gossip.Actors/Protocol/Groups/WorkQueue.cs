@@ -6,8 +6,16 @@ namespace Gossip.Actors.Protocol;
 /// Gives out the messages of a worker's buckets, and takes acknowledgements and failures. A bucket
 /// serves one fetch at a time, and waits while its first message waits for a retry.
 /// </summary>
-internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long firstToken)
+/// <param name="group">The group.</param>
+/// <param name="settings">The worker's settings.</param>
+/// <param name="firstToken">Tokens are counted from here.</param>
+/// <param name="isAnySuspectRunning">Whether any group on this node runs a suspect.</param>
+internal sealed class WorkQueue(
+    GroupId group, WorkerSettings settings, long firstToken, Func<bool> isAnySuspectRunning)
 {
+    private const string InterruptedError =
+        "The process ended, or the worker left, while only this message was running.";
+
     /// <summary>How often a bucket that waits for the workers to agree looks again.</summary>
     private static readonly TimeSpan AgreementInterval = TimeSpan.FromMilliseconds(250);
 
@@ -15,6 +23,14 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
     private readonly BucketReader _reader = new(group, firstToken);
     private readonly Dictionary<long, BucketQueue.Item> _leases = [];
     private readonly Queue<(GroupCall.Fetch Fetch, TimeSpan Until)> _fetches = [];
+
+    /// <summary>Closed buckets whose last record is not in the state yet.</summary>
+    private readonly List<BucketQueue> _closed = [];
+
+    /// <summary>Answers to fetches that wait until their records are safe.</summary>
+    private readonly List<Answer> _answers = [];
+
+    private BucketQueue.Item? _runningSuspect;
     private long _token = firstToken;
 
     public FinishedRanges Finished { get; } = new();
@@ -23,32 +39,87 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
 
     public RecentMessages Handled { get; } = new();
 
+    public WriteAhead WriteAhead { get; } = new(group, settings.Heartbeat);
+
+    public OtherWorkersTypes OtherTypes { get; } = new(settings);
+
+    public bool IsSuspectRunning => _runningSuspect is not null;
+
+    public bool HasSuspects =>
+        _buckets.Exists(bucket => bucket.First is { } first && bucket.Attempts.IsSuspect(first));
+
+    /// <summary>Whether there is progress or a record that the state does not have yet.</summary>
+    public bool HasNews => !Finished.IsEmpty || _closed.Count > 0
+        || _buckets.Exists(static bucket => bucket.Attempts.IsChanged);
+
     /// <summary>The buckets that have a queue. Their claims must not be released.</summary>
     public ulong Open { get; private set; }
 
     /// <summary>Opens the granted buckets, and closes each other one once it is idle.</summary>
-    public void Follow(ulong granted, GroupEpoch epoch)
+    public void Follow(ulong granted, GroupState state, ClockReading now)
     {
+        var epoch = state.Epoch;
+        foreach (var bucket in _buckets)
+        {
+            bucket.IsClosing |= !Buckets.Has(granted, bucket.Number) || !bucket.Epoch.Is(epoch);
+        }
+
+        for (var i = _answers.Count - 1; i >= 0; i--)
+        {
+            if (IsOutdated(_answers[i], state.Progress))
+            {
+                TakeBack(_answers[i], now.Elapsed);
+                _answers.RemoveAt(i);
+            }
+        }
+
         for (var i = _buckets.Count - 1; i >= 0; i--)
         {
             var bucket = _buckets[i];
-            bucket.IsClosing |= !Buckets.Has(granted, bucket.Number) || !bucket.Epoch.Is(epoch);
             if (bucket is { IsClosing: true, Leases: 0 })
             {
                 bucket.Close();
                 _buckets.RemoveAt(i);
+                _closed.Add(bucket);
                 Open &= ~Buckets.Bit(bucket.Number);
             }
         }
 
         // A bucket that was idle may have progress that is not in the state yet. If it opened now,
         // it would read those messages again.
-        if ((granted & ~Open) != 0 && Finished.IsEmpty)
+        if ((granted & ~Open) != 0 && !HasNews)
         {
-            _buckets.AddRange(
-                Buckets.In(granted & ~Open).Select(n => new BucketQueue(n, epoch, Finished)));
+            // If the first message ends the process, the next worker must find the bucket held.
+            var write = WriteAhead.Request();
+            _buckets.AddRange(Buckets.In(granted & ~Open).Select(number =>
+                new BucketQueue(number, epoch, Finished, new(number, state, settings, now))
+                {
+                    AwaitedWrite = write,
+                }));
             Open |= granted;
         }
+    }
+
+    /// <summary>Adds the progress and the records together, since each refers to the other.
+    /// </summary>
+    public GroupState MoveInto(GroupState state, ClockReading now)
+    {
+        state = Finished.MoveInto(state);
+        var records = state.Records.All.ToBuilder();
+        foreach (var bucket in _closed.Concat(_buckets))
+        {
+            if (!state.Epoch.Continues(bucket.Epoch))
+            {
+                bucket.Attempts.ForgetAttempts();
+            }
+
+            var isHeld = bucket.IsAbandoned || Buckets.Has(Open, bucket.Number);
+            records[bucket.Number] = bucket.Attempts.Write(state, isHeld, now);
+        }
+
+        _closed.Clear();
+        var written = new BucketRecords(records.MoveToImmutable());
+        return written == state.Records ? state : state with { Records = written };
     }
 
     public void Take(GroupSignal answer, MessageFrontier progress) =>
@@ -60,19 +131,22 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
     /// <summary>Returns false if the token is unknown, for example because it expired.</summary>
     public bool Settle(Settlement settlement, TimeSpan now, Outbox outbox)
     {
-        if (!_leases.Remove(settlement.Token, out var item))
+        if (EndLease(settlement.Token) is not { } item)
         {
             return false;
         }
 
         var (bucket, wasDeadLetter) = (item.Bucket, item.IsBecomingDeadLetter);
         item.IsBecomingDeadLetter = false;
-        bucket.LeaseDeadline = --bucket.Leases == 0 ? TimeSpan.MaxValue : bucket.LeaseDeadline;
         switch (settlement.Outcome)
         {
             case DeliveryOutcome.Handled:
                 bucket.Finish(item);
-                Handled.Add(item.Range.Log, item.Entry!.SlotOf(item.Index), bucket.Number, now);
+                bucket.Attempts.Finish(item);
+                Handled.Add(item.Key.Log, item.Key.Slot, bucket.Number, now);
+                break;
+            case DeliveryOutcome.LeftToOthers:
+                bucket.RetryAt = now + AgreementInterval;
                 break;
             case DeliveryOutcome.Removed:
                 bucket.IsClosing = true;
@@ -80,25 +154,39 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
             case DeliveryOutcome.Failed when wasDeadLetter:
                 bucket.RetryAt = now + settings.RetryDelayMax;
                 break;
-            case DeliveryOutcome.Failed when item.FailedAttempts + 1 >= settings.AttemptsMax:
+            case DeliveryOutcome.Failed
+                when bucket.Attempts.Of(item).Count + 1 >= settings.AttemptsMax:
                 item.IsBecomingDeadLetter = true;
                 outbox.Add(new GroupEffect.WriteDeadLetter(group, Lease(item), settlement.Error));
                 break;
             case DeliveryOutcome.Failed:
-                bucket.RetryAt = now + settings.DelayAfter(++item.FailedAttempts);
+                bucket.Attempts.Fail(item, now);
+                bucket.RetryAt = bucket.Attempts.RetryAt;
                 break;
+        }
+
+        // If the next message ends the process, the work of the probation must not be repeated.
+        if (bucket.Leases == 0 && bucket.Attempts.EndBatch(now))
+        {
+            bucket.AwaitedWrite = WriteAhead.Request();
         }
 
         return true;
     }
 
-    /// <summary>Takes back all messages that are given out, without counting an attempt.</summary>
-    public void Abandon(TimeSpan now, Outbox outbox)
+    /// <summary>
+    /// Stops waiting for the messages that are given out. Their buckets are left as after a crash,
+    /// because a handler that shuts its process down never returns either.
+    /// </summary>
+    public void Abandon()
     {
-        foreach (var token in _leases.Keys.ToArray())
+        foreach (var item in _leases.Values)
         {
-            Settle(new(token, DeliveryOutcome.Returned), now, outbox);
+            (item.Bucket.Leases, item.Bucket.IsAbandoned) = (0, true);
         }
+
+        _leases.Clear();
+        _runningSuspect = null;
     }
 
     /// <summary>Fails the first unacknowledged message of a bucket, and returns the rest.</summary>
@@ -121,20 +209,23 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
     /// <summary>Answers fetches and reads ahead. Returns when it should be called again.</summary>
     public TimeSpan Serve(MessageFrontier progress, bool isLeaving, TimeSpan now, Outbox outbox)
     {
+        _answers.RemoveAll(answer => TrySend(answer, now, outbox));
         var (due, isDrained) = (TimeSpan.MaxValue, isLeaving);
         for (var left = _fetches.Count; left > 0; left--)
         {
             var (fetch, until) = _fetches.Dequeue();
-            var deliveries = isDrained ? [] : Next(fetch, progress, now);
+            var deliveries = isDrained ? [] : Next(fetch, progress, now, outbox);
             isDrained = deliveries.IsEmpty;
-            if (!isDrained || isLeaving || until <= now)
+            if (isDrained && !isLeaving && now < until)
             {
-                outbox.Add(new GroupEffect.Fetched(fetch.Call, deliveries));
-                continue;
+                _fetches.Enqueue((fetch, until));
+                due = until < due ? until : due;
             }
-
-            _fetches.Enqueue((fetch, until));
-            due = until < due ? until : due;
+            else if (new Answer(fetch, until, deliveries) is var answer
+                && !TrySend(answer, now, outbox))
+            {
+                _answers.Add(answer);
+            }
         }
 
         _reader.Request(_buckets, progress, now, outbox);
@@ -147,9 +238,49 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
         return due;
     }
 
-    private ImmutableArray<GroupDelivery> Next(
-        GroupCall.Fetch fetch, MessageFrontier progress, TimeSpan now)
+    /// <summary>Whether a bucket has begun to close, or a message was handled elsewhere.</summary>
+    private bool IsOutdated(Answer answer, MessageFrontier progress) =>
+        !answer.Deliveries.All(delivery =>
+            _leases.GetValueOrDefault(delivery.Token) is { Bucket.IsClosing: false } item
+            && !progress.Contains(item.Key.Log, item.Key.Slot, item.Range.Buckets));
+
+    private bool TrySend(Answer answer, TimeSpan now, Outbox outbox)
     {
+        var buckets = answer.Deliveries.Select(delivery => _leases[delivery.Token].Bucket).ToList();
+        if (buckets.Exists(bucket => bucket.AwaitedWrite > WriteAhead.Confirmed))
+        {
+            return false;
+        }
+
+        foreach (var bucket in buckets)
+        {
+            bucket.LeaseDeadline = now + answer.Fetch.AckTimeout ?? TimeSpan.MaxValue;
+            bucket.Attempts.BeginBatch(now);
+        }
+
+        outbox.Add(new GroupEffect.Fetched(answer.Fetch.Call, answer.Deliveries));
+        return true;
+    }
+
+    /// <summary>Returns the messages to their buckets, and lets the fetch wait again.</summary>
+    private void TakeBack(Answer answer, TimeSpan now)
+    {
+        foreach (var delivery in answer.Deliveries)
+        {
+            EndLease(delivery.Token)?.Bucket.Attempts.EndBatch(now);
+        }
+
+        _fetches.Enqueue((answer.Fetch, answer.Until));
+    }
+
+    private ImmutableArray<GroupDelivery> Next(
+        GroupCall.Fetch fetch, MessageFrontier progress, TimeSpan now, Outbox outbox)
+    {
+        if (IsSuspectRunning)
+        {
+            return [];
+        }
+
         var last = long.MaxValue;
         if (settings.RunsOnOneNode)
         {
@@ -172,7 +303,7 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
         while (deliveries.Count < fetch.MessagesMax && oldest.TryDequeue(out var item, out _)
             && item.Entry!.Position <= last)
         {
-            var verdict = Rules.Decide(item, progress);
+            var verdict = Decide(item, progress);
             if (verdict == DeliveryRules.Verdict.Wait)
             {
                 if (item == item.Bucket.First)
@@ -192,10 +323,14 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
             {
                 item.Bucket.Finish(item);
             }
+            else if (item.Bucket.Attempts.IsSuspect(item))
+            {
+                // Newer messages wait too, or the running ones would never all end.
+                return _leases.Count == 0 ? GiveSuspect(item, outbox) : deliveries.ToImmutable();
+            }
             else
             {
-                deliveries.Add(Lease(item));
-                item.Bucket.LeaseDeadline = now + fetch.AckTimeout ?? TimeSpan.MaxValue;
+                deliveries.Add(Give(item));
                 if (fetch.IsForOneBucket && !settings.RunsOnOneNode)
                 {
                     oldest.Clear();
@@ -209,6 +344,41 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
         }
 
         return deliveries.DrainToImmutable();
+    }
+
+    private DeliveryRules.Verdict Decide(BucketQueue.Item item, MessageFrontier progress)
+    {
+        var (verdict, attempts) = (Rules.Decide(item, progress), item.Bucket.Attempts);
+        var mustWait = attempts.IsBatchFull || (attempts.IsSuspect(item) && isAnySuspectRunning());
+        return verdict == DeliveryRules.Verdict.Deliver && mustWait
+            ? DeliveryRules.Verdict.Wait
+            : verdict;
+    }
+
+    /// <summary>Gives the message out alone, or gives up on it if it has no attempt left.</summary>
+    private ImmutableArray<GroupDelivery> GiveSuspect(BucketQueue.Item item, Outbox outbox)
+    {
+        var attempts = item.Bucket.Attempts.Of(item);
+        if (item.Bucket.Attempts.IsExhausted(attempts))
+        {
+            item.IsBecomingDeadLetter = true;
+            var last = Lease(item) with { Attempt = attempts.Count };
+            outbox.Add(new GroupEffect.WriteDeadLetter(group, last, InterruptedError));
+            return [];
+        }
+
+        _runningSuspect = item;
+        return [Give(item)];
+    }
+
+    private GroupDelivery Give(BucketQueue.Item item)
+    {
+        if (item.Bucket.Attempts.AddToBatch(item))
+        {
+            item.Bucket.AwaitedWrite = WriteAhead.Request();
+        }
+
+        return Lease(item);
     }
 
     private static BucketQueue.Item? Following(BucketQueue.Item item)
@@ -226,6 +396,34 @@ internal sealed class WorkQueue(GroupId group, WorkerSettings settings, long fir
     {
         _leases.Add(++_token, item);
         item.Bucket.Leases++;
-        return new(_token, item.FailedAttempts + 1, item.Entry!, item.Index);
+        var attempts = item.Bucket.Attempts.Of(item);
+        return new(_token, attempts.Count + 1, item.Entry!, item.Index)
+        {
+            OtherWorkersTypes = OtherTypes.Wanted,
+            WasInterrupted = attempts.State == AttemptState.Interrupted,
+        };
     }
+
+    /// <summary>Returns null if the token is unknown.</summary>
+    private BucketQueue.Item? EndLease(long token)
+    {
+        if (_leases.Remove(token, out var item))
+        {
+            var bucket = item.Bucket;
+            bucket.LeaseDeadline = --bucket.Leases == 0 ? TimeSpan.MaxValue : bucket.LeaseDeadline;
+        }
+
+        // Until the record says that the suspect has ended, another crash would be blamed on it.
+        if (item is not null && item == _runningSuspect)
+        {
+            var write = WriteAhead.Request();
+            _buckets.ForEach(bucket => bucket.AwaitedWrite = write);
+            _runningSuspect = null;
+        }
+
+        return item;
+    }
+
+    private readonly record struct Answer(
+        GroupCall.Fetch Fetch, TimeSpan Until, ImmutableArray<GroupDelivery> Deliveries);
 }

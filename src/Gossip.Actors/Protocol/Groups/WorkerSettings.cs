@@ -16,6 +16,11 @@ internal sealed record WorkerSettings(string Name)
 
     public PayloadFilter? Filter { get; init; }
 
+    public TypeSelection Types { get; init; } = TypeSelection.All;
+
+    /// <summary>Whether a new group begins somewhere else than at the oldest message.</summary>
+    public bool HasStart { get; init; }
+
     public required TimeSpan Timeout { get; init; }
 
     public required TimeSpan JoinTimeout { get; init; }
@@ -25,6 +30,12 @@ internal sealed record WorkerSettings(string Name)
     public required TimeSpan RetryDelay { get; init; }
 
     public required TimeSpan RetryDelayMax { get; init; }
+
+    /// <summary>How long another worker may take to restart: a minute by default.</summary>
+    public TimeSpan RestartTime => 6 * Timeout;
+
+    /// <summary>Ten statuses can be late before the others take the worker for dead.</summary>
+    public TimeSpan Heartbeat => Timeout / 10;
 
     /// <summary>A hash of the settings on which all workers of a group must agree.</summary>
     public ulong Rules => Buckets.HashOf(string.Join(

@@ -17,7 +17,7 @@ internal sealed class ConsumerGroupsActor(
     /// <summary>After a restart, workers join again as if their process had crashed.</summary>
     protected override IEnumerable<Signal> InitialSignals =>
     [
-        .. groups.Directory.All.Where(group => group.View.State.Exists)
+        .. groups.Directory.All.Where(group => group.View.State.IsStored)
             .Select(group => new GroupSignal.Restored(group.Id, group.View.State)),
         .. groups.Directory.Workers.Where(worker => !worker.IsLeaving)
             .Select(worker => new GroupCall.Join(worker.Id, default, worker.Settings)),
@@ -64,6 +64,17 @@ internal sealed class ConsumerGroupsActor(
                 Read(id, async () => new GroupSignal.Grown(
                     id, await reader.WatchAsync(id.Topic, after, stop).ConfigureAwait(false)));
                 break;
+            case GroupEffect.Flush(var id, var version):
+                Run(FlushAsync(id, version));
+                break;
+            case GroupEffect.FindStart(var id, var hasPeers):
+                FindStart(id, hasPeers);
+                break;
+            case GroupEffect.Forget(var id):
+                groups.Directory.Forget(id);
+                Node.Logger.DeletionForgotten(
+                    id.Name, topics.NameOf(id.Topic), GroupCoordinator.DeletionsMax);
+                break;
             case GroupEffect.WriteDeadLetter(var id, var delivery, var error):
                 Run(WriteDeadLetterAsync(id, delivery, error));
                 break;
@@ -102,6 +113,34 @@ internal sealed class ConsumerGroupsActor(
             }
         }
     }));
+
+    /// <summary>A store that fails is reported by its writer, and does not stop the work.</summary>
+    private async Task FlushAsync(GroupId id, long version)
+    {
+        await groups.Directory.FlushAsync().ConfigureAwait(false);
+        Answer(new GroupSignal.Flushed(id, version));
+    }
+
+    private void FindStart(GroupId id, bool hasPeers)
+    {
+        if (groups.Directory.Workers.FirstOrDefault(worker => worker.Id == id)
+            is not { Start: { } start, Settings.Timeout: var patience })
+        {
+            return;
+        }
+
+        Read(id, async () =>
+        {
+            var (skipped, isCaughtUp) =
+                await start.FindAsync(hasPeers, patience, Node.Stopping).ConfigureAwait(false);
+            if (!isCaughtUp)
+            {
+                Node.Logger.GroupStartsBehind(id.Name, topics.NameOf(id.Topic));
+            }
+
+            return new GroupSignal.StartFound(id, start.JoinedAt, skipped);
+        });
+    }
 
     private async Task WriteDeadLetterAsync(GroupId id, GroupDelivery delivery, string error)
     {

@@ -9,9 +9,8 @@ internal sealed class DeliveryReader<T>(TopicName topic, MessageReader<T> reader
 {
     private DeliveredEntry? _entry;
 
-    /// <summary>Returns null for a registered type that is not selected.</summary>
-    /// <exception cref="UnreadableMessageException">The message cannot be read.</exception>
-    public Message<T>? Read(GroupDelivery delivery)
+    /// <summary>Returns null without an error for a registered type that is not selected.</summary>
+    public Message<T>? Read(GroupDelivery delivery, out UnreadableMessageException? error)
     {
         var entry = delivery.Entry;
         if (_entry?.Position != entry.Position)
@@ -21,7 +20,6 @@ internal sealed class DeliveryReader<T>(TopicName topic, MessageReader<T> reader
             reader.Open(topic, _entry, entry.Payloads);
         }
 
-        var message = reader.Read(topic, _entry, delivery.Index, out var error);
-        return error is null ? message : throw error;
+        return reader.Read(topic, _entry, delivery.Index, out error);
     }
 }

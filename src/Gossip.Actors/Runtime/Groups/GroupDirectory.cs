@@ -33,6 +33,13 @@ internal sealed class GroupDirectory(
     public void Forget(TopicId topic) => _groups.Keys.Where(id => id.Topic == topic).ToList()
         .ForEach(id => _groups.TryRemove(id, out _));
 
+    /// <summary>Forgets that a group was deleted. Called by the actor only.</summary>
+    public void Forget(GroupId id)
+    {
+        _groups.TryRemove(id, out _);
+        _writer?.Remove(id);
+    }
+
     public async Task LoadAsync()
     {
         foreach (var (id, bytes) in store is IGroupStore groups
@@ -55,7 +62,7 @@ internal sealed class GroupDirectory(
     {
         var group = this[view.Id];
         (var before, group.View) = (group.View, view);
-        if (view.State.Exists && view.State != before.State)
+        if (view.State.IsStored && view.State != before.State)
         {
             _writer?.Write(view.Id, view.State);
         }

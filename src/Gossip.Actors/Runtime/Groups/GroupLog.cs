@@ -40,6 +40,31 @@ internal static partial class GroupLog
         + "member has the progress, the group handles its messages again.")]
     public static partial void GroupStateDamaged(this ILogger logger, string group);
 
+    [LoggerMessage(286, LogLevel.Warning,
+        "Consumer group '{group}' of topic '{topic}' runs message {id} again (attempt {attempt} of "
+        + "{attemptsMax}). A worker ended while only this message was running.")]
+    public static partial void AttemptInterrupted(
+        this ILogger logger, string group, TopicName topic, string id, int attempt,
+        int attemptsMax);
+
+    [LoggerMessage(287, LogLevel.Warning,
+        "Consumer group '{group}' of topic '{topic}' skips message {id} and others like it. "
+        + "{reason}")]
+    public static partial void GroupSkipsUnknownType(
+        this ILogger logger, string group, TopicName topic, string id, string reason);
+
+    [LoggerMessage(288, LogLevel.Warning,
+        "Consumer group '{group}' of topic '{topic}' is created although this node has not caught "
+        + "up with its peers. It will also handle older messages that arrive later.")]
+    public static partial void GroupStartsBehind(
+        this ILogger logger, string group, TopicName topic);
+
+    [LoggerMessage(289, LogLevel.Information,
+        "This node remembers only the last {limit} deletions of consumer groups, and forgets that "
+        + "of '{group}' of topic '{topic}'. A member that missed it can bring the group back.")]
+    public static partial void DeletionForgotten(
+        this ILogger logger, string group, TopicName topic, int limit);
+
     [LoggerMessage(422, LogLevel.Information,
         "Consumer group '{group}' of topic '{topic}' has the filter {filter}. Other messages count "
         + "as handled for the whole group.")]
@@ -62,6 +87,19 @@ internal static partial class GroupLog
             GroupProblems.MessagesMissing =>
                 "This node has deleted, or could not get, entries that the group has not handled. "
                 + "If another member still holds them, start a worker there.",
+            GroupProblems.TypesDiffer =>
+                "Another worker handles other message types. A bucket waits at a message that only "
+                + "another worker handles, until six times WorkerTimeout after that worker has "
+                + "gone; then the message is skipped. Give all workers of a group the same types, "
+                + "and each service its own group.",
+            GroupProblems.OldWorker =>
+                "Another worker runs release 0.2.0. If it handles other message types, the workers "
+                + "skip each other's messages, and it does not pass on the count of attempts. "
+                + "Upgrade it before you change the types.",
+            GroupProblems.SuspectsRunAlone =>
+                "Workers ended twice without finishing their messages. The messages that were "
+                + "running now run one at a time, and one that keeps ending its process becomes "
+                + "a dead letter.",
             _ =>
                 "The topic has so many logs that only a part of the progress reaches other nodes. "
                 + "Messages may be handled again when their buckets move.",

@@ -6,7 +6,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Stores the newest state of each consumer group. Every worker reports ten times a second, so the
-/// states that arrive during a short pause after a write share the next one. Thread-safe.
+/// states that arrive during a short pause after a write share the next one. Whoever waits
+/// for a state ends the pause. Thread-safe.
 /// </summary>
 internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, CarriedTopics topics)
 {
@@ -17,6 +18,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     private Dictionary<GroupId, GroupState> _waiting = [];
     private TaskCompletionSource<GossipException?> _next = NewWrite();
     private Task<GossipException?> _last = Task.FromResult<GossipException?>(null);
+    private TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isWriting;
 
     public void Write(GroupId group, GroupState state)
@@ -32,12 +34,20 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
         }
     }
 
+    public void Remove(GroupId group) => Write(group, GroupState.None);
+
     /// <summary>Completes once all states so far are durable, or with the store's error.</summary>
     public Task<GossipException?> FlushAsync()
     {
         lock (_gate)
         {
-            return _waiting.Count > 0 ? _next.Task : _last;
+            if (_waiting.Count == 0)
+            {
+                return _last;
+            }
+
+            _awaited.TrySetResult();
+            return _next.Task;
         }
     }
 
@@ -46,15 +56,14 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
 
     private async Task WriteAllAsync()
     {
-        for (var hadFailed = false; Take() is var (states, done);)
+        for (var hadFailed = false; Take() is var (states, done, nextAwaited);)
         {
             GossipException? error = null;
             foreach (var (group, state) in states)
             {
                 try
                 {
-                    var bytes = GroupStatusFormat.EncodeStored(state);
-                    await store.WriteGroupAsync(group, bytes, default).ConfigureAwait(false);
+                    await StoreAsync(group, state).ConfigureAwait(false);
                 }
                 catch (StoreException e)
                 {
@@ -71,12 +80,16 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
 
             hadFailed = error is not null;
             done.SetResult(error);
-            await Task.Delay(hadFailed ? RetryDelay : Pause, node.Time, node.Stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var pause = Task.Delay(hadFailed ? RetryDelay : Pause, node.Time, node.Stopping);
+            await Task.WhenAny(pause, hadFailed ? pause : nextAwaited).ConfigureAwait(false);
         }
     }
 
-    private (Dictionary<GroupId, GroupState>, TaskCompletionSource<GossipException?>)? Take()
+    private Task StoreAsync(GroupId group, GroupState state) => state.IsStored
+        ? store.WriteGroupAsync(group, GroupStatusFormat.EncodeStored(state), default)
+        : store.RemoveGroupAsync(group, default);
+
+    private (Dictionary<GroupId, GroupState>, TaskCompletionSource<GossipException?>, Task)? Take()
     {
         lock (_gate)
         {
@@ -86,7 +99,8 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
                 return null;
             }
 
-            var taken = (_waiting, _next);
+            _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            var taken = (_waiting, _next, _awaited.Task);
             (_waiting, _last, _next) = ([], _next.Task, NewWrite());
             return taken;
         }

@@ -69,7 +69,37 @@ internal sealed class HandlerLoop<T>(
         return ImmutableCollectionsMarshal.AsImmutableArray(settlements);
     }
 
-    private async ValueTask<Settlement> HandleAsync(GroupDelivery delivery)
+    private ValueTask<Settlement> HandleAsync(GroupDelivery delivery)
+    {
+        var message = _reader.Read(delivery, out var error);
+        var isUnknown = error?.Code == "message-type-unknown";
+        if (message is not null || (error is not null && !isUnknown))
+        {
+            return AttemptAsync(delivery, message, error);
+        }
+
+        var payload = delivery.Entry.Payloads[delivery.Index];
+        if (delivery.OtherWorkersTypes != TypeSelection.None
+            && delivery.OtherWorkersTypes.Includes(MessageTypes.NameOf(payload)))
+        {
+            return new(new Settlement(delivery.Token, DeliveryOutcome.LeftToOthers));
+        }
+
+        if (error is not null)
+        {
+            if (!worker.Options.SkipUnknownTypes)
+            {
+                return AttemptAsync(delivery, null, error);
+            }
+
+            worker.LogSkipped(delivery, error);
+        }
+
+        return new(new Settlement(delivery.Token, DeliveryOutcome.Handled));
+    }
+
+    private async ValueTask<Settlement> AttemptAsync(
+        GroupDelivery delivery, Message<T>? message, UnreadableMessageException? unreadable)
     {
         using var span = MessageTracing.IsOn
             ? MessageTracing.StartProcess(
@@ -79,13 +109,8 @@ internal sealed class HandlerLoop<T>(
         try
         {
             // A message that this version cannot read fails like any other, so it is not lost.
-            if (_reader.Read(delivery) is { } message)
-            {
-                using var ids =
-                    new HandlerMessageIds(worker.Id, delivery.Entry.Entry.Id, delivery.Index);
-                await handler(message, worker.Aborted).ConfigureAwait(false);
-            }
-
+            using var ids = new HandlerMessageIds(worker.Id, worker.Topic, delivery);
+            await handler(message ?? throw unreadable!, worker.Aborted).ConfigureAwait(false);
             return new(delivery.Token, DeliveryOutcome.Handled);
         }
 #pragma warning disable CA1031 // Not swallowed: the message is tried again.

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
@@ -9,13 +10,15 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 #pragma warning disable CA1001 // Its token source may be used by a handler that never returns.
 internal sealed class LocalWorker(
-    NodeContext node, GroupParts groups, GroupId id, TopicName topic, ConsumerGroupOptions options)
+    NodeContext node, GroupParts groups, GroupId id, TopicName topic, ConsumerGroupOptions options,
+    TypeSelection types)
 #pragma warning restore CA1001
 {
     private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, node.Time);
     private readonly TaskCompletionSource _left =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    private readonly ConcurrentDictionary<ulong, bool> _skippedTypes = new();
     private int _isLeaving;
 
     public GroupId Id => id;
@@ -24,7 +27,11 @@ internal sealed class LocalWorker(
 
     public ConsumerGroupOptions Options => options;
 
-    public WorkerSettings Settings { get; } = options.ToSettings(node.Self.Did);
+    public WorkerSettings Settings { get; } =
+        options.ToSettings(node.Self.Did) with { Types = types };
+
+    /// <summary>Null if a new group begins with the oldest message.</summary>
+    public GroupStartFinder? Start { get; init; }
 
     public bool IsLeaving => Volatile.Read(ref _isLeaving) != 0;
 
@@ -73,6 +80,7 @@ internal sealed class LocalWorker(
             var count = await CountPresentAsync(fetched).ConfigureAwait(false);
             if (count > 0 || fetched.IsEmpty)
             {
+                LogIfInterrupted(fetched);
                 return count == fetched.Length ? fetched : fetched[..count];
             }
         }
@@ -116,6 +124,33 @@ internal sealed class LocalWorker(
         }
 
         await _left.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Logs the first message of each type that is skipped because the type is unknown. Authors
+    /// choose the names, so only a limited number of them is remembered.
+    /// </summary>
+    public void LogSkipped(GroupDelivery delivery, UnreadableMessageException reason)
+    {
+        var type = Buckets.HashOf(reason.TypeName ?? "");
+        if (!_skippedTypes.ContainsKey(type) && _skippedTypes.Count < TypeSelection.TypesMax
+            && _skippedTypes.TryAdd(type, true))
+        {
+            node.Logger.GroupSkipsUnknownType(id.Name, topic, IdOf(delivery), reason.Message);
+        }
+    }
+
+    private static string IdOf(GroupDelivery delivery) =>
+        MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index);
+
+    /// <summary>Such a message is always given out alone.</summary>
+    private void LogIfInterrupted(ImmutableArray<GroupDelivery> fetched)
+    {
+        if (fetched is [{ WasInterrupted: true } delivery])
+        {
+            node.Logger.AttemptInterrupted(
+                id.Name, topic, IdOf(delivery), delivery.Attempt, Settings.AttemptsMax);
+        }
     }
 
     /// <summary>

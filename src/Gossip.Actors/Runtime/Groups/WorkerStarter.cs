@@ -1,3 +1,5 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Starts this node's workers of consumer groups.</summary>
@@ -11,8 +13,10 @@ internal sealed class WorkerStarter(
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(handler);
-        new MessageReader<T>(node.Messages).ThrowIfSelectsNothing();
-        var worker = await StartAsync(topic, group, options, stop).ConfigureAwait(false);
+        var reader = new MessageReader<T>(node.Messages);
+        reader.ThrowIfSelectsNothing();
+        var worker = await JoinAsync(topic, group, options ?? new(), reader.SelectedTypes(), stop)
+            .ConfigureAwait(false);
         for (var i = 0; i < worker.Options.MaxConcurrency; i++)
         {
             var loop = new HandlerLoop<T>(context, worker, node.Messages, handler);
@@ -23,11 +27,26 @@ internal sealed class WorkerStarter(
     }
 
     /// <summary>Starts a worker whose messages the caller fetches.</summary>
-    public async Task<LocalWorker> StartAsync(
-        string topic, string group, ConsumerGroupOptions? options, CancellationToken stop)
+    public Task<LocalWorker> StartAsync(
+        string topic, string group, ConsumerGroupOptions? options, CancellationToken stop) =>
+        JoinAsync(topic, group, options ?? new(), TypeSelection.All, stop);
+
+    private async Task<LocalWorker> JoinAsync(
+        string topic, string group, ConsumerGroupOptions options, TypeSelection types,
+        CancellationToken stop)
     {
         var (id, name) = await resolver.ResolveAsync(topic, group, stop).ConfigureAwait(false);
-        var worker = new LocalWorker(context, groups, id, name, options ?? new());
+        var worker = new LocalWorker(context, groups, id, name, options, types)
+        {
+            Start = options.Start is StartAt.Oldest ? null : new(
+                context, groups.Reader, id.Topic, options.Start,
+                (start, token) => node.FindStartAsync(name, start, token)),
+        };
+        if (worker.Start is { } finder)
+        {
+            await finder.PrepareAsync(stop).ConfigureAwait(false);
+        }
+
         await worker.JoinAsync().ConfigureAwait(false);
         if (worker.Settings.Filter is { } filter)
         {

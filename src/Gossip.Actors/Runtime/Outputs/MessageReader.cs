@@ -61,6 +61,18 @@ internal sealed class MessageReader<T>(MessageTypes types)
         }
     }
 
+    /// <summary>Describes the messages that this reader selects, for other workers.</summary>
+    public TypeSelection SelectedTypes()
+    {
+        var selected =
+            from registered in types.Registered
+            where MayMatch(registered.Type)
+            let isWhole = typeof(T).IsAssignableFrom(registered.Type)
+            select ((string?)registered.Name, isWhole ? null : typeof(T).Name);
+        return _isRaw ? TypeSelection.All
+            : TypeSelection.Of(typeof(T) == typeof(object) ? selected.Append(default) : selected);
+    }
+
     /// <summary>Makes the message with an index below <c>entry.Entry.PayloadCount</c>.</summary>
     /// <returns>
     /// The message, or null. If <paramref name="error"/> is null too, the message has a registered

@@ -70,6 +70,9 @@ public sealed class MemoryStore
     Task IGroupStore.WriteGroupAsync(GroupId group, byte[] state, CancellationToken stop) =>
         Do(() => _groups[group] = state, stop);
 
+    Task IGroupStore.RemoveGroupAsync(GroupId group, CancellationToken stop) =>
+        Do(() => _groups.Remove(group), stop);
+
     public Task<TopicRecord> LoadAsync(TopicRef topic, long generation, CancellationToken stop) =>
         Do(() => Topic(topic.Id, topic.Name, generation).Load(), stop);
 

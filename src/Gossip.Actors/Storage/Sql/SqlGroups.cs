@@ -28,4 +28,7 @@ internal static class SqlGroups
             "INSERT INTO consumer_groups(topic, name, state) VALUES(?1, ?2, ?3) "
             + "ON CONFLICT(topic, name) DO UPDATE SET state = excluded.state",
             topic.Number, name, state);
+
+    public static void Remove(SqlSession session, SqlTopic topic, string name) => session.Run(
+        "DELETE FROM consumer_groups WHERE topic = ?1 AND name = ?2", topic.Number, name);
 }

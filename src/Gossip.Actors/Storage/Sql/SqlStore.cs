@@ -238,6 +238,12 @@ public abstract class SqlStore
                 SqlGroups.Write(session, topics.Get(group.Topic, group.Topic), group.Name, state),
             stop);
 
+    Task IGroupStore.RemoveGroupAsync(GroupId group, CancellationToken stop) =>
+        Writer.WriteBesideTailAsync(
+            (session, topics) =>
+                SqlGroups.Remove(session, topics.Get(group.Topic, group.Topic), group.Name),
+            stop);
+
     private protected Task<T> QueryAsync<T>(Func<SqlSession, T> query) =>
         _reads.ReadAsync(query, CancellationToken.None);
 

@@ -13,7 +13,7 @@ internal sealed class GroupLedger(GroupWorld world)
     /// <summary>For the two sides of a new link to agree, if each hop takes its longest.</summary>
     private static readonly TimeSpan Meeting = TimeSpan.FromMilliseconds(300);
 
-    private readonly List<(GroupNode Node, ModelMessage Message)> _running = [];
+    private readonly List<(GroupNode Node, ModelMessage Message, bool IsSuspect)> _running = [];
 
     public List<ModelEntry> Entries { get; } = [];
 
@@ -60,6 +60,8 @@ internal sealed class GroupLedger(GroupWorld world)
             new ModelMessage(entry, i, Buckets.Of(id, i, payload))
             {
                 Failures = random.Next(30) switch { 0 => int.MaxValue, 1 or 2 => 1, _ => 0 },
+                IsFatal = world.HasFaults && random.Next(80) == 0,
+                Type = GroupWorld.Types[random.Next(2)],
             }));
         Entries.Add(entry);
         Count("messages", payloads.Length);
@@ -69,9 +71,16 @@ internal sealed class GroupLedger(GroupWorld world)
     public ModelMessage MessageOf(GroupDelivery delivery) =>
         Entries[(int)delivery.Entry.Entry.Id.Hash.D].Messages[delivery.Index];
 
-    public void Begin(GroupNode node, ModelMessage message)
+    public void Begin(GroupNode node, GroupDelivery delivery)
     {
-        foreach (var (other, _) in _running.Where(r => SharesOrder(r.Message, message)))
+        var message = MessageOf(delivery);
+        Broken.Unless(
+            world.HasFaults || message.IsSentBack || delivery.Attempt == message.FailedRuns + 1,
+            $"{message} has attempt {delivery.Attempt} after {message.FailedRuns} failures");
+        Broken.Unless(
+            !_running.Exists(r => r.Node == node && (r.IsSuspect || delivery.WasInterrupted)),
+            $"node {node.Number} runs {message} although a message must run alone");
+        foreach (var (other, _, _) in _running.Where(r => SharesOrder(r.Message, message)))
         {
             Broken.Unless(
                 other != node && !world.IsPinned && IsExcused(node, n => n == other),
@@ -96,10 +105,35 @@ internal sealed class GroupLedger(GroupWorld world)
             Broken.Unless(skipped is null, $"{message} is handled before {skipped}");
         }
 
-        _running.Add((node, message));
+        _running.Add((node, message, delivery.WasInterrupted));
     }
 
-    public void End(GroupNode node, ModelMessage message) => _running.Remove((node, message));
+    public void End(GroupNode node, ModelMessage message) =>
+        _running.RemoveAll(running => running.Node == node && running.Message == message);
+
+    /// <summary>Called when a worker passes over a message whose type it does not handle.</summary>
+    public void Skip(GroupNode node, ModelMessage message)
+    {
+        Broken.Unless(
+            IsExcused(node, other => other.IsWorking && other.Types.Includes(message.Type)
+                && world.Time.Now - other.JoinedAt > Meeting),
+            $"node {node.Number} skips {message}, which another worker handles");
+        Count("skipped_for_type");
+        Finish(node, message);
+    }
+
+    /// <summary>A message that only ran beside a fatal one must never get here.</summary>
+    public void GiveUp(GroupNode node, ModelMessage message)
+    {
+        Broken.Unless(
+            message.FailedRuns + message.LoneDeaths >= world.SettingsOf(node.Number).AttemptsMax
+            || (world.HasFaults && (message.IsFatal || message.Failures > 1 || message.IsSentBack)),
+            $"{message} becomes a dead letter although it had attempts left");
+        message.IsDeadLetter = true;
+        Count("dead_letters");
+        Count("fatal_dead_letters", message.IsFatal ? 1 : 0);
+        Finish(node, message);
+    }
 
     /// <summary>Called when the state machine is told that the message is done.</summary>
     public void Finish(GroupNode node, ModelMessage message) =>
@@ -107,6 +141,11 @@ internal sealed class GroupLedger(GroupWorld world)
 
     public void Crash(GroupNode node)
     {
+        if (_running.FindAll(running => running.Node == node) is [var alone])
+        {
+            alone.Message.LoneDeaths++;
+        }
+
         _running.RemoveAll(running => running.Node == node);
         var late = Messages.FirstOrDefault(m => m.FinishedBy == node.Machine && !m.IsSentBack
             && world.Time.Now - m.FinishedAt > Unreported && !m.IsIn(node.State.Progress));

@@ -23,6 +23,8 @@ internal sealed class GroupNode
     private long? _watchedAfter;
     private long _clockOffset;
     private long _lastCall;
+    private long _writesBegun;
+    private long _storedWrite;
     private bool _isLeaving;
 
     public GroupNode(GroupWorld world, int number)
@@ -47,6 +49,11 @@ internal sealed class GroupNode
     public bool HasWorker { get; private set; }
 
     public bool IsWorking => HasWorker && !_isLeaving;
+
+    /// <summary>The types that its worker handles.</summary>
+    public TypeSelection Types { get; private set; } = TypeSelection.None;
+
+    public TimeSpan JoinedAt { get; private set; }
 
     private GroupLedger Ledger => _world.Ledger;
 
@@ -74,9 +81,10 @@ internal sealed class GroupNode
 
         if (!HasWorker)
         {
-            HasWorker = true;
+            (HasWorker, Types, JoinedAt) = (true, _world.DrawTypes(), _world.Time.Now);
             Ledger.Count("joins");
-            Tell(new GroupCall.Join(Group, default, _world.SettingsOf(Number)));
+            var settings = _world.SettingsOf(Number) with { Types = Types };
+            Tell(new GroupCall.Join(Group, default, settings));
             Enumerable.Range(0, Handlers).ToList().ForEach(_ => Fetch());
         }
     }
@@ -131,6 +139,7 @@ internal sealed class GroupNode
         if (letters.Count > 0)
         {
             letters.ForEach(m => (m.FinishedBy, m.IsSentBack, m.Failures) = (null, true, 0));
+            letters.ForEach(message => message.IsFatal = false);
             Ledger.Count("sent_back", letters.Count);
             var messages = MessageFrontier.Of(letters.Select(m => m.Range));
             Tell(new GroupCall.Reopen(Group, default, messages, MessageFrontier.Empty));
@@ -172,7 +181,10 @@ internal sealed class GroupNode
                 break;
             case GroupEffect.Changed({ State: var state }) when !ReferenceEquals(state, State):
                 State = state;
-                Later(TimeSpan.FromMilliseconds(50), () => _stored = state);
+                Store(TimeSpan.FromMilliseconds(50));
+                break;
+            case GroupEffect.Flush(_, var version):
+                Store(_world.Delay(10), () => Tell(new GroupSignal.Flushed(Group, version)));
                 break;
             case GroupEffect.Locate(_, var request, var buckets, var progress):
                 Answer(new GroupSignal.Located(Group, request, Replica.Locate(buckets, progress)));
@@ -205,46 +217,89 @@ internal sealed class GroupNode
     private void Fetch() => Tell(
         new GroupCall.Fetch(Group, default, 3, TimeSpan.FromHours(1)) { IsForOneBucket = true });
 
-    /// <summary>Handles a batch in order, and returns the rest after a failure.</summary>
+    /// <summary>A write that ends late does not replace the state of a newer one.</summary>
+    private void Store(TimeSpan delay, Action? then = null)
+    {
+        var (state, write) = (State, ++_writesBegun);
+        Later(delay, () =>
+        {
+            if (write > _storedWrite)
+            {
+                (_stored, _storedWrite) = (state, write);
+            }
+
+            then?.Invoke();
+        });
+    }
+
+    /// <summary>Handles a batch in order.</summary>
     private void Handle(ImmutableArray<GroupDelivery> batch, int next)
     {
         var message = Ledger.MessageOf(batch[next]);
-        Ledger.Begin(this, message);
-        Later(_world.Delay(20), () =>
+        if (Types.Includes(message.Type))
         {
-            Ledger.End(this, message);
-            var hasFailed = message.Failures-- > 0;
-            if (!hasFailed)
-            {
-                Ledger.Finish(this, message);
-            }
+            Ledger.Begin(this, batch[next]);
+            Action end = message.IsFatal ? Die : () => Settle(batch, next, End(message));
+            Later(_world.Delay(20), end);
+        }
+        else if (batch[next].OtherWorkersTypes.Includes(message.Type))
+        {
+            Ledger.Count("waits_for_type");
+            Settle(batch, next, DeliveryOutcome.LeftToOthers);
+        }
+        else
+        {
+            Ledger.Skip(this, message);
+            Settle(batch, next, DeliveryOutcome.Handled);
+        }
+    }
 
-            var goesOn = !hasFailed && !_isLeaving && next + 1 < batch.Length;
-            Tell(new GroupCall.Settle(
-                Group,
-                default,
-                [
-                    new(batch[next].Token, hasFailed ? DeliveryOutcome.Failed : default),
-                    .. batch.Skip(goesOn ? batch.Length : next + 1)
-                        .Select(rest => new Settlement(rest.Token, DeliveryOutcome.Returned)),
-                ]));
-            if (goesOn)
-            {
-                Handle(batch, next + 1);
-            }
-            else if (IsWorking)
-            {
-                Fetch();
-            }
-        });
+    private DeliveryOutcome End(ModelMessage message)
+    {
+        Ledger.End(this, message);
+        if (message.Failures-- > 0)
+        {
+            message.FailedRuns++;
+            return DeliveryOutcome.Failed;
+        }
+
+        Ledger.Finish(this, message);
+        return DeliveryOutcome.Handled;
+    }
+
+    /// <summary>A handler ends the process, and a supervisor starts it again.</summary>
+    private void Die()
+    {
+        Ledger.Count("handler_crashes");
+        Crash();
+        _world.Time.In(_world.Delay(300), Join);
+    }
+
+    /// <summary>Returns the rest of the batch unless the message was handled.</summary>
+    private void Settle(ImmutableArray<GroupDelivery> batch, int next, DeliveryOutcome outcome)
+    {
+        var goesOn = outcome == DeliveryOutcome.Handled && !_isLeaving && next + 1 < batch.Length;
+        Tell(new GroupCall.Settle(
+            Group,
+            default,
+            [
+                new(batch[next].Token, outcome),
+                .. batch.Skip(goesOn ? batch.Length : next + 1)
+                    .Select(rest => new Settlement(rest.Token, DeliveryOutcome.Returned)),
+            ]));
+        if (goesOn)
+        {
+            Handle(batch, next + 1);
+        }
+        else if (IsWorking)
+        {
+            Fetch();
+        }
     }
 
     private void WriteDeadLetter(GroupDelivery delivery)
     {
-        var message = Ledger.MessageOf(delivery);
-        message.IsDeadLetter = true;
-        Ledger.Finish(this, message);
-        Ledger.Count("dead_letters");
+        Ledger.GiveUp(this, Ledger.MessageOf(delivery));
         Tell(new GroupCall.Settle(Group, default, [new(delivery.Token, DeliveryOutcome.Handled)]));
     }
 

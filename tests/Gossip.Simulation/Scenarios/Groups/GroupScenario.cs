@@ -5,13 +5,15 @@ namespace Gossip.Simulation.Scenarios;
 /// <summary>
 /// Runs the library's <see cref="GroupCoordinator"/> on every node while messages are published and
 /// workers join and leave. With faults, nodes also crash, are restored from backups, delete old
-/// entries and are partitioned. In the end all faults stop, and every node runs a worker.
+/// entries and are partitioned, handlers end their processes, and workers handle different types.
+/// In the end only the handlers still fail, and a rolling deployment gives every node a worker for
+/// all types.
 /// </summary>
 public sealed class GroupScenario(bool hasFaults) : Scenario
 {
     private const int Entries = 40;
     private static readonly TimeSpan Active = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan FinishWithin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan FinishWithin = TimeSpan.FromSeconds(40);
 
     protected override void Play(Trial trial)
     {
@@ -32,12 +34,15 @@ public sealed class GroupScenario(bool hasFaults) : Scenario
 
         world.Time.RunUntil(Active, () => false);
         world.Heal();
+        world.DoTypesDiffer = false;
         while (!world.Nodes.All(node => node.IsWorking) || world.Ledger.Unfinished() is not null)
         {
             Broken.Unless(
                 world.Time.Now < FinishWithin,
                 $"the group does not finish: {world.Ledger.Unfinished() ?? "a worker is not up"}");
             world.Nodes.ForEach(node => node.Join());
+            world.Nodes.Find(node => !GroupWorld.Types.All(node.Types.Includes))
+                ?.Leave(shutsDown: false);
             world.Time.RunUntil(world.Time.Now + TimeSpan.FromMilliseconds(100), () => false);
         }
 

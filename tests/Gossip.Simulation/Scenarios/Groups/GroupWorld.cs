@@ -10,6 +10,8 @@ internal sealed class GroupWorld
 {
     public static readonly GroupId Group = new(TopicId.OfPublic(new("orders")), "invoicing");
 
+    public static readonly string[] Types = ["placed", "canceled"];
+
     private readonly Dictionary<(int From, int To), Wire> _wires = [];
     private readonly Shape _shape;
     private int[] _sides;
@@ -20,6 +22,7 @@ internal sealed class GroupWorld
         (Draw, HasFaults) = (new(seed), hasFaults);
         (_shape, _sides) = ((Shape)(seed % 3), new int[nodes]);
         (RunsOnOneNode, IsPinned) = (seed % 7 == 1, seed % 7 == 2);
+        DoTypesDiffer = hasFaults && seed % 5 < 2;
         Ledger = new(this);
         Nodes = [.. Enumerable.Range(0, nodes).Select(number => new GroupNode(this, number))];
         Time.In(TimeSpan.Zero, Replicate);
@@ -46,11 +49,20 @@ internal sealed class GroupWorld
 
     public bool IsPinned { get; }
 
+    /// <summary>Whether a worker that joins may handle only one of the types.</summary>
+    public bool DoTypesDiffer { get; set; }
+
     /// <summary>When a link was last opened or closed.</summary>
     public TimeSpan LinksChangedAt { get; private set; }
 
     public TimeSpan Delay(int millisecondsMax) =>
         TimeSpan.FromMilliseconds(Draw.Random.NextDouble() * millisecondsMax);
+
+    public TypeSelection DrawTypes()
+    {
+        string[] types = DoTypesDiffer && Draw.Chance(0.6) ? [Types[Draw.Random.Next(2)]] : Types;
+        return TypeSelection.Of(types.Select(type => ((string?)type, (string?)null)));
+    }
 
     public WorkerSettings SettingsOf(int node) => new($"worker-{node}")
     {

@@ -35,6 +35,17 @@ internal sealed class ModelMessage(ModelEntry entry, int index, int bucket)
     /// <summary>The number of attempts that will still fail.</summary>
     public int Failures { get; set; }
 
+    /// <summary>The attempts that have failed.</summary>
+    public int FailedRuns { get; set; }
+
+    /// <summary>Whether its handler ends its process.</summary>
+    public bool IsFatal { get; set; }
+
+    /// <summary>The processes that ended while it was the only message running.</summary>
+    public int LoneDeaths { get; set; }
+
+    public required string Type { get; init; }
+
     /// <summary>The process that last handled it or wrote its dead letter; else null.</summary>
     public GroupCoordinator? FinishedBy { get; set; }
 

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>How the last attempt at a message ended. The numbers are those on the wire.</summary>
+internal enum AttemptState
+{
+    Failed = 0,
+
+    /// <summary>The message is running alone. This attempt is not in the count yet.</summary>
+    Running = 1,
+
+    /// <summary>The worker ended while the message was running alone.</summary>
+    Interrupted = 2,
+}
+
+/// <summary>The unsuccessful attempts at one message.</summary>
+internal readonly record struct MessageAttempts(
+    LogKey Log, MessageSlot Slot, int Count, AttemptState State);
+
+/// <summary>
+/// What the worker of a bucket leaves for the next one, beside the progress. Only that worker
+/// writes it, so the highest version replaces the others.
+/// </summary>
+internal sealed record BucketRecord(long Version)
+{
+    /// <summary>
+    /// The most messages whose attempts are kept. A handler fails at one message of a bucket at a
+    /// time, but a caller that fetches can reject many. The others count again after a move.
+    /// </summary>
+    public const int MessagesMax = 16;
+
+    /// <summary>
+    /// The most messages in a batch on probation. After a crash they all run alone, which takes
+    /// some tens of milliseconds each.
+    /// </summary>
+    public const int SuspectsMax = 64;
+
+    public static readonly BucketRecord None = new(0);
+
+    /// <summary>If the next worker finds this set, the last one did not end cleanly.</summary>
+    public bool IsHeld { get; init; }
+
+    /// <inheritdoc cref="BucketAttempts.IsOnProbation"/>
+    public bool IsOnProbation { get; init; }
+
+    /// <summary>How many of the first unfinished messages the next worker must run alone.</summary>
+    public int Suspects { get; init; }
+
+    /// <summary>When the retry delay ends, in Unix milliseconds; 0 for no delay.</summary>
+    public long RetryAt { get; init; }
+
+    public ImmutableArray<MessageAttempts> Attempts { get; init; } = [];
+
+    /// <summary>Both sides of a partition can write a version. The more wary one wins.</summary>
+    private (long, bool, bool, int, long, int) Rank =>
+        (Version, IsHeld, IsOnProbation, Suspects, RetryAt, Attempts.Length);
+
+    public bool Replaces(BucketRecord other) => Rank.CompareTo(other.Rank) > 0;
+
+    public bool Equals(BucketRecord? other) =>
+        other is not null && Rank == other.Rank
+        && Attempts.AsSpan().SequenceEqual(other.Attempts.AsSpan());
+
+    public override int GetHashCode() => Rank.GetHashCode();
+}
+
+/// <summary>The records of all buckets of a group. Immutable.</summary>
+internal sealed record BucketRecords(ImmutableArray<BucketRecord> All)
+{
+    public static readonly BucketRecords None =
+        new([.. Enumerable.Repeat(BucketRecord.None, Buckets.Count)]);
+
+    /// <summary>Returns this very object if the other has no newer record.</summary>
+    public BucketRecords Merge(BucketRecords other)
+    {
+        var merged = All;
+        for (var bucket = 0; bucket < Buckets.Count; bucket++)
+        {
+            if (other.All[bucket].Replaces(All[bucket]))
+            {
+                merged = merged.SetItem(bucket, other.All[bucket]);
+            }
+        }
+
+        return merged == All ? this : new(merged);
+    }
+
+    public BucketRecords WithoutAttempts() => new(
+    [
+        .. All.Select(record => record.Attempts.IsEmpty
+            ? record
+            : record with { Version = record.Version + 1, RetryAt = 0, Attempts = [] }),
+    ]);
+
+    public bool Equals(BucketRecords? other) =>
+        other is not null && All.AsSpan().SequenceEqual(other.All.AsSpan());
+
+    public override int GetHashCode() => All[0].GetHashCode();
+}

@@ -1,0 +1,29 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Where a worker began a group that it took to be new. The worker may have been wrong, so the
+/// skipped messages are kept apart from the handled ones, and a start can be taken back.
+/// </summary>
+/// <param name="Time">When the worker joined, in Unix milliseconds.</param>
+/// <param name="Id">A random number.</param>
+/// <param name="Skipped">The messages before the start.</param>
+internal sealed record GroupStart(long Time, ulong Id, MessageFrontier Skipped)
+{
+    /// <summary>
+    /// Returns the earlier of two starts. Of two copies of one start, it returns the larger,
+    /// because a status may have had room for only a part.
+    /// </summary>
+    public GroupStart Earlier(GroupStart other) =>
+        (other.Time, other.Id, -other.Skipped.StepCount).CompareTo((Time, Id, -Skipped.StepCount))
+            < 0 ? other : this;
+
+    /// <summary>
+    /// Whether a group without a start has worked on messages that this one skips. The lack of a
+    /// start alone proves nothing, because nodes of release 0.2.0 leave it out of their statuses.
+    /// </summary>
+    public bool IsContradictedBy(MessageFrontier progress) => !progress.Intersect(Skipped).IsEmpty;
+
+    /// <summary>Returns the start without messages that are to be handled after all.</summary>
+    public GroupStart Except(MessageFrontier messages) =>
+        this with { Skipped = Skipped.Except(messages) };
+}
