@@ -206,9 +206,9 @@ public sealed class ReadOnlyMemberTests : IDisposable
 
     private abstract class Payment
     {
-        private static int s_last;
+        private static int _last;
 
-        public int Id { get; } = Interlocked.Increment(ref s_last);
+        public int Id { get; } = Interlocked.Increment(ref _last);
 
         [JsonPropertyName("sum")]
         [JsonNumberHandling(
