@@ -13,6 +13,7 @@ namespace Gossip.Tests.Adapters;
 /// Runs an outbox on PostgreSQL, where a commit can stall while later ones succeed. The outbox's
 /// clock moves only when a test moves it.
 /// </summary>
+[Slow]
 public sealed class OutboxPostgresTests(PostgresServer server)
     : IClassFixture<PostgresServer>, IAsyncLifetime
 {
