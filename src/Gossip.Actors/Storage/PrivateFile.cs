@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Text;
 using Gossip.Actors.Diagnostics;
+using Microsoft.Win32.SafeHandles;
 
 namespace Gossip.Actors.Storage;
 
@@ -46,17 +48,23 @@ public static class PrivateFile
         }
 
         using var stream = new FileStream(file, FileAccess.Read, bufferSize: 0);
-        var bytes = new byte[bytesMax + 1];
-        var read = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        return read <= bytesMax
-            ? bytes.AsSpan(0, read)
+
+        // Some files are read every second, so the buffer is only as large as the content.
+        var bytes = new ArrayBufferWriter<byte>();
+        while (bytes.WrittenCount <= bytesMax && stream.Read(bytes.GetSpan()) is > 0 and var read)
+        {
+            bytes.Advance(read);
+        }
+
+        return bytes.WrittenCount <= bytesMax
+            ? bytes.WrittenSpan
             : throw new IOException($"{path} has more than {bytesMax} bytes.");
     }
 
     /// <summary>
     /// Writes a new file and renames it, so that a crash leaves the old one or the new one
     /// complete. Uses WriteThrough, since a flush reports success on Linux although the disk
-    /// refused it.
+    /// refused it. On Linux, a file that root replaces keeps its owner.
     /// </summary>
     /// <exception cref="IOException">It cannot be written, or is there and must not be.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not write there.</exception>
@@ -69,6 +77,7 @@ public static class PrivateFile
         using (var file = OwnerOnlyFiles.Create(
             aside, FileMode.CreateNew, FileOptions.WriteThrough, bufferSize: 0))
         {
+            KeepOwner(path, file.SafeFileHandle);
             file.Write(Encoding.UTF8.GetBytes(text));
         }
 
@@ -84,6 +93,25 @@ public static class PrivateFile
         $"{e.Message.TrimEnd('.')}. {(IsDiskFull(e) ? "Free space on its disk" : advice)}.";
 
     internal static bool IsDiskFull(Exception e) => FileErrors.Current.IsDiskFull(e);
+
+    /// <summary>
+    /// Gives a new file to the owner of the one that it replaces. Otherwise a command that runs as
+    /// root would lock a node out of its own file.
+    /// </summary>
+    private static void KeepOwner(string replaced, SafeFileHandle file)
+    {
+        if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess
+            || FileOwner.Of(replaced) is not { } owner || !owner.TryApplyTo(file))
+        {
+            return;
+        }
+
+        if (owner is { User: FileOwner.Root, Group: not FileOwner.Root })
+        {
+            var groupRead = File.GetUnixFileMode(replaced) & UnixFileMode.GroupRead;
+            File.SetUnixFileMode(file, File.GetUnixFileMode(file) | groupRead);
+        }
+    }
 
     private static void RefuseExposed(string path, UnixFileMode file, FileOwner? owner)
     {

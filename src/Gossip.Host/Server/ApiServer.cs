@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
 using Gossip.Actors.Diagnostics;
 using Gossip.AspNetCore.Api;
@@ -30,7 +29,7 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         var http = settings.Http;
         var logger = logs.CreateLogger("Gossip.Host.Api");
-        var certificates = ApiCertificate.Load(http);
+        var certificate = ApiCertificate.Load(http, time, logger);
         var tokens = http.Tokens is { } path ? new TokenRegistry(new(path), time, logger) : null;
         if (tokens is { IsEmpty: true })
         {
@@ -42,9 +41,9 @@ internal sealed class ApiServer : IAsyncDisposable
 
         _authorization = new(tokens, new(http, _refusals, time), _refusals);
         var bodies = new RequestBodyBudget(http, _refusals);
-        _app = Build(settings, certificates, logs, time);
+        _app = Build(settings, certificate, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
-        var hosts = new HostHeaderFilter(http, certificates.FirstOrDefault(), _refusals);
+        var hosts = new HostHeaderFilter(http, certificate, _refusals);
         _api = new(_refusals, logger, hosts.Guard, _authorization.Guard, bodies.Guard);
         _app.Run(_api.AnswerAsync);
     }
@@ -116,8 +115,7 @@ internal sealed class ApiServer : IAsyncDisposable
     }
 
     private WebApplication Build(
-        Settings settings, X509Certificate2Collection certificates, ILoggerFactory logs,
-        TimeProvider time)
+        Settings settings, ApiCertificate? certificate, ILoggerFactory logs, TimeProvider time)
     {
         // Empty: any other builder reads files and variables that are made for other programs, and
         // ASPNETCORE_URLS or Kestrel__Endpoints__… open ports of their own.
@@ -137,7 +135,7 @@ internal sealed class ApiServer : IAsyncDisposable
             kestrel.Listen(
                 settings.ApiEndPoint,
                 listen => listen.Apply(
-                    settings.Http, certificates, new(settings.Options.TlsVersion)));
+                    settings.Http, certificate, new(settings.Options.TlsVersion)));
         });
         return builder.Build();
     }

@@ -18,7 +18,7 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     /// <summary>Reads a file's identity. Unknown parts are empty.</summary>
     public static FileIdentity Of(string path)
     {
-        var (device, inode, _, _) = Stat(path);
+        var (device, inode, _, _, _) = Stat(path);
         return new(device, inode, ReadId(MachineFile));
     }
 
@@ -27,6 +27,9 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
     /// sets this time, so restoring an old content does not restore it.
     /// </summary>
     public static string ChangeOf(string path) => Stat(path).Change;
+
+    /// <summary>Whether a path leads to a pipe; false when unknown.</summary>
+    public static bool IsPipe(string path) => Stat(path).IsPipe;
 
     /// <summary>
     /// Reads which file a path names now, and its length. Returns null when there is none. The
@@ -64,11 +67,16 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
 
     /// <summary>
     /// Calls statx, whose structure is the same on every architecture: what is known at byte 0, the
-    /// inode at 32, the length at 40, birth at 80, change at 96, the device at 136 and 140.
+    /// type at 28, the inode at 32, the length at 40, birth at 80, change at 96, the device at 136
+    /// and 140.
     /// </summary>
-    private static (string Device, string Inode, string Change, long Length) Stat(string path)
+    private static (string Device, string Inode, string Change, long Length, bool IsPipe) Stat(
+        string path)
     {
         const int CurrentDirectory = -100;
+        const int TypeBits = 0xF000;
+        const int Pipe = 0x1000;
+        const uint TypeWanted = 0x1;
         const uint ChangeWanted = 0x80;
         const uint InodeWanted = 0x100;
         const uint LengthWanted = 0x200;
@@ -76,17 +84,18 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
         var buffer = new byte[256];
         if (!OperatingSystem.IsLinux())
         {
-            return ("", "", "", 0);
+            return ("", "", "", 0, false);
         }
 
         try
         {
             byte[] name = [.. Encoding.UTF8.GetBytes(path), 0];
-            const uint Wanted = ChangeWanted | InodeWanted | LengthWanted | BirthWanted;
+            const uint Wanted =
+                TypeWanted | ChangeWanted | InodeWanted | LengthWanted | BirthWanted;
             var born = "";
             if (Native.Statx(CurrentDirectory, name, 0, Wanted, buffer) != 0)
             {
-                return ("", "", "", 0);
+                return ("", "", "", 0, false);
             }
 
             if ((At32(0) & BirthWanted) != 0)
@@ -94,11 +103,13 @@ internal sealed record FileIdentity(string Device, string Inode, string Machine)
                 born = $"@{Time(80)}";
             }
 
-            return ($"{At32(136)}:{At32(140)}", $"{At64(32)}{born}", Time(96), (long)At64(40));
+            return (
+                $"{At32(136)}:{At32(140)}", $"{At64(32)}{born}", Time(96), (long)At64(40),
+                (BitConverter.ToUInt16(buffer, 28) & TypeBits) == Pipe);
         }
         catch (Exception e) when (e is EntryPointNotFoundException or DllNotFoundException)
         {
-            return ("", "", "", 0);
+            return ("", "", "", 0, false);
         }
 
         string Time(int offset) => $"{At64(offset)}.{At32(offset + 8):d9}";

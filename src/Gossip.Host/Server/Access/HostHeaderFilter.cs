@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 
@@ -11,12 +10,9 @@ namespace Gossip.Host.Server;
 /// pages, including those on other ports of this machine.
 /// </summary>
 internal sealed class HostHeaderFilter(
-    ApiSettings http, X509Certificate2? certificate, ApiRefusals refusals)
+    ApiSettings http, ApiCertificate? certificate, ApiRefusals refusals)
 {
     private readonly HashSet<string> _hosts = new(http.Hosts, StringComparer.OrdinalIgnoreCase);
-
-    private readonly HashSet<string> _certified =
-        new(Of(certificate), StringComparer.OrdinalIgnoreCase);
 
     private readonly HashSet<Uri> _origins =
         [.. http.Origins.Select(WebOrigin.Parse).OfType<Uri>()];
@@ -45,13 +41,6 @@ internal sealed class HostHeaderFilter(
         await next(context);
     }
 
-    /// <summary>The names and addresses that a certificate is for.</summary>
-    private static IEnumerable<string> Of(X509Certificate2? certificate) =>
-        certificate?.Extensions.OfType<X509SubjectAlternativeNameExtension>()
-            .SelectMany(names => names.EnumerateDnsNames()
-                .Concat(names.EnumerateIPAddresses().Select(address => address.ToString())))
-        ?? [];
-
     /// <summary>
     /// A name that the operator has listed as a host is allowed on any port, because a proxy under
     /// that name may replace the Host header.
@@ -61,14 +50,14 @@ internal sealed class HostHeaderFilter(
         || _origins.Contains(page)
         || Matches(_hosts, page.Host);
 
-    private static bool Matches(HashSet<string> names, string host) =>
+    private static bool Matches(IReadOnlySet<string> names, string host) =>
         names.Contains(host)
         || names.Contains($"*{host[Math.Max(0, host.IndexOf('.', StringComparison.Ordinal))..]}");
 
     /// <summary>Whether a host is this node. DNS rebinding cannot use IP addresses.</summary>
     private bool IsOwn(HttpContext context, string host) =>
         Matches(_hosts, host)
-        || Matches(_certified, host)
+        || (certificate is not null && Matches(certificate.Names, host))
         || RequestOrigin.Loopback(host) is not null
         || (IPAddress.TryParse(host, out var address)
             && context.Connection.LocalIpAddress is { } local

@@ -23,10 +23,16 @@ internal sealed class TokenFile(string path)
     private string Option => ShellCommand.Option("--tokens", path);
 
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
-    public ImmutableArray<AccessToken> Read()
+    public ImmutableArray<AccessToken> Read() => Parse(ReadText());
+
+    /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
+    public string ReadText() => Try(() => PrivateFile.Read(path, BytesMax));
+
+    /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
+    public ImmutableArray<AccessToken> Parse(string text)
     {
         var tokens = ImmutableArray.CreateBuilder<AccessToken>();
-        foreach (var (index, line) in Lines().Index())
+        foreach (var (index, line) in text.Split('\n').Index())
         {
             if (IsToken(line))
             {
@@ -74,7 +80,7 @@ internal sealed class TokenFile(string path)
     private static bool IsToken(string line) => line.Trim() is { Length: > 0 } text
         && text[0] != '#';
 
-    private string[] Lines() => Try(() => PrivateFile.Read(path, BytesMax)).Split('\n');
+    private string[] Lines() => ReadText().Split('\n');
 
     private void Write(string text) => Try(() =>
     {

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Gossip.Host.Output;
 
 namespace Gossip.Host.Server;
 
@@ -8,14 +7,20 @@ namespace Gossip.Host.Server;
 /// Looks up tokens. The file is read again when it has changed, so that a revocation takes effect
 /// within a second; while it is unusable, no token is accepted.
 /// </summary>
-internal sealed partial class TokenRegistry(TokenFile file, TimeProvider time, ILogger logger)
+internal sealed partial class TokenRegistry
 {
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
+    private readonly TokenFile _file;
+    private readonly ILogger _logger;
+    private readonly FilePoller<string> _poller;
+    private ImmutableArray<AccessToken> _tokens;
 
-    private readonly Lock _reading = new();
-    private ImmutableArray<AccessToken> _tokens = file.Read();
-    private FileStamp _stamp = FileStamp.Of(file.Path);
-    private long _lookedAt = time.GetTimestamp();
+    /// <exception cref="Output.CommandException">tokens-unusable: with what to do.</exception>
+    public TokenRegistry(TokenFile file, TimeProvider time, ILogger logger)
+    {
+        var text = file.ReadText();
+        (_file, _logger, _tokens) = (file, logger, file.Parse(text));
+        _poller = new([file.Path], text, file.ReadText, Replace, RefuseAll, time);
+    }
 
     public bool IsEmpty => _tokens.IsEmpty;
 
@@ -24,7 +29,7 @@ internal sealed partial class TokenRegistry(TokenFile file, TimeProvider time, I
     /// </summary>
     public AccessToken? Find(string token)
     {
-        Look();
+        _poller.Poll();
         var hash = AccessToken.HashOf(token);
         AccessToken? found = null;
         foreach (var known in _tokens)
@@ -38,46 +43,16 @@ internal sealed partial class TokenRegistry(TokenFile file, TimeProvider time, I
         return found;
     }
 
-    private void Look()
+    private void Replace(string text)
     {
-        lock (_reading)
-        {
-            if (time.GetElapsedTime(_lookedAt) < LookAgain)
-            {
-                return;
-            }
-
-            _lookedAt = time.GetTimestamp();
-            var stamp = FileStamp.Of(file.Path);
-            if (stamp == _stamp)
-            {
-                return;
-            }
-
-            _stamp = stamp;
-            try
-            {
-                _tokens = file.Read();
-                Log.TokensRead(logger, file.Path, _tokens.Length);
-            }
-            catch (CommandException e)
-            {
-                _tokens = [];
-                Log.TokensUnusable(logger, e.Message);
-            }
-        }
+        _tokens = _file.Parse(text);
+        Log.TokensRead(_logger, _file.Path, _tokens.Length);
     }
 
-    /// <summary>Time, length and mode of the file, which show that it has changed.</summary>
-    private readonly record struct FileStamp(DateTime Written, long Length, UnixFileMode Mode)
+    private void RefuseAll(string reason)
     {
-        public static FileStamp Of(string path)
-        {
-            var info = new FileInfo(path);
-            return info.Exists
-                ? new(info.LastWriteTimeUtc, info.Length, info.UnixFileMode)
-                : default;
-        }
+        _tokens = [];
+        Log.TokensUnusable(_logger, reason);
     }
 
     private static partial class Log

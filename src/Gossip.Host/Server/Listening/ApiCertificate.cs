@@ -1,3 +1,4 @@
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Diagnostics;
@@ -8,39 +9,120 @@ using Gossip.Host.Output;
 
 namespace Gossip.Host.Server;
 
-/// <summary>Loads the API's TLS certificate, followed by those of its issuers.</summary>
-internal static class ApiCertificate
+/// <summary>
+/// The API's TLS certificate, with those of its issuers. New files replace it within a second.
+/// While they are unusable, as in the middle of a renewal, the previous certificate stays in use.
+/// </summary>
+internal sealed partial class ApiCertificate
 {
     private const int BytesMax = 256 * 1024;
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
 
-    /// <summary>Reads the configured PEM files; the collection is empty without TLS.</summary>
-    /// <exception cref="CommandException">tls-unusable: with what to do.</exception>
-    public static X509Certificate2Collection Load(ApiSettings settings)
+    private readonly string _path;
+    private readonly string _keyPath;
+    private readonly ILogger _logger;
+    private readonly FilePoller<PemPair> _poller;
+    private volatile Loaded _loaded;
+
+    private ApiCertificate(string path, string keyPath, TimeProvider time, ILogger logger)
     {
-        if (settings is not { Certificate: { } path, CertificateKey: { } keyPath })
+        (_path, _keyPath, _logger) = (path, keyPath, logger);
+        var pair = Read();
+        _loaded = Parse(pair);
+        _poller = new(
+            [path, keyPath], pair, Read, Replace, reason => Log.Kept(logger, reason), time);
+    }
+
+    /// <summary>The host names and addresses that the certificate in use is valid for.</summary>
+    public IReadOnlySet<string> Names => _loaded.Names;
+
+    /// <summary>Reads the configured PEM files. Returns null without TLS.</summary>
+    /// <exception cref="CommandException">tls-unusable: with what to do.</exception>
+    public static ApiCertificate? Load(ApiSettings settings, TimeProvider time, ILogger logger) =>
+        settings is { Certificate: { } path, CertificateKey: { } keyPath }
+            ? new(path, keyPath, time, logger)
+            : null;
+
+    /// <summary>Returns the certificate for a new connection.</summary>
+    public SslStreamCertificateContext GetCurrent()
+    {
+        _poller.Poll();
+        return _loaded.Context;
+    }
+
+    private static HashSet<string> NamesOf(X509Certificate2 certificate) => certificate.Extensions
+        .OfType<X509SubjectAlternativeNameExtension>()
+        .SelectMany(names => names.EnumerateDnsNames()
+            .Concat(names.EnumerateIPAddresses().Select(address => address.ToString())))
+        .ToHashSet(StringComparer.OrdinalIgnoreCase);
+
+    private static bool IsForServers(X509Certificate2 certificate) => certificate.Extensions
+        .OfType<X509EnhancedKeyUsageExtension>()
+        .All(usage => usage.EnhancedKeyUsages[ServerAuthentication] is not null);
+
+    private PemPair Read() =>
+        Try(() => new PemPair(File.ReadAllText(_path), PrivateFile.Read(_keyPath, BytesMax)));
+
+    /// <summary>The previous certificate is not disposed, because handshakes may still use it.
+    /// </summary>
+    private void Replace(PemPair pair)
+    {
+        // .NET ignores an issuer's certificate that is cut off, and clients would then miss it.
+        var text = pair.Certificates.AsSpan();
+        if (text.Count("-----BEGIN") != text.Count("-----END"))
         {
-            return [];
+            throw Unusable("The certificate file is incomplete.");
         }
 
+        _loaded = Parse(pair);
+        var certificate = _loaded.Context.TargetCertificate;
+        var expiry = certificate.NotAfter.ToUniversalTime();
+        Log.Replaced(_logger, _path, expiry);
+    }
+
+    private Loaded Parse(PemPair pair) => Try(() =>
+    {
+        var all = new X509Certificate2Collection();
+        all.ImportFromPem(pair.Certificates);
+        var own = KeyStore.ForTls(X509Certificate2.CreateFromPem(pair.Certificates, pair.Key));
+        return IsForServers(own)
+            ? new Loaded(SslStreamCertificateContext.Create(own, [.. all.Skip(1)]), NamesOf(own))
+            : throw Unusable("Its extended key usage does not include server authentication.");
+    });
+
+    private T Try<T>(Func<T> action)
+    {
         try
         {
-            var pem = File.ReadAllText(path);
-            var all = new X509Certificate2Collection();
-            all.ImportFromPem(pem);
-            all[0] = KeyStore.ForTls(
-                X509Certificate2.CreateFromPem(pem, PrivateFile.Read(keyPath, BytesMax)));
-            return all;
+            return action();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException
-            or CryptographicException or ArgumentException)
+            or CryptographicException or ArgumentException or NotSupportedException)
         {
-            throw CommandException.Failed("tls-unusable",
-                $"The API cannot use the certificate {path} with the private key {keyPath}: "
-                + $"{e.Message} Both must be PEM files, and the private key must be unencrypted "
-                + "and readable only by you (0600). To create them, run: openssl req -x509 -newkey "
-                + "ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 -subj /CN=gossip -addext "
-                + "subjectAltName=DNS:NAME,IP:ADDRESS"
-                + ShellCommand.Option("-keyout", keyPath) + ShellCommand.Option("-out", path));
+            throw Unusable(e.Message);
         }
+    }
+
+    private CommandException Unusable(string reason) => CommandException.Failed("tls-unusable",
+        $"The API cannot use the certificate {_path} with the private key {_keyPath}: "
+        + $"{reason} Both must be PEM files, and the private key must be unencrypted "
+        + "and readable only by you (0600). To create them, run: openssl req -x509 -newkey "
+        + "ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 -subj /CN=gossip -addext "
+        + "subjectAltName=DNS:NAME,IP:ADDRESS"
+        + ShellCommand.Option("-keyout", _keyPath) + ShellCommand.Option("-out", _path));
+
+    private sealed record PemPair(string Certificates, string Key);
+
+    private sealed record Loaded(SslStreamCertificateContext Context, HashSet<string> Names);
+
+    private static partial class Log
+    {
+        [LoggerMessage(LogLevel.Information,
+            "The API now uses the certificate in {Path}, which expires at {Expiry:u}.")]
+        public static partial void Replaced(ILogger logger, string path, DateTime expiry);
+
+        [LoggerMessage(LogLevel.Warning,
+            "The API keeps its previous certificate until the files are fixed. {Reason}")]
+        public static partial void Kept(ILogger logger, string reason);
     }
 }

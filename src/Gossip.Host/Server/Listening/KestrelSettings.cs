@@ -1,10 +1,11 @@
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Security;
 using Gossip.Actors.Transport;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Gossip.Host.Server;
 
@@ -50,24 +51,24 @@ internal static class KestrelSettings
     /// Sets up HTTP/1.1 and TLS. No route needs the streams of HTTP/2, which add attacks.
     /// </summary>
     public static void Apply(
-        this ListenOptions listen, ApiSettings settings, X509Certificate2Collection certificates,
-        TlsPolicy tls)
+        this ListenOptions listen, ApiSettings settings, ApiCertificate? certificate, TlsPolicy tls)
     {
         listen.Protocols = HttpProtocols.Http1;
-        if (certificates is [var own, ..])
+        if (certificate is not null)
         {
             var isLoopback = listen.IPEndPoint is not { } at || IPAddress.IsLoopback(at.Address);
             var protocols = isLoopback || tls.Limitation is null
                 ? tls.ProtocolsFor(isLoopback)
                 : throw CommandException.Failed("tls-unusable", tls.Limitation);
-            listen.UseHttps(https =>
+            listen.UseHttps(new TlsHandshakeCallbackOptions
             {
-                https.ServerCertificate = own;
-                https.ServerCertificateChain = [.. certificates.Skip(1)];
-                https.SslProtocols = protocols;
-                https.OnAuthenticate = (_, options) =>
-                    options.CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols);
-                https.HandshakeTimeout = settings.TlsTimeout;
+                HandshakeTimeout = settings.TlsTimeout,
+                OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions
+                {
+                    ServerCertificateContext = certificate.GetCurrent(),
+                    EnabledSslProtocols = protocols,
+                    CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols),
+                }),
             });
             listen.Use(next => connection =>
                 connection.Features.Get<ISslStreamFeature>()?.SslStream is { } stream

@@ -1,0 +1,203 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Security;
+using System.Runtime.Versioning;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors;
+using Gossip.Actors.Storage;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Configuration;
+using Gossip.Host.Server;
+using Gossip.Tests;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Host.Tests.Api;
+
+/// <summary>A running node follows its token file and its certificate.</summary>
+[UnsupportedOSPlatform("windows")]
+public sealed class ReloadedFileTests : IDisposable
+{
+    private const string IsRootOnLinux = "test $(id -u) = 0; test $(uname) = Linux";
+    private const UnixFileMode OwnerOnly = (UnixFileMode)0b111_000_000;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("gossip-reload-").FullName;
+    private readonly SteppedTime _time = new();
+    private readonly LoggedWarnings _log = new();
+    private int _versions;
+
+    private string Tokens => Path.Combine(_folder, "api.tokens");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [ShellFact("true")]
+    public void A_token_that_is_removed_from_a_Kubernetes_Secret_is_refused()
+    {
+        UpdateSecret(("api.tokens", LineOf("one")));
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
+
+        UpdateSecret(("api.tokens", LineOf("two")));
+
+        Assert.Null(registry.Find("one"));
+        Assert.NotNull(registry.Find("two"));
+    }
+
+    [ShellFact("true")]
+    public void A_failed_read_is_repeated_and_logged_once()
+    {
+        PrivateFile.Write(Tokens, LineOf("one"), replaces: true);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
+
+        File.SetUnixFileMode(_folder, OwnerOnly | UnixFileMode.OtherWrite);
+        File.AppendAllText(Tokens, "# changed");
+        for (var i = 0; i < 3; i++)
+        {
+            _time.Step();
+            Assert.Null(registry.Find("one"));
+        }
+
+        File.SetUnixFileMode(_folder, OwnerOnly);
+        _time.Step();
+        Assert.NotNull(registry.Find("one"));
+        Assert.Single(_log.With("refuses all tokens"));
+    }
+
+    [ShellFact("test $(uname) = Linux")]
+    public async Task Tokens_from_a_pipe_are_read_only_once()
+    {
+        await RunAsync("mkfifo", "-m", "600", Tokens);
+        var writing = RunAsync("sh", "-c", "printf %s \"$0\" > \"$1\"", LineOf("one"), Tokens);
+        var registry = new TokenRegistry(new(Tokens), _time, _log);
+        await writing;
+
+        _time.Step();
+
+        var finding = Task.Run(() => registry.Find("one"));
+        Assert.NotNull(await finding.WaitAsync(GossipProcess.Deadline));
+    }
+
+    [ShellFact(IsRootOnLinux)]
+    public async Task A_token_file_that_root_changes_stays_readable_for_the_node()
+    {
+        foreach (var (owner, mode) in new[] { ("1234:1235", "600"), ("0:1235", "640") })
+        {
+            PrivateFile.Write(Tokens, LineOf("one") + LineOf("two"), replaces: true);
+            await RunAsync("chown", owner, Tokens);
+            await RunAsync("chmod", mode, Tokens);
+
+            Assert.True(new TokenFile(Tokens).Remove("one"));
+
+            Assert.Equal($"{owner} {mode}\n", await RunAsync("stat", "-c", "%u:%g %a", Tokens));
+        }
+    }
+
+    [ShellFact("test $(uname) = Linux")]
+    public async Task A_renewed_certificate_is_used_as_soon_as_both_files_are_complete()
+    {
+        var (old, renewed) = (PairFor("old.example"), PairFor("new.example"));
+        UpdateSecret(("api.crt", old.Certificate), ("api.key", old.Key));
+        var options = new GossipOptions { Listen = null };
+        var http = new ApiSettings
+        {
+            Certificate = Path.Combine(_folder, "api.crt"),
+            CertificateKey = Path.Combine(_folder, "api.key"),
+        };
+        await using var server = await new ApiServer(
+            new(options, "127.0.0.1:0") { Http = http }, _log, _time).ListenAsync(default);
+        (string Certificate, string Key)[] unusable =
+        [
+            (renewed.Certificate, old.Key),
+            (renewed.Certificate[..200], renewed.Key),
+            ($"{renewed.Certificate}\n{old.Certificate[..200]}", renewed.Key),
+            (renewed.Certificate, ""),
+            PairFor("client.example", usage: "1.3.6.1.5.5.7.3.2"),
+        ];
+
+        foreach (var (certificate, key) in unusable)
+        {
+            UpdateSecret(("api.crt", certificate), ("api.key", key));
+            Assert.True(await IsServedAsync(server, "old.example", old.Certificate));
+        }
+
+        Assert.NotEmpty(_log.With("keeps its previous certificate"));
+        UpdateSecret(("api.crt", renewed.Certificate), ("api.key", renewed.Key));
+        Assert.True(await IsServedAsync(server, "new.example", renewed.Certificate));
+        Assert.False(await IsServedAsync(server, "old.example", renewed.Certificate));
+    }
+
+    private static string LineOf(string token) =>
+        $"{new AccessToken(token, Scope.Read, AccessToken.HashOf(token))}\n";
+
+    private static (string Certificate, string Key) PairFor(
+        string host, string usage = "1.3.6.1.5.5.7.3.1")
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256);
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddDnsName(host);
+        request.CertificateExtensions.Add(names.Build());
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension([new Oid(usage)], critical: false));
+        var now = TimeProvider.System.GetUtcNow();
+        using var certificate = request.CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
+        return (certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    /// <summary>Returns whether a host name is accepted. Another certificate throws.</summary>
+    private static async Task<bool> IsServedAsync(ApiServer server, string host, string pinned)
+    {
+        using var expected = X509Certificate2.CreateFromPem(pinned);
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            SslOptions = new SslClientAuthenticationOptions
+            {
+                RemoteCertificateValidationCallback = (_, shown, _, _) => expected.Equals(shown),
+            },
+        };
+        using var client = new HttpClient(handler);
+        client.DefaultRequestHeaders.Host = host;
+        using var response = await client.GetAsync($"{server.Address}/healthz");
+        return response.StatusCode != HttpStatusCode.MisdirectedRequest;
+    }
+
+    private static async Task<string> RunAsync(string program, params string[] arguments)
+    {
+        using var process = Process.Start(
+            new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+        var output = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        Assert.Equal(0, process.ExitCode);
+        return output;
+    }
+
+    /// <summary>As the kubelet does it: only the link ..data changes. Then a second passes.
+    /// </summary>
+    private void UpdateSecret(params (string Name, string Text)[] files)
+    {
+        var (version, data) = ($"..{++_versions}", Path.Combine(_folder, "..data"));
+        foreach (var (name, text) in files)
+        {
+            PrivateFile.Write(Path.Combine(_folder, version, name), text, replaces: false);
+            if (_versions == 1)
+            {
+                File.CreateSymbolicLink(Path.Combine(_folder, name), $"..data/{name}");
+            }
+        }
+
+        File.Delete(data);
+        Directory.CreateSymbolicLink(data, version);
+        _time.Step();
+    }
+
+    private sealed class SteppedTime : TimeProvider
+    {
+        private long _now;
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public void Step() => Interlocked.Add(ref _now, TimeSpan.TicksPerSecond);
+
+        public override long GetTimestamp() => Interlocked.Read(ref _now);
+    }
+}
