@@ -77,11 +77,11 @@ public static class GossipBackup
     /// entries of the one that was saved, and writes its own in a new log.
     /// </summary>
     /// <param name="file">A backup.</param>
-    /// <param name="dataDirectory">A directory that does not exist yet, or is empty.</param>
+    /// <param name="dataDirectory">A new or empty directory, which may be a mount point.</param>
     /// <param name="progress">Takes lines for people.</param>
-    /// <param name="stop">Ends it, and leaves no directory.</param>
+    /// <param name="stop">Ends it, and removes what it has written.</param>
     /// <exception cref="GossipException">
-    /// directory-not-empty, backup-damaged, backup-newer.
+    /// directory-not-empty, directory-in-use, directory-unusable, backup-damaged, backup-newer.
     /// </exception>
     /// <exception cref="IOException">A file cannot be read or written.</exception>
     public static void Restore(
@@ -89,39 +89,17 @@ public static class GossipBackup
         CancellationToken stop = default)
     {
         dataDirectory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
-        var exists = Directory.Exists(dataDirectory);
-        if (exists && Directory.EnumerateFileSystemEntries(dataDirectory).Any())
-        {
-            throw new GossipException(
-                "directory-not-empty",
-                $"'{dataDirectory}' is not empty. Choose another directory, or move this one "
-                + "away.");
-        }
-
-        var unfinished = dataDirectory + ".new";
+        using var target = RestoreTarget.Open(dataDirectory);
         try
         {
-            PrivateFile.CreateFolder(unfinished);
-            Extract(file, unfinished, progress, stop);
-            if (exists)
-            {
-                Directory.Delete(dataDirectory);
-            }
-
-            Directory.Move(unfinished, dataDirectory);
+            Extract(file, target.Begin(), progress, stop);
+            target.Finish();
         }
         catch (InvalidDataException e)
         {
             throw new GossipException(
                 "backup-damaged",
                 $"'{file}' is damaged or is not a complete backup: {e.Message}", e);
-        }
-        finally
-        {
-            if (Directory.Exists(unfinished))
-            {
-                Directory.Delete(unfinished, recursive: true);
-            }
         }
     }
 

@@ -7,6 +7,10 @@ namespace Gossip.Actors.Storage;
 public sealed class DataDirectory : IDisposable
 {
     public const string LockFile = "node.lock";
+
+    /// <summary>The folder that exists until a backup is restored completely.</summary>
+    internal const string RestoreFolder = "unfinished-restore";
+
     private readonly FileStream _lock;
 
     private DataDirectory(string path, FileStream held) => (Path, _lock) = (path, held);
@@ -19,6 +23,22 @@ public sealed class DataDirectory : IDisposable
     /// </summary>
     /// <exception cref="GossipException">directory-in-use, directory-unusable.</exception>
     public static DataDirectory Open(string path)
+    {
+        var directory = Lock(path);
+        if (!Directory.Exists(System.IO.Path.Combine(directory.Path, RestoreFolder)))
+        {
+            return directory;
+        }
+
+        directory.Dispose();
+        throw new GossipException(
+            "directory-unusable",
+            $"The restore of a backup into '{directory.Path}' was interrupted. Delete the contents "
+            + "of that directory, and restore the backup again.");
+    }
+
+    /// <summary>As <see cref="Open"/>, but also for an unfinished restore.</summary>
+    internal static DataDirectory Lock(string path)
     {
         path = System.IO.Path.GetFullPath(path);
         try

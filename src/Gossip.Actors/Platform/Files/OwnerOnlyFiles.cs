@@ -24,6 +24,28 @@ internal static class OwnerOnlyFiles
         });
     }
 
+    /// <summary>
+    /// Closes a folder to other users. Returns false on Windows, or if another user owns the
+    /// folder, as is usual for a volume of a container.
+    /// </summary>
+    public static bool TryRestrictFolder(string folder)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return false;
+        }
+
+        try
+        {
+            File.SetUnixFileMode(folder, ReadWrite | UnixFileMode.UserExecute);
+            return true;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Creates a folder if it is missing.</summary>
     public static void CreateFolder(string folder)
     {

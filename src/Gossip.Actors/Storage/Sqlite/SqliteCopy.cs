@@ -17,7 +17,9 @@ internal static class SqliteCopy
     public static void Write(
         string from, string to, IProgress<double>? progress, CancellationToken stop)
     {
-        using var source = Open(from);
+        // A connection that may write would move the write-ahead log of a killed node into the file
+        // when it closes, and the node would then take its store for a restored one.
+        using var source = Open(from, SqliteOpenMode.ReadOnly);
 
         // Holds one state of the file: writers go on in its log, and the copy need not start anew.
         using var hold = source.CreateCommand();
@@ -41,7 +43,7 @@ internal static class SqliteCopy
     private static void CopyPages(
         SqliteConnection source, string to, IProgress<double>? progress, CancellationToken stop)
     {
-        using var target = Open(to);
+        using var target = Open(to, SqliteOpenMode.ReadWrite);
         using var backup = raw.sqlite3_backup_init(target.Handle, "main", source.Handle, "main");
         int code;
         while ((code = raw.sqlite3_backup_step(backup, PagesAtOnce)) == raw.SQLITE_OK)
@@ -58,12 +60,12 @@ internal static class SqliteCopy
         }
     }
 
-    private static SqliteConnection Open(string file)
+    private static SqliteConnection Open(string file, SqliteOpenMode mode)
     {
         var connection = new SqliteConnection(new SqliteConnectionStringBuilder
         {
             DataSource = file,
-            Mode = SqliteOpenMode.ReadWrite,
+            Mode = mode,
             Pooling = false,
         }.ToString());
         connection.Open();
