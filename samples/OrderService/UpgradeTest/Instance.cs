@@ -90,7 +90,8 @@ internal sealed class Instance : IDisposable
 
     /// <summary>
     /// Sends SIGKILL. The next process gets another address in the Akka cluster, as a new container
-    /// does. At the old one, which the others keep dialling, it sometimes never joins.
+    /// does. At the old one, which the others keep dialling, it sometimes never joins. Akka.Remote
+    /// causes that by itself: see tests/upstream/akka-remote-deaf-after-restart.sh.
     /// </summary>
     public void Kill()
     {

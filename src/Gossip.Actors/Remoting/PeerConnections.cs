@@ -68,6 +68,9 @@ internal sealed class PeerConnections(
     /// <summary>Called with a peer's key and with the problem that its greeting showed.</summary>
     public Action<Did, PeerProblem?> Greeted { get; set; } = (_, _) => { };
 
+    /// <summary>Called with the key of a peer that has connected and cannot be dialed.</summary>
+    public Action<Did> AcceptedNonListening { get; set; } = _ => { };
+
     /// <summary>Returns this node's <see cref="KnownMemberList"/>.</summary>
     public Func<KeyValuePair<Did, long>[]>? KnownMembers { get; set; }
 
@@ -159,6 +162,11 @@ internal sealed class PeerConnections(
     public async Task<Association> AcceptAsync(IConnection connection, CancellationToken stop)
     {
         var accepted = await GreetAsync(connection, isAccepted: true, stop).ConfigureAwait(false);
+        if (RemoteAddress.ListenAddressOf(accepted.RemoteAddress) is null)
+        {
+            AcceptedNonListening(accepted.Peer);
+        }
+
         return _associations[accepted.Number] = accepted;
     }
 
