@@ -56,10 +56,27 @@ internal static partial class PostgresConnectionString
     }
 
     /// <exception cref="ArgumentException">The text is neither form, or a key is wrong.</exception>
-    public static NpgsqlConnectionStringBuilder Parse(string text)
+    public static NpgsqlConnectionStringBuilder Parse(string text) =>
+        Parse(text, PostgresTls.OfProcess);
+
+    /// <summary>As above, in a given environment.</summary>
+    public static NpgsqlConnectionStringBuilder Parse(string text, PostgresTls tls)
+    {
+        var pairs = PairsOf(text);
+        var settings = SettingsOf(pairs);
+        if (UrlOf(text) is not null && !PostgresTls.IsUnixSocket(settings.Host))
+        {
+            // A later pair replaces an earlier one.
+            settings = SettingsOf([.. tls.DefaultParameters(), .. pairs]);
+            tls.ApplyRootCertificate(settings);
+        }
+
+        return settings;
+    }
+
+    private static NpgsqlConnectionStringBuilder SettingsOf(List<(string Key, string Value)> pairs)
     {
         var settings = new NpgsqlConnectionStringBuilder();
-        var pairs = PairsOf(text);
 
         // libpq's "host=db password=…" is read as one host name, which errors would show.
         if (pairs.Any(pair => !IsPassword(pair) && PasswordInValue().IsMatch(pair.Value)))
@@ -103,9 +120,13 @@ internal static partial class PostgresConnectionString
     [GeneratedRegex(@"[\s,;&](password|pwd|psw)\s*=", RegexOptions.IgnoreCase)]
     private static partial Regex PasswordInValue();
 
+    /// <summary>Returns a URL without its scheme, or null for a connection string.</summary>
+    private static string? UrlOf(string text) =>
+        text.Trim().Split("://", 2) is ["postgres" or "postgresql", var url] ? url : null;
+
     private static List<(string Key, string Value)> PairsOf(string text)
     {
-        if (text.Trim().Split("://", 2) is ["postgres" or "postgresql", var url])
+        if (UrlOf(text) is { } url)
         {
             return PairsOfUrl(url);
         }

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
 using Npgsql;
 
 namespace Gossip.Tests.Storage;
@@ -39,8 +41,28 @@ public sealed class PostgresServer : IAsyncLifetime
     }
 
     /// <summary>Without fsync: these tests end the server, and never its machine.</summary>
-    public Task StartAsync() => RunAsync(
-        "pg_ctl", "start", "-l", $"{_folder}/log", "-o", $"-F -h '' -k '{_folder}'");
+    public Task StartAsync() => StartWithAsync("");
+
+    /// <summary>Restarts the server on a loopback port with TLS, and returns the port.</summary>
+    public async Task<int> RestartWithTlsAsync(string certificate, string key)
+    {
+        await QueryAsync(ConnectionTo("postgres"), $"""
+            COPY (SELECT unnest(string_to_array('{certificate}', chr(10))))
+                TO PROGRAM 'cat > server.crt';
+            COPY (SELECT unnest(string_to_array('{key}', chr(10))))
+                TO PROGRAM 'umask 077; cat > server.key';
+            """);
+        await KillAsync();
+        int port;
+        using (var probe = new TcpListener(IPAddress.Loopback, 0))
+        {
+            probe.Start();
+            port = ((IPEndPoint)probe.LocalEndpoint).Port;
+        }
+
+        await StartWithAsync($"-h 127.0.0.1 -p {port} -l");
+        return port;
+    }
 
     /// <summary>Ends all its processes at once: the next start is a recovery.</summary>
     public Task KillAsync() => RunAsync("pg_ctl", "stop", "-m", "immediate");
@@ -59,6 +81,9 @@ public sealed class PostgresServer : IAsyncLifetime
         await using var command = source.CreateCommand(sql);
         return await command.ExecuteScalarAsync();
     }
+
+    private Task StartWithAsync(string options) => RunAsync(
+        "pg_ctl", "start", "-l", $"{_folder}/log", "-o", $"-F -h '' -k '{_folder}' {options}");
 
     private string ConnectionTo(string database) =>
         $"Host={_folder};Database={database};Username=gossip;Timeout=120;Command Timeout=120";

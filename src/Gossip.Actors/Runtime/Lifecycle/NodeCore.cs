@@ -236,6 +236,8 @@ internal sealed class NodeCore : IAsyncDisposable
     {
         _ground.Report(_logger, Time);
         AccessLog.Report(_logger, Options, _connections.IsSecretNew);
+        PostgresLog.ReportTls(_logger, Options);
+        PassiveConnections.ReportIfOff(System, _connections, _logger);
         (Store as SqlStore)?.Damaged = _damaged.Add;
         (Store as MemoryStore)?.Reopen();
         if (_ground.Listener is LateListener late)

@@ -18,6 +18,13 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     public const string Snapshots = "akka.persistence.snapshot-store.gossip";
     public const string FileName = "actors.db";
 
+    /// <summary>
+    /// Connections of all topic actors together, unless the connection string sets a limit. With
+    /// the five of the store, they stay well below the 20 that PgBouncer allows by default. Beyond
+    /// those, a connection waits until another one closes, which a pooled one does not do.
+    /// </summary>
+    private const int PooledConnectionsMax = 8;
+
     private readonly Lock _gate = new();
 
     /// <summary>Stays open: SQLite deletes its log when the last connection closes.</summary>
@@ -34,7 +41,7 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
     public bool HasServer => Postgres is not null;
 
     private string? Postgres { get; } = (options.ActorDatabase ?? options.Database) is { } database
-        ? PostgresConnectionString.Parse(database).ConnectionString
+        ? WithLimitedPool(database)
         : null;
 
     /// <summary>Configures the plugins, unless that needs an answer from a server.</summary>
@@ -60,12 +67,37 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
         stop);
 
     /// <summary>Completes when an event that the journal has written is durable.</summary>
-    public Task ConfirmAsync(string persistenceId, long sequenceNr) =>
-        files.CheckFolders() is { } fault ? Task.FromException(new IOException(fault))
-        : Postgres is { } database
-            ? PostgresEventFlush.RunAsync(
-                database, _tables?.Schema, persistenceId, sequenceNr, default)
-        : Task.CompletedTask;
+    public async Task ConfirmAsync(string persistenceId, long sequenceNr)
+    {
+        if (files.CheckFolders() is { } fault)
+        {
+            throw new IOException(fault);
+        }
+
+        if (!await TryFlushAsync(persistenceId, sequenceNr).ConfigureAwait(false))
+        {
+            throw new IOException("The database lost the event in a crash or a failover.");
+        }
+    }
+
+    /// <summary>
+    /// Completes when the events that an actor has recovered are durable. The last one may be there
+    /// although its write failed, and the actor would take a repeated command for a finished one.
+    /// </summary>
+    public Task ConfirmRecoveredAsync(string persistenceId, long lastSequenceNr) =>
+        lastSequenceNr == 0 ? Task.CompletedTask : TryFlushAsync(persistenceId, lastSequenceNr);
+
+    /// <summary>Returns the connection string of the topic actors for a database setting.</summary>
+    internal static string WithLimitedPool(string database)
+    {
+        var settings = PostgresConnectionString.Parse(database);
+        if (!settings.ShouldSerialize("Maximum Pool Size"))
+        {
+            settings.MaxPoolSize = Math.Max(PooledConnectionsMax, settings.MinPoolSize);
+        }
+
+        return settings.ConnectionString;
+    }
 
     /// <summary>Closes the pooled connections to the file.</summary>
     public void Dispose()
@@ -78,6 +110,12 @@ internal sealed class ActorPersistence(GossipOptions options, ActorSystem system
             SqliteConnection.ClearPool(_sqlite);
         }
     }
+
+    private Task<bool> TryFlushAsync(string persistenceId, long sequenceNr) =>
+        Postgres is { } database
+            ? PostgresEventFlush.TryRunAsync(
+                database, _tables?.Schema, persistenceId, sequenceNr, default)
+            : Task.FromResult(true);
 
     private void ConfigureOnce()
     {

@@ -147,19 +147,28 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
             Persist(skip.ToByteArray(), _ =>
             {
                 _progress.RecallSkip(skip);
-                skipped.Done.TrySetResult();
                 LookBack();
             });
         }
         else
         {
-            _beginning.Skipped?.Done.TrySetResult();
             LookBack();
         }
     }
 
-    private void LookBack() => _source.LookBackAsync(_recovery.Snapshot, _beginning)
-        .PipeTo(Self, failure: TopicActorMessage.Failed.Of);
+    private void LookBack() =>
+        LookBackAsync(LastSequenceNr).PipeTo(Self, failure: TopicActorMessage.Failed.Of);
+
+    /// <summary>Nothing may rely on the stored events, or on a skip, before they are durable.
+    /// </summary>
+    private async Task<TopicActorSource.Past> LookBackAsync(long lastSequenceNr)
+    {
+        var snapshot = _recovery.Snapshot;
+        await _persistence.ConfirmRecoveredAsync(PersistenceId, lastSequenceNr)
+            .ConfigureAwait(false);
+        _beginning.Skipped?.Done.TrySetResult();
+        return await _source.LookBackAsync(snapshot, _beginning).ConfigureAwait(false);
+    }
 
     private void Begin(TopicActorSource.Past past)
     {

@@ -18,7 +18,7 @@ internal sealed class PostgresDatabase(string connectionString) : ISqlDatabase
     public string Name =>
         $"{_settings.Host}:{_settings.Port}/{_settings.Database ?? _settings.Username}";
 
-    /// <summary>The lock is free only when the transaction before has ended, either way.</summary>
+    /// <summary>The writer's session does this by itself, before its next statement.</summary>
     public bool TryRecover(SqlSession writer) => true;
 
     public SqlSession OpenReader() => new PostgresSession(this);

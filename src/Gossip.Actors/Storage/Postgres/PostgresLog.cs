@@ -2,9 +2,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Storage;
 
-/// <summary>The log messages about tables in PostgreSQL.</summary>
+/// <summary>The log messages about PostgreSQL.</summary>
 internal static partial class PostgresLog
 {
+    /// <summary>Warns about TLS checks that the settings ask for and that do not happen.</summary>
+    public static void ReportTls(ILogger logger, GossipOptions options)
+    {
+        ReportTls(logger, "database", options.Database);
+        ReportTls(logger, "actor-database", options.ActorDatabase);
+    }
+
     [LoggerMessage(580, LogLevel.Warning, "{notice}")]
     public static partial void TablesPlaced(this ILogger logger, string notice);
 
@@ -22,4 +29,21 @@ internal static partial class PostgresLog
     [LoggerMessage(583, LogLevel.Error, "Topic actor '{name}' cannot start yet. {reason}")]
     public static partial void ActorDatabaseUnusable(
         this ILogger logger, string name, string reason);
+
+    private static void ReportTls(ILogger logger, string setting, string? database)
+    {
+        if (database is null)
+        {
+            return;
+        }
+
+        var settings = PostgresConnectionString.Parse(database);
+        foreach (var warning in PostgresTls.OfProcess.WarningsOf(settings))
+        {
+            TlsCheckMissing(logger, setting, warning);
+        }
+    }
+
+    [LoggerMessage(584, LogLevel.Warning, "The setting {setting} {warning}")]
+    private static partial void TlsCheckMissing(ILogger logger, string setting, string warning);
 }

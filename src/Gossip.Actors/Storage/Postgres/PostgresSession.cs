@@ -29,6 +29,7 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         Flush();
         using var command = new NpgsqlCommand(sql, Connection);
         command.ExecuteNonQuery();
+        OnExecuted();
     }
 
     public override void Run(string sql, params object?[] values)
@@ -45,17 +46,20 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
         if (_waiting.Count > 0)
         {
             Send(batch => batch.ExecuteNonQuery());
+            OnExecuted();
         }
     }
 
     public override int Change(string sql, params object?[] values)
     {
         _waiting.Add((sql, values));
-        return Send(batch =>
+        var changed = Send(batch =>
         {
             batch.ExecuteNonQuery();
             return batch.BatchCommands[^1].RecordsAffected;
         });
+        OnExecuted();
+        return changed;
     }
 
     public override long RowId(string sql, params object?[] values) =>
@@ -133,6 +137,16 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
     {
     }
 
+    /// <summary>Called before a transaction, and before each statement outside of one.</summary>
+    protected virtual void OnBeginning(NpgsqlConnection connection)
+    {
+    }
+
+    /// <summary>Called after statements that return no rows, and so may have committed.</summary>
+    protected virtual void OnExecuted()
+    {
+    }
+
     private bool IsConnected => _connection?.State == ConnectionState.Open;
 
     private NpgsqlConnection Connection
@@ -145,6 +159,11 @@ internal class PostgresSession(PostgresDatabase database) : SqlSession
                 _connection = _transaction == Transaction.Open
                     ? throw new NpgsqlException("The connection was closed during a transaction")
                     : database.Connect(OnConnected);
+            }
+
+            if (_transaction != Transaction.Open)
+            {
+                OnBeginning(_connection!);
             }
 
             return _connection!;

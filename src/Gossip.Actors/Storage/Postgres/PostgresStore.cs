@@ -15,7 +15,7 @@ public sealed class PostgresStore : SqlStore
     internal const string EpochFileName = "postgres.epoch";
 
     private readonly EpochFile? _epochs;
-    private readonly PostgresRunMark? _runMark;
+    private readonly PostgresWriterSession _writing;
 
     private PostgresStore(
         PostgresDatabase database, PostgresWriterSession writing, EpochFile? epochs,
@@ -23,7 +23,7 @@ public sealed class PostgresStore : SqlStore
         : base(database, writing, new(), movedReason)
     {
         (_epochs, Description) = (epochs, $"{database.Name}, PostgreSQL {version}");
-        _runMark = writing.RunMark;
+        _writing = writing;
         if (epochs is not null)
         {
             Watch.Add(epochs.FilePath);
@@ -51,11 +51,16 @@ public sealed class PostgresStore : SqlStore
         CancellationToken stop) =>
         Task.Run(() => Open(new(connectionString), dataDirectory, hasRunBefore), stop);
 
+    private protected override Task ConfirmCommitsAsync(CancellationToken stop) =>
+        _writing.IsUnconfirmed
+            ? Writer.DoAsync((_, _) => _writing.Confirm(), stop)
+            : Task.CompletedTask;
+
     private protected override Task CloseAsync() => Writer.CloseAsync(session =>
     {
         Advance(session, _epochs, _epochs?.ReadSeal() ?? "");
         session.Transact(() => session.SetMeta("epoch", _epochs?.Fingerprint));
-        _runMark?.Remove();
+        _writing.RunMark?.Remove();
     });
 
     private static PostgresStore Open(

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Npgsql;
 
 namespace Gossip.Actors.Storage;
@@ -7,13 +8,19 @@ namespace Gossip.Actors.Storage;
 /// transaction: after a reconnect the mark tells whether the database still has all that it
 /// acknowledged, and nothing of another node.
 /// </summary>
+/// <remarks>
+/// After a commit of unknown outcome, the server may show rows that no synchronous standby has. The
+/// session then runs nothing until a test write succeeds. That confirms all earlier commits,
+/// because standbys receive the server's log in order.
+/// </remarks>
 internal sealed class PostgresWriterSession(PostgresDatabase database) : PostgresSession(database)
 {
     /// <summary>
     /// The lock's key is "Goss". The wait is for the server to notice a node that was just killed;
     /// the keep-alives free the lock within 20 s when a node's machine vanishes.
     /// </summary>
-    private const string Lock = """
+    private const string Lock = $"""
+        {PostgresStandbyWait.EnableWarning};
         SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 3; SET tcp_keepalives_count = 3;
         SET tcp_user_timeout = 20000;
         SELECT set_config('synchronous_commit', 'on', false)
@@ -21,7 +28,19 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
         SET lock_timeout = '3s'; SELECT pg_advisory_lock(1198486387);
         """;
 
+    /// <summary>A transaction waits for standbys only if it has changed a row.</summary>
+    private const string TestWrite = "UPDATE meta SET value = value WHERE key = 'schema'";
+
+    /// <summary>
+    /// How long the failure of a test write also stands for later ones. Otherwise each waiting job
+    /// would take a whole command timeout.
+    /// </summary>
+    private static readonly TimeSpan TestPause = TimeSpan.FromSeconds(1);
+
     private readonly string _name = database.Name;
+    private PostgresStandbyWait _standbyWait = new();
+    private volatile bool _isUnconfirmed;
+    private (long Time, string Reason)? _failedTest;
 
     /// <summary>The last mark that is known to be durable; null before the first.</summary>
     private string? _committed;
@@ -32,16 +51,71 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
     /// <summary>Is removed before anything is written to another server.</summary>
     public PostgresRunMark? RunMark { get; init; }
 
+    /// <summary>Whether the database may show a commit that is not durable. Thread-safe.</summary>
+    public bool IsUnconfirmed => _isUnconfirmed;
+
+    /// <summary>Returns when everything that the database shows is durable.</summary>
+    public void Confirm() => Run("SELECT 1");
+
     public override void Commit()
     {
         EnsureBegun(); // A reconnect looks for the mark before this one.
         SetMeta("commit", _tried = EpochFile.Draw());
-        base.Commit();
-        _committed = _tried;
+        try
+        {
+            base.Commit();
+            _committed = _tried;
+        }
+        catch (StoreException e) when (e.OutcomeUnknown)
+        {
+            // The primary has this commit, so a failover that loses it must be detected.
+            _committed = _tried;
+            throw;
+        }
+        catch (NpgsqlException)
+        {
+            _isUnconfirmed = true;
+            throw;
+        }
+    }
+
+    protected override void OnBeginning(NpgsqlConnection connection)
+    {
+        if (!_isUnconfirmed)
+        {
+            return;
+        }
+
+        if (_failedTest is var (time, reason) && Stopwatch.GetElapsedTime(time) < TestPause)
+        {
+            throw new StoreException(StoreFault.Io, reason);
+        }
+
+        using var command = new NpgsqlCommand(TestWrite, connection);
+        command.ExecuteNonQuery();
+        try
+        {
+            _standbyWait.ThrowIfCanceled();
+            _isUnconfirmed = false;
+        }
+        catch (StoreException e)
+        {
+            // Nothing of the caller's was written, so its outcome is known.
+            _failedTest = (Stopwatch.GetTimestamp(), e.Message);
+            throw new StoreException(StoreFault.Io, e.Message, inner: e);
+        }
+    }
+
+    protected override void OnExecuted()
+    {
+        _isUnconfirmed |= _standbyWait.WasCanceled;
+        _standbyWait.ThrowIfCanceled();
     }
 
     protected override void OnConnected(NpgsqlConnection connection)
     {
+        _standbyWait = new();
+        connection.Notice += _standbyWait.OnNotice;
         using var command = new NpgsqlCommand(Lock, connection);
         command.ExecuteNonQuery();
         if (_committed is null)
@@ -49,6 +123,8 @@ internal sealed class PostgresWriterSession(PostgresDatabase database) : Postgre
             return;
         }
 
+        // The previous connection may have ended while a statement waited for a standby.
+        _isUnconfirmed = true;
         command.CommandText = "SELECT value FROM meta WHERE key = 'commit'";
         var found = (string?)command.ExecuteScalar();
         var isComplete = found == _committed || found == _tried;

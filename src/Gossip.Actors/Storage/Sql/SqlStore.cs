@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
@@ -12,6 +13,10 @@ public abstract class SqlStore
 {
     private readonly SqlReaders _reads;
     private readonly DeliveredCache _cache = new();
+
+    /// <summary>The first position of each topic's latest commit of unknown outcome.</summary>
+    private readonly ConcurrentDictionary<TopicId, long> _uncertainFrom = new();
+
     private int _isClosed;
 
     private protected SqlStore(
@@ -75,7 +80,17 @@ public abstract class SqlStore
         TopicCommit commit, long generation, bool continuesInline, CancellationToken stop)
     {
         _cache.Invalidate(commit);
-        await Writer.CommitAsync(commit, generation, continuesInline, stop).ConfigureAwait(false);
+        try
+        {
+            await Writer.CommitAsync(commit, generation, continuesInline, stop)
+                .ConfigureAwait(false);
+        }
+        catch (StoreException e) when (e.OutcomeUnknown && !commit.Placements.IsEmpty)
+        {
+            _uncertainFrom[commit.Topic] = commit.Placements.Min(placed => placed.Position);
+            throw;
+        }
+
         _cache.Add(commit);
     }
 
@@ -101,10 +116,25 @@ public abstract class SqlStore
         (_cache.Read(topic, after, entriesMax, bytesMax)
             ?? Writer.Tail.ReadDelivered(topic, after, entriesMax, bytesMax)) is { } page
             ? Task.FromResult(page)
-            : _reads.ReadAsync(
+            : ReadDurableAsync(
                 topic,
                 session => SqlQueries.ReadDelivered(session, topic, after, entriesMax, bytesMax),
                 stop);
+
+    /// <summary>An entity answers a repeated command from what it has read, for example.</summary>
+    private async Task<ImmutableArray<DeliveredEntry>> ReadDurableAsync(
+        TopicId topic, Func<SqlSession, ImmutableArray<DeliveredEntry>> read,
+        CancellationToken stop)
+    {
+        var page = await _reads.ReadAsync(topic, read, stop).ConfigureAwait(false);
+        if (page is [.., var last] && _uncertainFrom.TryGetValue(topic, out var first)
+            && last.Position >= first)
+        {
+            await ConfirmCommitsAsync(stop).ConfigureAwait(false);
+        }
+
+        return page;
+    }
 
     public Task<ImmutableArray<ErasureSlot>> LookUpErasuresAsync(
         TopicId topic, ImmutableArray<Dot> slots, CancellationToken stop) => _reads.ReadAsync(
@@ -150,7 +180,16 @@ public abstract class SqlStore
         CancellationToken stop) =>
         Writer.Tail.Find(topic, key) is { } publish
             ? Task.FromResult<StoredPublish?>(publish)
-            : _reads.ReadAsync(find, Writer.Tail.MayHold(topic, key), stop);
+            : FindDurableAsync(find, Writer.Tail.MayHold(topic, key), stop);
+
+    /// <summary>Reads what a retried publish is acknowledged with, which must be durable.</summary>
+    private async Task<T> FindDurableAsync<T>(
+        Func<SqlSession, T> find, bool needsMerge, CancellationToken stop)
+    {
+        var found = await _reads.ReadAsync(find, needsMerge, stop).ConfigureAwait(false);
+        await ConfirmCommitsAsync(stop).ConfigureAwait(false);
+        return found;
+    }
 
     public async Task ExpireKeysAsync(long before, CancellationToken stop)
     {
@@ -168,7 +207,7 @@ public abstract class SqlStore
 
     Task<IdentifiedMessage[][]> IMessageIdStore.FindIdsAsync(
         TopicId topic, UInt128[] hashes, Func<IdentifiedMessage, bool> counts,
-        CancellationToken stop) => _reads.ReadAsync(
+        CancellationToken stop) => FindDurableAsync(
         session => SqlMessageIds.Find(session, hashes, counts), Writer.Tail.MayHold(hashes), stop);
 
     Task<ILookup<MessageSlot, IdentifiedMessage>> IMessageIdStore.FindCopiesAsync(
@@ -286,6 +325,10 @@ public abstract class SqlStore
             await CloseAsync().ConfigureAwait(false);
         }
     }
+
+    /// <summary>Completes when all commits that readers can see are durable.</summary>
+    private protected virtual Task ConfirmCommitsAsync(CancellationToken stop) =>
+        Task.CompletedTask;
 
     /// <summary>Closes the writer, and records that the store was closed in order.</summary>
     private protected abstract Task CloseAsync();
