@@ -30,6 +30,9 @@ internal abstract class RestartingActor(
     /// </summary>
     protected virtual IEnumerable<Signal> InitialSignals => [];
 
+    /// <summary>What logs and the readiness check call the state machine.</summary>
+    protected virtual string DisplayName => Id.ToString();
+
     /// <summary>Creates the state machine, at the first start and after each fault.</summary>
     protected abstract Task<IStateMachine> CreateAsync();
 
@@ -127,10 +130,10 @@ internal abstract class RestartingActor(
         {
             // A refusal by the store is no bug, so its stack trace is not logged.
             Node.Logger.ActorFailed(
-                Id.ToString(), fault.Message, fault is StoreException ? null : fault);
+                DisplayName, fault.Message, fault is StoreException ? null : fault);
         }
 
-        machine.Fault = fault is StoreException ? fault.Message : $"{Id}: {fault.Message}";
+        machine.Fault = fault is StoreException ? fault.Message : $"{DisplayName}: {fault.Message}";
         machine.Started.TrySetException(fault);
         Effects.Calls.FailAll(Id, CallErrors.Of(fault));
     }

@@ -19,6 +19,8 @@ internal sealed class TopicReplicaActor(
     protected override IEnumerable<Signal> InitialSignals =>
         outputs.Facts.Restrictions is { } restrictions ? [restrictions] : [];
 
+    protected override string DisplayName => $"Topic '{topic.Name}'";
+
     /// <summary>
     /// Creates the state machine from the store alone; with a new incarnation if a commit may or
     /// may not have been written.
