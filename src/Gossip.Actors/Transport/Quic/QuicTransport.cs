@@ -57,6 +57,10 @@ internal sealed class QuicTransport(
                 .ConfigureAwait(false);
             return new FramedConnection(channel.AsDuplexStream(address), times, sizes, time);
         }
+        catch (TransportException e) when (QuicPathMtu.MayExplain(e))
+        {
+            throw QuicPathMtu.AddAdvice(e);
+        }
         catch (Exception e) when (e is QuicException or AuthenticationException)
         {
             throw new TransportException(
