@@ -10,7 +10,9 @@ namespace Gossip.Actors.Platform;
 /// key store, and .NET deletes it there when the certificate is disposed or finalized. Finalizers
 /// do not run at exit, so this class disposes the certificates that remain.
 /// </summary>
-internal sealed class KeyStore : IDisposable
+/// <param name="load">Imports a PKCS #12 file into the key store that the flags select.</param>
+internal sealed class KeyStore(Func<byte[], X509KeyStorageFlags, X509Certificate2> load)
+    : IDisposable
 {
     private static readonly Lazy<KeyStore> OfProcess = new(() =>
     {
@@ -22,6 +24,11 @@ internal sealed class KeyStore : IDisposable
     /// <summary>Weak, so that the key of a stopped node can be finalized before the exit.</summary>
     private readonly ConditionalWeakTable<X509Certificate2, object?> _imported = [];
 
+    public KeyStore()
+        : this((file, flags) => X509CertificateLoader.LoadPkcs12(file, password: null, flags))
+    {
+    }
+
     /// <summary>Takes ownership of a certificate, and returns one that TLS can use.</summary>
     public static X509Certificate2 ForTls(X509Certificate2 certificate) =>
         OperatingSystem.IsWindows() ? OfProcess.Value.Import(certificate) : certificate;
@@ -32,10 +39,16 @@ internal sealed class KeyStore : IDisposable
         using (certificate)
         {
             var exported = certificate.Export(X509ContentType.Pkcs12);
-            var imported = X509CertificateLoader.LoadPkcs12(exported, password: null);
-            CryptographicOperations.ZeroMemory(exported);
-            _imported.Add(imported, null);
-            return imported;
+            try
+            {
+                var imported = Load(exported);
+                _imported.Add(imported, null);
+                return imported;
+            }
+            finally
+            {
+                CryptographicOperations.ZeroMemory(exported);
+            }
         }
     }
 
@@ -44,6 +57,39 @@ internal sealed class KeyStore : IDisposable
         foreach (var (certificate, _) in _imported)
         {
             certificate.Dispose();
+        }
+    }
+
+    /// <summary>
+    /// A process without a user profile, as under IIS or Azure App Service, has no user's key store
+    /// (github.com/dotnet/runtime/issues/59329), and uses that of the machine instead.
+    /// </summary>
+    private X509Certificate2 Load(byte[] file)
+    {
+        try
+        {
+            return load(file, X509KeyStorageFlags.DefaultKeySet);
+        }
+        catch (CryptographicException)
+        {
+            return LoadForMachine(file);
+        }
+    }
+
+    private X509Certificate2 LoadForMachine(byte[] file)
+    {
+        try
+        {
+            return load(file, X509KeyStorageFlags.MachineKeySet);
+        }
+        catch (CryptographicException e)
+        {
+            throw new CryptographicException(
+                "The private key for TLS cannot be written to the key store of the user or of the "
+                + $"machine ({e.Message}). Load the user profile: turn on Load User Profile for "
+                + "the application pool in IIS, or set WEBSITE_LOAD_USER_PROFILE=1 in Azure App "
+                + "Service.",
+                e);
         }
     }
 }
