@@ -68,7 +68,9 @@ internal sealed class ServerSentEventWriter(
     private static void Begin(HttpContext context)
     {
         context.Response.ContentType = $"{MediaType}; charset=utf-8";
-        context.Response.Headers.CacheControl = "no-store";
+
+        // A proxy that compresses the stream would hold events back.
+        context.Response.Headers.CacheControl = "no-store, no-transform";
 
         // nginx otherwise holds events back until it has filled a buffer.
         context.Response.Headers["X-Accel-Buffering"] = "no";
