@@ -35,8 +35,8 @@ internal static class Schemas
         ["StreamEvent.position"] = "The entry's place in this node's order.",
         ["Page.next"] = "The value of the parameter after for the next page.",
         ["SubscriptionRequest.position"] =
-            "The id of the last event that was handled. A position without an index acknowledges "
-            + "all messages of that entry.",
+            "The id of the last event that was handled, such as \"17.0\". A position without an "
+            + "index, such as \"17\", acknowledges all messages of that entry.",
         ["FetchedMessage.token"] = "Settles this delivery, on this node only.",
     };
 
@@ -84,17 +84,22 @@ internal static class Schemas
         }
     }
 
-    /// <summary>Generators take "one of null and T" for a union, not for a nullable T.</summary>
+    /// <summary>
+    /// Generators take "one of null and T" for a union, not for a nullable T. In OpenAPI 3.0 a
+    /// reference cannot add null to the values of a schema, so the schema itself must allow it.
+    /// </summary>
     public static void SimplifyNullableReferences(JsonObject schemas)
     {
         var fields = schemas.SelectMany(schema => schema.Value!["properties"]!.AsObject());
-        foreach (var field in fields.Select(field => field.Value!.AsObject()))
+        foreach (var field in fields.Select(field => field.Value!.AsObject()).ToList())
         {
-            if (field.Remove("oneOf", out var choices))
+            if (field["oneOf"] is JsonArray choices)
             {
-                field["allOf"] = new JsonArray(
-                    choices!.AsArray().Single(choice => choice!["$ref"] is not null)!.DeepClone());
-                field["nullable"] = true;
+                var reference = choices.Select(choice => (string?)choice!["$ref"])
+                    .OfType<string>().Single();
+                field.Clear();
+                field["$ref"] = reference;
+                schemas[reference.Split('/')[^1]]!["nullable"] = true;
             }
         }
     }
