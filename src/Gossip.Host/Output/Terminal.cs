@@ -47,6 +47,10 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
     public void Print(string line) =>
         Write($"{(IsScreen ? ControlCharacters.Escape(line) : line)}\n");
 
+    /// <summary>Prints an item of a list on exactly one line, also to a file or a pipe.</summary>
+    /// <exception cref="CommandException">Standard output cannot be written.</exception>
+    public void PrintItem(string item) => Print(ControlCharacters.EscapeLineEnds(item));
+
     /// <summary>Writes to standard output as it is, without a line's end.</summary>
     /// <exception cref="CommandException">Standard output cannot be written.</exception>
     public void Write(string text)
@@ -128,13 +132,15 @@ internal sealed class Terminal(TextWriter? output, TextWriter error, bool isJson
     private static IEnumerable<string> Columns(
         IReadOnlyList<string> head, IEnumerable<string[]> rows)
     {
-        string[][] lines =
-            [[.. head], .. rows.Select(row => Array.ConvertAll(row, ControlCharacters.Escape))];
+        string[][] lines = [[.. head], .. rows.Select(row => Array.ConvertAll(row, EscapeCell))];
         var widths = head.Select((_, i) => lines.Max(line => line[i].Length)).ToArray();
         var areNumbers = head.Select((_, i) => lines.Skip(1).All(l => IsNumber(l[i]))).ToArray();
         return lines.Select(line => string.Join("  ", line.Select((cell, i) =>
             areNumbers[i] ? cell.PadLeft(widths[i]) : cell.PadRight(widths[i]))).TrimEnd());
     }
+
+    private static string EscapeCell(string cell) =>
+        ControlCharacters.Escape(ControlCharacters.EscapeLineEnds(cell));
 
     private void Tell(string text)
     {

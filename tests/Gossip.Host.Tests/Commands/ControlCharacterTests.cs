@@ -11,8 +11,8 @@ namespace Gossip.Host.Tests.Commands;
 /// <summary>Text that others wrote cannot control a terminal.</summary>
 public sealed class ControlCharacterTests
 {
-    private const string Raw = "a\u001b]0;title\u0007\u009bb";
-    private const string Escaped = @"a\x1b]0;title\x07\x9bb";
+    private const string Raw = "a\u001b]0;title\u0007\u009bb\u202e\u2066\u200f";
+    private const string Escaped = @"a\x1b]0;title\x07\x9bb\u202e\u2066\u200f";
 
     [Fact]
     public async Task Values_are_escaped_on_a_terminal_and_unchanged_in_a_pipe()
@@ -45,6 +45,36 @@ public sealed class ControlCharacterTests
                 new(isJson => new(output, TextWriter.Null, isJson) { IsScreen = isScreen })));
             return $"{output}";
         }
+    }
+
+    [Fact]
+    public async Task A_key_or_an_element_with_a_line_feed_is_printed_on_one_line()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        await RunAsync("kv", "put", "news", "a\nb\rc", "value");
+
+        Assert.Equal(@"a\x0ab\x0dc" + "\n", await RunAsync("kv", "list", "news"));
+        Assert.Equal(
+            @"a\x0ab" + "\n", await RunAsync("kv", "members", "news", "s", "--add", "a\nb"));
+
+        async Task<string> RunAsync(params string[] arguments)
+        {
+            using var output = new StringWriter();
+            Assert.Equal(ExitCode.Done, await GossipCommand.RunAsync(
+                [.. arguments, "--api", rig.Server.Address],
+                new(isJson => new(output, TextWriter.Null, isJson))));
+            return $"{output}";
+        }
+    }
+
+    [Fact]
+    public void A_cell_with_a_line_feed_stays_in_its_row_and_emoji_stay_joined()
+    {
+        using var text = new StringWriter();
+
+        new Terminal(text, text, isJson: false).Table(["HEAD"], [["a\nb\u200dc"]]);
+
+        Assert.Equal("HEAD\na\\x0ab\u200dc\n", $"{text}");
     }
 
     [Fact]

@@ -117,7 +117,7 @@ internal static class KeyValueCommand
                     $"/{route}?limit=1000&prefix={start}&after-key={Uri.EscapeDataString(next)}");
                 next = (await call.ShowAsync<KeysShape>(
                     new(HttpMethod.Get, path),
-                    page => Array.ForEach(page.Keys, call.Terminal.Print))).Next;
+                    page => Array.ForEach(page.Keys, call.Terminal.PrintItem))).Next;
             }
 
             return ExitCode.Done;
@@ -212,7 +212,7 @@ internal static class KeyValueCommand
 
         await call.ShowAsync<T>(
             new(change is null ? HttpMethod.Get : HttpMethod.Post, path) { Content = change },
-            answer => Array.ForEach(lines(answer), call.Terminal.Print));
+            answer => Array.ForEach(lines(answer), call.Terminal.PrintItem));
         return ExitCode.Done;
     }
 
