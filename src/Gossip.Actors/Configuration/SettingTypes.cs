@@ -54,7 +54,9 @@ internal static class SettingTypes
 
     public static readonly SettingType Identity = Of<Did>(
         "a key, did:key:z…",
-        text => Did.TryParse(text, out var did, out var reason) ? did : throw Refused(reason),
+        text => PastedText.TryParseDid(text, out var did, out var reason)
+            ? did
+            : throw Refused(reason),
         did => Quote($"{did}"));
 
     public static readonly SettingType Topic = Of<TopicRef>(

@@ -12,6 +12,7 @@ internal readonly record struct TopicText(TopicName Name, TopicId? Id)
     public static TopicText Parse(string topic)
     {
         ArgumentNullException.ThrowIfNull(topic);
+        topic = PastedText.TrimTopic(topic);
         try
         {
             var owner = topic.IndexOf('@', StringComparison.Ordinal);

@@ -57,7 +57,7 @@ internal abstract class SettingConverter : TypeConverter
     internal sealed class OfDid : SettingConverter
     {
         protected override object Read(string text) =>
-            Did.TryParse(text, out var did, out _) ? did : Did.Invalid;
+            PastedText.TryParseDid(text, out var did, out _) ? did : Did.Invalid;
     }
 
     internal sealed class OfScopedTopic : SettingConverter

@@ -100,6 +100,7 @@ public readonly record struct TopicRef(TopicId Id, TopicName Name)
         string text, out TopicRef topic, [NotNullWhen(false)] out string? reason)
     {
         topic = default;
+        text = PastedText.TrimTopic(text);
         var at = text.IndexOf('@', StringComparison.Ordinal);
         var slash = at < 0 ? text.Length : text.IndexOf('/', at);
         var name = slash < 0 ? text : text[..slash];

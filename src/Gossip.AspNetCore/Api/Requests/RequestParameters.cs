@@ -34,7 +34,7 @@ internal static class RequestParameters
 
     /// <summary>Reads the topic in the path, without validating it.</summary>
     public static string TopicText(HttpContext context) =>
-        ((string)context.Request.RouteValues["name"]!)
+        PastedText.TrimTopic((string)context.Request.RouteValues["name"]!)
             .Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>

@@ -133,6 +133,6 @@ internal sealed class NodeRoutes(
 
     /// <summary>Reads a peer's DID; null when none is given.</summary>
     internal static Did? Peer(string? text) => text is null ? null
-        : Did.TryParse(text, out var did, out var reason) ? did
+        : PastedText.TryParseDid(text, out var did, out var reason) ? did
         : throw ApiException.Invalid("peer-invalid", reason);
 }

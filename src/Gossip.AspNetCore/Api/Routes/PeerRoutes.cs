@@ -27,7 +27,7 @@ internal sealed class PeerRoutes(GossipNode node)
 
     private Task<RemovedShape> RemoveAsync(HttpContext context)
     {
-        var address = (string)context.Request.RouteValues["address"]!;
+        var address = ((string)context.Request.RouteValues["address"]!).Trim();
         node.RemovePeer(address);
         return Task.FromResult(new RemovedShape(address, true));
     }
@@ -44,7 +44,7 @@ internal sealed class PeerRoutes(GossipNode node)
         HttpContext context, string decided, Func<Did, Task<PeerReputation>> decide)
     {
         var text = (string)context.Request.RouteValues["did"]!;
-        return Did.TryParse(text, out var did, out var reason)
+        return PastedText.TryParseDid(text, out var did, out var reason)
             ? new(did.ToString(), decided, PeerShape.Of(await decide(did)))
             : throw ApiException.Invalid("peer-invalid", $"'{text}': {reason}");
     }

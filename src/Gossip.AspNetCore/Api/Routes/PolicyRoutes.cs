@@ -135,7 +135,7 @@ internal sealed class PolicyRoutes(GossipNode node)
     };
 
     internal static Did DidOf(string? text) =>
-        Did.TryParse(text ?? "", out var did, out var reason)
+        PastedText.TryParseDid(text ?? "", out var did, out var reason)
             ? did
             : throw ApiException.Invalid("did-invalid", $"The field did is invalid: {reason}");
 

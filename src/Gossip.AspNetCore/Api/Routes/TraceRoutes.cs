@@ -53,6 +53,7 @@ internal sealed class TraceRoutes(GossipNode node)
     private static TopicName? Topic(HttpContext context)
     {
         string? text = context.Request.Query["topic"];
+        text = text is null ? null : PastedText.TrimTopic(text);
         return text is null ? null
             : TopicName.Refusal(text) is { } reason
             ? throw ApiException.Invalid("topic-invalid", reason)

@@ -75,9 +75,10 @@ internal sealed class TrustRoutes(GossipNode node, GossipOptions options)
     private static Did Subject(HttpContext context) =>
         Parse((string)context.Request.RouteValues["did"]!);
 
-    private static Did Parse(string text) => Did.TryParse(text, out var did, out var reason)
-        ? did
-        : throw ApiException.Invalid("did-invalid", reason);
+    private static Did Parse(string text) =>
+        PastedText.TryParseDid(text, out var did, out var reason)
+            ? did
+            : throw ApiException.Invalid("did-invalid", reason);
 
     private TrustShape Shape(TrustScore score, int pathsMax) => new(
         score.Viewpoint.ToString(),

@@ -31,6 +31,7 @@ internal sealed class VerifyRoute(GossipNode node, ServerSentEventWriter pump)
     /// <summary>Refuses an unknown topic before the stream has begun.</summary>
     private TopicName Carried(HttpContext context, string text)
     {
+        text = PastedText.TrimTopic(text);
         var name = TopicName.Refusal(text) is { } reason
             ? throw ApiException.Invalid("topic-invalid", reason)
             : node.GetTopic(new(text)).Name;

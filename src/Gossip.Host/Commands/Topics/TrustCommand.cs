@@ -142,7 +142,9 @@ internal static class TrustCommand
             + "node.").Check(Refusal);
 
     private static string? Refusal(string? text) =>
-        text is null || Did.TryParse(text, out _, out var reason) ? null : $"'{text}': {reason}";
+        text is null || PastedText.TryParseDid(text, out _, out var reason)
+            ? null
+            : $"'{text}': {reason}";
 
     private static string Query(string? from) =>
         from is null ? "" : $"from={Uri.EscapeDataString(from)}&";
