@@ -13,6 +13,11 @@ mkdir -p "$HOME" artifacts
 # The releases whose programs must keep working, and whose nodes must replicate with this build.
 releases=(50a6274 b8309c05)
 
+# Prints the names of the library packages that a commit has.
+libraries_of() {
+    git ls-tree --name-only "$1:src" | grep -xE 'Gossip\.(Actors|AspNetCore|TestKit)'
+}
+
 # Prints the code block that follows <!-- ci: NAME --> in README.md. Fails if there is none.
 readme_block() {
     awk -v mark="<!-- ci: $1 -->" '

@@ -27,6 +27,19 @@ public sealed partial class DeploymentTests
             is { MembersOnly: true, MemberSecretFile: [_, ..] });
 
     [Fact]
+    public void Kustomize_finds_both_files_and_the_target_of_the_patch()
+    {
+        var files = SourceTree.Read("deploy/kustomization.yaml").Split(' ', '\n')
+            .Where(word => word.EndsWith(".yaml", StringComparison.Ordinal)).ToList();
+
+        Assert.Equal(2, files.Count);
+        Assert.All(files, file => Assert.Contains(
+            "apiVersion: apps/v1\nkind: StatefulSet\nmetadata:\n  name: gossip\n",
+            SourceTree.Read($"deploy/{file}"),
+            StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_command_of_the_system_service_is_understood()
     {
         var command = SourceTree.Read("deploy/gossip.service").Split('\n')

@@ -33,11 +33,18 @@ public sealed class GroupUpgradeTests : IDisposable
             await FinishAsync(workers);
         }
 
+        // The upgraded node starts alone, so that only its own store can give it the progress.
         await old.StopAsync();
-        _published.Clear();
-        using var upgraded = await RunningBuild.StartAsync(Builds.Current, DataOf("old"), current);
+        await current.StopAsync();
+        using var upgraded = await RunningBuild.StartAsync(Builds.Current, DataOf("old"));
+        await upgraded.UntilAsync("the stored progress", async () =>
+            (await upgraded.GetAsync("/groups"))["groups"]!.AsArray() is [{ } group]
+            && (long)group["lag"]! == 0);
 
-        await ShareWorkAsync(upgraded, [new(upgraded), new(current)]);
+        _published.Clear();
+        using var other =
+            await RunningBuild.StartAsync(Builds.Current, DataOf("current"), upgraded);
+        await ShareWorkAsync(upgraded, [new(upgraded), new(other)]);
     }
 
     [ReleaseFact(Builds.FirstWithGroups)]
@@ -75,14 +82,17 @@ public sealed class GroupUpgradeTests : IDisposable
         });
     }
 
-    /// <summary>Publishes until each worker has had work, and lets them finish it.</summary>
+    /// <summary>
+    /// Publishes until each worker has had work, and lets them finish it. There are enough messages
+    /// that both workers also get some after a reset, however the buckets are divided.
+    /// </summary>
     private async Task ShareWorkAsync(RunningBuild publisher, HttpWorker[] workers)
     {
         await publisher.UntilAsync("work for both workers", async () =>
         {
             await PublishAsync(publisher);
             await Task.WhenAll(workers.Select(worker => worker.WorkAsync()));
-            return workers.All(worker => worker.Handled.Count > 0);
+            return _published.Count >= 40 && workers.All(worker => worker.Handled.Count > 0);
         });
         await FinishAsync(workers);
     }

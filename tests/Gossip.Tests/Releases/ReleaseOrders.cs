@@ -34,7 +34,7 @@ internal static class ReleaseOrders
         return receipts;
     }
 
-    /// <summary>Starts a worker that gives a message up at its first failure.</summary>
+    /// <summary>Starts a worker that gives up on a message at its first failure.</summary>
     public static Task<ConsumerGroupWorker> JoinAsync(GossipNode node, string group) =>
         node.Groups.JoinAsync(
             Topic,

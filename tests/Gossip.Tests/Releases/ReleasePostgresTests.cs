@@ -17,7 +17,7 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
     public Task The_database_of_b8309c05_has_everything_that_it_read_back() =>
         CompareAsync("b8309c05/postgres");
 
-    /// <summary>This fails if a released migration is edited instead of adding a new one.</summary>
+    /// <summary>This fails if someone edits a released migration.</summary>
     [StoreFact]
     public async Task The_migrated_database_of_b8309c05_has_the_schema_of_a_new_one()
     {

@@ -52,7 +52,7 @@ public sealed class ReleaseStoreTests
             entries.Select(entry => Encoding.UTF8.GetString(entry.Payloads[0].Data.Span)));
     }
 
-    /// <summary>This fails if a released migration is edited instead of adding a new one.</summary>
+    /// <summary>This fails if someone edits a released migration.</summary>
     [Theory]
     [InlineData("50a6274/sqlite")]
     [InlineData("b8309c05/sqlite")]
