@@ -16,6 +16,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>A running node follows its token file and its certificate.</summary>
 [UnsupportedOSPlatform("windows")]
+[Slow]
 public sealed class ReloadedFileTests : IDisposable
 {
     private const string IsRootOnLinux = "test $(id -u) = 0; test $(uname) = Linux";

@@ -8,6 +8,8 @@ namespace Gossip.Tests.Library;
 
 /// <summary>A backup changes nothing, and a restore is complete or keeps a node from starting.
 /// </summary>
+[Row("E5")]
+[Slow]
 public sealed class RestoreTargetTests : IAsyncLifetime
 {
     private const string MayMount =

@@ -3,6 +3,8 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Storage;
 
+[Row("E1")]
+[Slow]
 public sealed class PostgresPoolerTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
     /// <summary>PgBouncer gives a connection of the server to only 20 clients at a time.</summary>

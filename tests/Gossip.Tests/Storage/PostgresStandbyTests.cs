@@ -10,6 +10,8 @@ namespace Gossip.Tests.Storage;
 /// The server requires a synchronous standby that does not exist. These tests cancel each commit
 /// that waits for it, as Npgsql does at its timeout, so they depend on no clock.
 /// </summary>
+[Row("E1")]
+[Slow]
 public sealed class PostgresStandbyTests(PostgresServer server)
     : IClassFixture<PostgresServer>, IAsyncLifetime
 {

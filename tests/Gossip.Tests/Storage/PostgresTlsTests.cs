@@ -6,6 +6,8 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Storage;
 
+[Row("E1")]
+[Slow]
 public sealed class PostgresTlsTests(PostgresServer server) : IClassFixture<PostgresServer>
 {
     [StoreFact]
