@@ -27,7 +27,7 @@ internal sealed class ConsumerGroupMeter : IDisposable
         Gauge(
             "buckets", "Buckets on which this node's worker works.",
             s => s.Workers.Where(worker => worker.Node == did).Sum(worker => worker.Buckets));
-        Gauge("dead.letters", "Dead letters that have not been sent back.", s => s.DeadLetters);
+        Gauge("dead.letters", "Messages whose dead letters need attention.", s => s.DeadLetters);
         Counter(
             "duplicates", "Messages handled on both sides of a partition.", (s, _) => s.Duplicates);
         Counter("lost", "Entries deleted before they were handled.", (s, _) => s.LostEntries);

@@ -1,4 +1,5 @@
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -10,24 +11,30 @@ namespace Gossip.Actors;
 /// </summary>
 public sealed class ConsumerGroups
 {
+    private static readonly ConsumerGroupOptions Defaults = new();
+
     private readonly GossipNode _node;
+    private readonly NodeContext _context;
     private readonly CarriedTopics _topics;
     private readonly GroupParts _groups;
     private readonly GroupResolver _resolver;
     private readonly WorkerStarter _starter;
+    private readonly GroupAdministration _administration;
 
     internal ConsumerGroups(
         GossipNode node, NodeContext context, StoreAccess storage, CarriedTopics topics,
         GroupParts groups)
     {
-        (_node, _topics, _groups) = (node, topics, groups);
-        _resolver = new(node, storage, topics);
-        _starter = new(node, context, groups, _resolver);
+        (_node, _context, _topics, _groups) = (node, context, topics, groups);
+        _resolver = new(storage, topics, node.UseAsync);
+        _starter = new(context, node.Messages, groups, _resolver, node.FindStartAsync);
+        _administration = new(context, groups);
     }
 
     /// <summary>
-    /// Starts a worker that calls a handler for its share of the messages. A new group begins with
-    /// the oldest message. The task completes before the worker has been given its buckets.
+    /// Starts a worker that calls a handler for its share of the messages. A new group begins at
+    /// <see cref="ConsumerGroupOptions.Start"/>. The task completes before the worker has been
+    /// given its buckets.
     /// </summary>
     /// <typeparam name="T">See <see cref="IMessageHandler{T}"/>.</typeparam>
     /// <param name="topic">The name of the topic. A public topic is joined on first use.</param>
@@ -42,9 +49,14 @@ public sealed class ConsumerGroups
     public async Task<ConsumerGroupWorker> JoinAsync<T>(
         string topic, string group, Func<Message<T>, CancellationToken, Task> handler,
         ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
-        where T : notnull =>
-        new(await _starter.StartAsync(topic, group, handler, options, cancellationToken)
-            .ConfigureAwait(false));
+        where T : notnull
+    {
+        var worker = await _starter
+            .StartAsync(topic, group, handler, ForThisNode(options), cancellationToken)
+            .ConfigureAwait(false);
+        _node.HandlerTimeLimits.Report(worker, hasHandler: true);
+        return new(worker);
+    }
 
     /// <summary>
     /// Starts a worker whose messages you get with <see cref="ConsumerGroupWorker.FetchAsync"/>.
@@ -56,9 +68,14 @@ public sealed class ConsumerGroups
     /// </exception>
     public async Task<ConsumerGroupWorker> JoinAsync(
         string topic, string group, ConsumerGroupOptions? options = null,
-        CancellationToken cancellationToken = default) =>
-        new(await _starter.StartAsync(topic, group, options, cancellationToken)
-            .ConfigureAwait(false));
+        CancellationToken cancellationToken = default)
+    {
+        var worker = await _starter
+            .StartAsync(topic, group, ForThisNode(options), cancellationToken)
+            .ConfigureAwait(false);
+        _node.HandlerTimeLimits.Report(worker, hasHandler: false);
+        return new(worker);
+    }
 
     /// <summary>Lists the groups that this node knows, by topic and name.</summary>
     public IReadOnlyList<ConsumerGroupStatus> List() =>
@@ -73,15 +90,43 @@ public sealed class ConsumerGroups
         ViewOf(topic, group) is { } view ? StatusOf(view) : null;
 
     /// <summary>
+    /// Waits until a group has finished all messages that this node holds, on any of its workers.
+    /// A message is finished when it was handled or has become a dead letter.
+    /// </summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="cancellationToken">Ends the wait, which has no limit of its own.</param>
+    /// <exception cref="GossipException">group-unknown, store-…, stopped.</exception>
+    public async Task WaitUntilIdleAsync(
+        string topic, string group, CancellationToken cancellationToken = default)
+    {
+        using var either =
+            CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _context.Stopping);
+        try
+        {
+            while (await FindWorkAsync(IdOf(topic, group), either.Token).ConfigureAwait(false)
+                is { } changed)
+            {
+                await changed.WaitAsync(either.Token).ConfigureAwait(false);
+            }
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw CallErrors.Stopped;
+        }
+    }
+
+    /// <summary>
     /// Replaces the progress of a group on all members, so that it handles exactly the messages
     /// from a starting point on. Workers may be running. A group that does not exist is created.
+    /// The dead letters of the messages that it will handle again are closed.
     /// </summary>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="group">The name of the group.</param>
     /// <param name="start">The starting point. A position is one of this node.</param>
     /// <param name="cancellationToken">Ends the wait. The reset may still take effect.</param>
     /// <exception cref="GossipException">
-    /// position-ahead, groups-too-many, topic-unknown, store-…, stopped.
+    /// cursor-…, position-ahead, groups-too-many, topic-unknown, store-…, stopped.
     /// </exception>
     public async Task ResetAsync(
         string topic, string group, StartAt start, CancellationToken cancellationToken = default)
@@ -95,36 +140,114 @@ public sealed class ConsumerGroups
                 id.Topic,
                 await _node.FindStartAsync(name, start, cancellationToken).ConfigureAwait(false),
                 cancellationToken).ConfigureAwait(false);
-        await ChangeAsync(call => new GroupCall.Reset(id, call, progress), cancellationToken)
+        await _administration.ResetAsync(id, progress, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Deletes a group on all members, with its progress, and closes its dead letters. A worker or
+    /// a reset that uses the name later creates a new group.
+    /// </summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group, which must have no workers.</param>
+    /// <param name="cancellationToken">Ends the wait. The group may still be deleted.</param>
+    /// <exception cref="GossipException">group-in-use, group-unknown, store-…, stopped.</exception>
+    public async Task DeleteAsync(
+        string topic, string group, CancellationToken cancellationToken = default) =>
+        await _administration.DeleteAsync(IdOf(topic, group), cancellationToken)
             .ConfigureAwait(false);
+
+    /// <summary>Returns the messages that need attention, the oldest dead letter first.</summary>
+    /// <exception cref="GossipException">group-unknown, store-…, stopped.</exception>
+    public async IAsyncEnumerable<GroupDeadLetter> ReadDeadLettersAsync(
+        string topic, string group,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var name = IdOf(topic, group).DeadLetterTopic.Name;
+        var open = await FindDeadLettersAsync(topic, group, cancellationToken)
+            .ConfigureAwait(false);
+        var reader = new MessageReader<ReadOnlyMemory<byte>>(_node.Messages);
+        foreach (var (id, position, _) in open)
+        {
+            // A letter may have been erased or deleted since it was listed.
+            var page = await _node.ReadAsync(name, position - 1, 1, cancellationToken)
+                .ConfigureAwait(false);
+            if (page is [{ IsErased: false } letter] && letter.Position == position)
+            {
+                yield return DeadLetterFormat.Describe(id, reader.Read(name, letter, 0, out _)!);
+            }
+        }
     }
 
     /// <summary>
     /// Sends up to 1,000 of a group's oldest dead letters back, so that it handles their messages
-    /// again. Nothing is published, so other readers of the topic see no copies.
+    /// again. Nothing is published, unless retention has deleted a message: then the copy in its
+    /// dead letter is published for this group, and other groups and subscribers pass over it.
     /// </summary>
     /// <exception cref="GossipException">group-unknown, store-…, stopped.</exception>
     public async Task<DeadLetterRetry> RetryDeadLettersAsync(
-        string topic, string group, CancellationToken cancellationToken = default)
-    {
-        var view = ViewOf(topic, group) ?? throw new GossipException(
-            "group-unknown", $"This node knows no consumer group '{group}' of topic '{topic}'.");
-        var (messages, letters, result) = await _groups.DeadLetters
-            .FindAsync(view.Id, view.State, cancellationToken).ConfigureAwait(false);
-        if (!messages.IsEmpty)
-        {
-            await ChangeAsync(
-                call => new GroupCall.Reopen(view.Id, call, messages, letters), cancellationToken)
-                .ConfigureAwait(false);
-        }
+        string topic, string group, CancellationToken cancellationToken = default) =>
+        await _administration.RetryAsync(IdOf(topic, group), null, cancellationToken)
+            .ConfigureAwait(false);
 
-        return result;
+    /// <summary>Sends one dead letter back, as <see cref="RetryDeadLettersAsync"/> does.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="id">A <see cref="GroupDeadLetter.Id"/>.</param>
+    /// <param name="cancellationToken">Ends the wait. The retry may still take effect.</param>
+    /// <exception cref="GossipException">
+    /// dead-letter-unknown, dead-letter-unavailable, group-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<DeadLetterRetry> RetryDeadLetterAsync(
+        string topic, string group, string id, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        var result = await _administration.RetryAsync(IdOf(topic, group), id, cancellationToken)
+            .ConfigureAwait(false);
+        return result.Unavailable == 0 ? result : throw new GossipException(
+            "dead-letter-unavailable",
+            $"The message {id} cannot be sent back from this node. It was erased, has not arrived "
+            + "yet, or was deleted and was too large for its dead letter. Try another node, or "
+            + "discard the dead letter.");
     }
 
-    /// <summary>Whether an entry of a group's dead-letter topic has been sent back.</summary>
-    internal bool IsSentBack(string topic, string group, Entry letter) =>
-        ViewOf(topic, group)?.State.Epoch.SentBack
-            .Contains(LogKey.Of(letter.Header.Log), new MessageSlot(letter.Header.Seq, 0)) == true;
+    /// <summary>
+    /// Closes all dead letters of a group on all members, without handling their messages. Their
+    /// copies stay in the dead-letter topic.
+    /// </summary>
+    /// <returns>The number of messages.</returns>
+    /// <exception cref="GossipException">group-unknown, store-…, stopped.</exception>
+    public async Task<int> DiscardDeadLettersAsync(
+        string topic, string group, CancellationToken cancellationToken = default) =>
+        await _administration.DiscardAsync(IdOf(topic, group), null, cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <summary>Closes one dead letter, as <see cref="DiscardDeadLettersAsync"/> does.</summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="id">A <see cref="GroupDeadLetter.Id"/>.</param>
+    /// <param name="cancellationToken">Ends the wait. The letter may still be closed.</param>
+    /// <exception cref="GossipException">
+    /// dead-letter-unknown, group-unknown, store-…, stopped.
+    /// </exception>
+    public async Task DiscardDeadLetterAsync(
+        string topic, string group, string id, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(id);
+        await _administration.DiscardAsync(IdOf(topic, group), id, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="DeadLetterIndex.ListAsync"/>
+    internal Task<List<FailedMessage>> FindDeadLettersAsync(
+        string topic, string group, CancellationToken stop)
+    {
+        var id = IdOf(topic, group);
+        return _groups.DeadLetters.ListAsync(id, _groups.Directory[id].View.State, stop);
+    }
+
+    /// <summary>Whether <see cref="WaitUntilIdleAsync"/> would return now.</summary>
+    internal async Task<bool> IsIdleAsync(string topic, string group, CancellationToken stop) =>
+        await FindWorkAsync(IdOf(topic, group), stop).ConfigureAwait(false) is null;
 
     /// <summary>Each group with what this node's workers have counted.</summary>
     internal IEnumerable<(ConsumerGroupStatus Status, KnownGroup Group)> Measure() =>
@@ -140,14 +263,50 @@ public sealed class ConsumerGroups
             ? view
             : null;
 
-    private async Task ChangeAsync(Func<CallId, GroupCall> change, CancellationToken stop)
+    /// <summary>A worker that has just started makes its group known only a moment later.</summary>
+    private GroupId IdOf(string topic, string group) =>
+        _topics.Find(TopicText.Parse(topic).Name) is { } found
+        && new GroupId(found.Id, group) is var id
+        && (ViewOf(topic, group) is not null || _groups.Directory.Workers.Any(w => w.Id == id))
+            ? id
+            : throw new GossipException(
+                "group-unknown",
+                $"This node knows no consumer group '{group}' of topic '{topic}'.");
+
+    /// <summary>A node that can have no peers need not wait for word from other workers.</summary>
+    private ConsumerGroupOptions? ForThisNode(ConsumerGroupOptions? options) =>
+        (options ?? Defaults).JoinTimeout == Defaults.JoinTimeout && _node.IsStandalone
+            ? (options ?? Defaults) with { JoinTimeout = TimeSpan.Zero }
+            : options;
+
+    /// <summary>Returns null if a group is idle, or else a task to await before asking again.
+    /// </summary>
+    private async Task<Task?> FindWorkAsync(GroupId id, CancellationToken stop)
     {
-        await _groups.CallAsync<int>(change).WaitAsync(stop).ConfigureAwait(false);
-        if (await _groups.Directory.FlushAsync().WaitAsync(stop).ConfigureAwait(false) is { } error)
+        var (reader, changed) = (_groups.Reader, _groups.Directory.NextChange);
+        var state = _groups.Directory[id].View.State;
+        if (!state.Exists || LagOf(id, state) > 0)
         {
-            throw error;
+            return changed;
         }
+
+        // The lag may not include a publish that has just completed, but the store does.
+        var finished = await reader
+            .LocateAsync(id.Topic, MessageRange.AllBuckets, state.Progress, stop)
+            .ConfigureAwait(false);
+        var page = await reader.ReadAsync(id.Topic, finished, stop).ConfigureAwait(false);
+        if (!page.Entries.IsEmpty)
+        {
+            return reader.WatchAsync(id.Topic, finished, stop);
+        }
+
+        // This makes the count of dead letters exact.
+        await _groups.DeadLetters.ListAsync(id, state, stop).ConfigureAwait(false);
+        return null;
     }
+
+    private long LagOf(GroupId id, GroupState state) =>
+        _groups.Reader.Readable(id.Topic).Except(state.Progress).CountEntries();
 
     private ConsumerGroupStatus StatusOf(GroupView view) =>
         new(_topics.NameOf(view.Id.Topic).Value, view.Id.Name)
@@ -161,7 +320,7 @@ public sealed class ConsumerGroups
                         worker.Role.ToString().ToLowerInvariant(),
                         BitOperations.PopCount(worker.Granted))),
             ],
-            Lag = _groups.Reader.Readable(view.Id.Topic).Except(view.State.Progress).CountEntries(),
+            Lag = LagOf(view.Id, view.State),
             Duplicates = view.State.Duplicates,
             LostEntries = view.State.LostEntries,
             DeadLetters = _groups.DeadLetters.Count(view.Id, view.State),

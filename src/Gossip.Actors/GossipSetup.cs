@@ -182,6 +182,11 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
             system.Settings.InjectTopLevelFallback(
                 ConfigurationFactory.ParseString(HandOffExecutor.ForRemoting));
         }
+
+        if (!IsOwn)
+        {
+            ApplicationShutdown.Allow(Options.Times.StopTimeout, system.Settings);
+        }
     }
 
     /// <summary>Claims the setup for a node; a system hosts one in its lifetime.</summary>

@@ -60,6 +60,11 @@ public abstract class TopicActor<T> : TopicActor
         var payloads = reader.PayloadsOf(OwnTopic, entry);
         return ForEachMessageAsync(entry.Position, payloads, index =>
         {
+            if (payloads[index].IsRepublishedIn(entry.Entry.SignedHeader.Topic))
+            {
+                return Task.CompletedTask;
+            }
+
             if (reader.Read(OwnTopic, entry, index, out var error) is { } message)
             {
                 CurrentMessage = message;

@@ -20,7 +20,7 @@ public sealed class TestCluster : IAsyncDisposable
         _network = new(nodes);
         Nodes = [.. Enumerable.Range(0, nodes).Select(NodeAt)];
 
-        TestNode NodeAt(int index) => new(index, _network, _deadline, messages, options);
+        TestNode NodeAt(int index) => new(index, this, _network, _deadline, messages, options);
     }
 
     /// <summary>All nodes, including those that are stopped.</summary>
@@ -87,6 +87,23 @@ public sealed class TestCluster : IAsyncDisposable
         CancellationToken cancellationToken = default) => Task.WhenAll(
         Nodes.Select(node => node.AttachAsync(topic, name, create, options, cancellationToken)));
 
+    /// <summary>Calls <see cref="TestNode.JoinGroupAsync"/> on every node.</summary>
+    /// <inheritdoc cref="TestNode.JoinGroupAsync"/>
+    public async Task JoinGroupAsync<T>(
+        string topic,
+        string group,
+        Func<Message<T>, CancellationToken, Task> handler,
+        ConsumerGroupOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        foreach (var node in Nodes)
+        {
+            await node.JoinGroupAsync(topic, group, handler, options, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
     /// <summary>
     /// Breaks the connections between these nodes and all others until <see cref="Heal"/> is
     /// called. Another call divides the cluster further.
@@ -114,6 +131,20 @@ public sealed class TestCluster : IAsyncDisposable
     public Task WaitForConvergenceAsync(CancellationToken cancellationToken = default) =>
         _deadline.PollAsync(
             () => Convergence.FindMissingAsync(Running, _network), cancellationToken);
+
+    /// <summary>
+    /// Waits until the running nodes have the same messages in a topic, and a consumer group has
+    /// handled each of them or made it a dead letter.
+    /// </summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="TimeoutException">It says the group's lag and its workers.</exception>
+    public Task WaitForGroupAsync(
+        string topic, string group, CancellationToken cancellationToken = default) =>
+        _deadline.PollAsync(
+            () => Convergence.FindUnfinishedAsync(Running, _network, topic, group),
+            cancellationToken);
 
     /// <summary>Stops all nodes.</summary>
     public async ValueTask DisposeAsync() =>

@@ -12,22 +12,26 @@ namespace Gossip.TestKit;
 /// </summary>
 public sealed class TestNode : IGossipPublisher, IGossipSubscriber
 {
+    private readonly TestCluster _cluster;
     private readonly TestNetwork _network;
     private readonly TestClusterOptions _options;
     private readonly Deadline _deadline;
     private readonly P256Signer _signer = P256Signer.Generate();
     private readonly Dictionary<string, Attachment> _actors = [];
+    private readonly Dictionary<(string Topic, string Group), Worker> _workers = [];
     private MessageTypes _messages;
     private volatile GossipNode? _node;
 
     internal TestNode(
-        int index, TestNetwork network, Deadline deadline, MessageTypes messages,
-        TestClusterOptions options)
+        int index, TestCluster cluster, TestNetwork network, Deadline deadline,
+        MessageTypes messages, TestClusterOptions options)
     {
-        (Index, _network, _messages, _options, _deadline) =
-            (index, network, messages, options, deadline);
+        (Index, _cluster, _network, _messages, _options, _deadline) =
+            (index, cluster, network, messages, options, deadline);
         network.Members.Add(_signer.Self);
     }
+
+    private delegate Task Worker(GossipNode node, bool isAlone, CancellationToken stop);
 
     /// <summary>The index of this node in its cluster, from 0.</summary>
     public int Index { get; }
@@ -99,6 +103,56 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber
         _actors[name] = actor;
     }
 
+    /// <summary>
+    /// Runs a worker of a consumer group now and after every start. On a stopped node, it replaces
+    /// the worker of the same group. The first worker of a group begins without a delay.
+    /// </summary>
+    /// <typeparam name="T">See <see cref="IMessageHandler{T}"/>.</typeparam>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="handler">See <see cref="IMessageHandler{T}.HandleAsync"/>.</param>
+    /// <param name="options">Concurrency, retries and the division of the work.</param>
+    /// <param name="cancellationToken">Cancels the start, not the worker.</param>
+    /// <exception cref="GossipException">group-joined: the node runs such a worker.</exception>
+    public async Task JoinGroupAsync<T>(
+        string topic,
+        string group,
+        Func<Message<T>, CancellationToken, Task> handler,
+        ConsumerGroupOptions? options = null,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        var chosen = options ?? new();
+        if (_node is { } running)
+        {
+            await StartWorkerAsync(running, IsAloneIn(topic, group), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        _workers[(topic, group)] = StartWorkerAsync;
+
+        Task StartWorkerAsync(GossipNode node, bool isAlone, CancellationToken stop) =>
+            node.Groups.JoinAsync(
+                topic, group, handler,
+                isAlone ? chosen with { JoinTimeout = TimeSpan.Zero } : chosen, stop);
+    }
+
+    /// <summary>
+    /// Waits until a consumer group has finished the messages that this node holds. Unlike
+    /// <see cref="TestCluster.WaitForGroupAsync"/>, it also completes in a partition.
+    /// </summary>
+    /// <param name="topic">The name of the topic.</param>
+    /// <param name="group">The name of the group.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="TimeoutException">It says the group's lag and its workers.</exception>
+    public Task WaitForGroupAsync(
+        string topic, string group, CancellationToken cancellationToken = default) =>
+        _deadline.PollAsync(
+            async () => await HasFinishedAsync(topic, group).ConfigureAwait(false)
+                ? []
+                : [Convergence.DescribeGroup(this, topic, group)],
+            cancellationToken);
+
     /// <summary>Returns a reference to a topic actor, valid until the node stops.</summary>
     /// <param name="name">The name of the actor.</param>
     /// <exception cref="ArgumentException">The node has no actor with this name.</exception>
@@ -147,7 +201,7 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber
         }
     }
 
-    /// <summary>Starts a stopped node and its topic actors.</summary>
+    /// <summary>Starts a stopped node, its topic actors and its workers.</summary>
     /// <param name="messages">The message types of a new version; null keeps them.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="InvalidOperationException">The node is running.</exception>
@@ -175,13 +229,28 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber
         {
             await actor.StartAsync(node, cancellationToken).ConfigureAwait(false);
         }
+
+        foreach (var ((topic, group), start) in _workers)
+        {
+            await start(node, IsAloneIn(topic, group), cancellationToken).ConfigureAwait(false);
+        }
     }
+
+    internal async Task<bool> HasFinishedAsync(string topic, string group) =>
+        Node.Groups.Find(topic, group) is not null
+        && await Node.Groups.IsIdleAsync(topic, group, default).ConfigureAwait(false);
 
     internal async Task EndAsync()
     {
         await StopAsync().ConfigureAwait(false);
         _signer.Dispose();
     }
+
+    /// <summary>Whether no other running node has anything to tell a new worker.</summary>
+    private bool IsAloneIn(string topic, string group) => !_cluster.Nodes.Any(other =>
+        other != this && other._node is { } node
+        && (other._workers.ContainsKey((topic, group))
+            || node.Groups.Find(topic, group) is not null));
 
     private string Describe(string name) =>
         _node?.Actors().FirstOrDefault(actor => actor.Name == name) is { } status

@@ -23,7 +23,10 @@ public sealed record ConsumerGroupStatus(string Topic, string Name)
     /// <summary>The number of entries that retention deleted before they were handled.</summary>
     public long LostEntries { get; init; }
 
-    /// <summary>The number of dead letters that have not been sent back.</summary>
+    /// <summary>
+    /// The number of messages that need attention: those with a dead letter that has not been sent
+    /// back, discarded, erased or closed by a reset.
+    /// </summary>
     public long DeadLetters { get; init; }
 
     /// <summary>The name of the topic that holds the dead letters.</summary>
@@ -43,13 +46,20 @@ public sealed record GroupWorkerStatus(string Name, string Node, string State, i
 /// <summary>The result of sending dead letters back.</summary>
 /// <param name="SentBack">The number of messages that the group will handle again.</param>
 /// <param name="Unavailable">
-/// The number of dead letters that stay, because this node no longer holds their messages.
+/// The number of dead letters that stay, because this node has no usable copy of their messages.
 /// </param>
 /// <param name="HasMore">Whether the limit of one call was reached before the last one.</param>
-public sealed record DeadLetterRetry(int SentBack, int Unavailable, bool HasMore);
+public sealed record DeadLetterRetry(int SentBack, int Unavailable, bool HasMore)
+{
+    /// <summary>
+    /// How many of the messages that were sent back had to be published again, because retention
+    /// had deleted them.
+    /// </summary>
+    public int Republished { get; init; }
+}
 
 /// <summary>A message that a worker has fetched.</summary>
 /// <param name="Token">Acknowledges, rejects or releases this delivery, on this node.</param>
-/// <param name="Attempt">Counts the attempts of this worker, from 1.</param>
+/// <param name="Attempt">Counts the attempts of all workers, from 1.</param>
 /// <param name="Message">The message.</param>
 public sealed record FetchedMessage(long Token, int Attempt, Message<ReadOnlyMemory<byte>> Message);

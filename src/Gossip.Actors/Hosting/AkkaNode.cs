@@ -82,8 +82,10 @@ internal sealed class AkkaNode(OptionsSource source, bool expectsServices) : Set
                 logger.ServicesMissing();
             }
 
-            return await GossipNode.StartAsync(system, logs, CancellationToken.None)
+            var node = await GossipNode.StartAsync(system, logs, CancellationToken.None)
                 .ConfigureAwait(false);
+            HostShutdownTimeout.AddTo(node, services);
+            return node;
         }
         catch (Exception e)
         {

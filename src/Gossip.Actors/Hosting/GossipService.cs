@@ -113,8 +113,10 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
         source.Review(_services, hocon: null).ForEach(logger.SettingIgnored);
 
         // The caller may be an actor, whose context must not become the node's.
-        return await Task.Run(
+        var node = await Task.Run(
             () => GossipNode.StartAsync(source.Options, parts, logs, time, _abort.Token),
             CancellationToken.None).ConfigureAwait(false);
+        HostShutdownTimeout.AddTo(node, _services);
+        return node;
     }
 }

@@ -73,7 +73,7 @@ internal sealed class NodeApi(
             new VerifyRoute(node, pump).Map(routes);
             new TraceRoutes(node).Map(routes);
             new SubscriptionRoutes(node).Map(routes);
-            new GroupRoutes(node).Map(routes);
+            new GroupRoutes(node, time).Map(routes);
             new GroupWorkRoutes(node, time, stopping).Map(routes);
             new ActorRoutes(node).Map(routes);
             new EntityRoutes(node, entities, options, pump).Map(routes);

@@ -41,6 +41,8 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(GroupLeaveShape))]
 [JsonSerializable(typeof(GroupResetShape))]
 [JsonSerializable(typeof(SentBackShape))]
+[JsonSerializable(typeof(DiscardedShape))]
+[JsonSerializable(typeof(GroupDeletedShape))]
 [JsonSerializable(typeof(AttestShape))]
 [JsonSerializable(typeof(TrustedShape))]
 [JsonSerializable(typeof(TopicsShape))]

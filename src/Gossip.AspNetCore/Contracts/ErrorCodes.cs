@@ -24,12 +24,13 @@ internal static class ErrorCodes
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),
             (StatusCodes.Status404NotFound,
                 "actor-unknown attestation-unknown entity-unknown entry-unknown member-unknown "
-                + "group-unknown peer-unknown topic-unknown"),
+                + "dead-letter-unknown group-unknown peer-unknown topic-unknown"),
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
                 + "command-conflict cursor-other-node "
                 + "message-id-conflict "
+                + "dead-letter-unavailable group-in-use "
                 + "force-required removal-refused topic-in-use "
                 + "entity-newer entity-topic group-joined groups-too-many "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "

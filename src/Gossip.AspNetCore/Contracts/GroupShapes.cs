@@ -23,7 +23,22 @@ internal sealed record GroupsShape(GroupShape[] Groups);
 /// <summary>Request for messages of a consumer group.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record FetchRequestShape(
-    int Max = 1, double WaitSeconds = 20, double AckTimeoutSeconds = 30);
+    int Max = 1, double WaitSeconds = 20, double AckTimeoutSeconds = 30,
+    [property: JsonIgnore(Condition = WhenWritingNull)] GroupStartShape? Start = null);
+
+/// <summary>
+/// Where a new group starts: after a position (start, now, a number, an event's id or a cursor),
+/// at a time, or with the last messages.
+/// </summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record GroupStartShape(
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Position = null,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Since = null,
+    [property: JsonIgnore(Condition = WhenWritingNull)] int? Last = null)
+{
+    /// <summary>No cursor is shorter, so a shorter word is a typing error.</summary>
+    public const int CursorLengthMin = 20;
+}
 
 internal sealed record FetchedShape(FetchedMessageShape[] Messages);
 
@@ -34,6 +49,10 @@ internal sealed record FetchedMessageShape(
     [property: JsonIgnore(Condition = WhenWritingNull)] string? Base64,
     [property: JsonIgnore(Condition = WhenWritingNull)] SortedDictionary<string, string>? Headers)
 {
+    /// <summary>Null only in the answer of a node of 0.2.0.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? IdempotencyKey { get; init; }
+
     public static FetchedMessageShape Of(FetchedMessage fetched)
     {
         var message = fetched.Message;
@@ -41,7 +60,10 @@ internal sealed record FetchedMessageShape(
             ResponseMapper.Shape(new Actors.Protocol.Payload(message.Value, [.. message.Headers]));
         return new(
             fetched.Token, fetched.Attempt, message.Id, message.Author,
-            message.Time.ToUnixTimeMilliseconds(), data, base64, headers);
+            message.Time.ToUnixTimeMilliseconds(), data, base64, headers)
+        {
+            IdempotencyKey = message.IdempotencyKey,
+        };
     }
 }
 
@@ -56,9 +78,24 @@ internal sealed record SettledShape(int Valid);
 /// <summary>Whether the node's worker leaves the group now.</summary>
 internal sealed record GroupLeaveShape(bool Leaving);
 
-/// <summary>Request to reset a group to start, now, a position or an event's id.</summary>
+/// <summary>Request to reset a group, with the fields of a <see cref="GroupStartShape"/>.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record GroupResetShape(string? Position, bool Create = false);
+internal sealed record GroupResetShape(
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Position = null,
+    bool Create = false,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? Since = null,
+    [property: JsonIgnore(Condition = WhenWritingNull)] int? Last = null);
+
+/// <summary>The group that was deleted.</summary>
+internal sealed record GroupDeletedShape(string Topic, string Name);
 
 /// <summary>The result of sending dead letters back; see <see cref="DeadLetterRetry"/>.</summary>
-internal sealed record SentBackShape(int SentBack, int Unavailable, bool HasMore);
+internal sealed record SentBackShape(
+    int SentBack, int Unavailable, bool HasMore, int Republished = 0)
+{
+    public static SentBackShape Of(DeadLetterRetry result) =>
+        new(result.SentBack, result.Unavailable, result.HasMore, result.Republished);
+}
+
+/// <summary>The number of messages whose dead letters were discarded.</summary>
+internal sealed record DiscardedShape(int Discarded);

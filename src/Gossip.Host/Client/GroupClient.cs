@@ -33,6 +33,9 @@ internal sealed class GroupClient(
 
     public MessageSelector? Filter { get; init; }
 
+    /// <summary>Where the group starts if it is new; null for the oldest message.</summary>
+    public GroupStartShape? Start { get; init; }
+
     public static string Path(string topic, string group) => group is "" or "." or ".."
         ? throw CommandException.Usage($"The group '{group}' cannot be named in a URL.")
         : NodeClient.Path(topic, $"/groups/{Uri.EscapeDataString(group)}");
@@ -41,9 +44,22 @@ internal sealed class GroupClient(
     public async Task OpenAsync(CancellationToken stop)
     {
         var node = _node ??= connect();
+        if (node.FailsOver && Start?.Position is { } position and not ("start" or "now")
+            && Cursor.TryParse(position, out _))
+        {
+            throw CommandException.Usage(
+                "A position belongs to one node. Specify one address, or use a cursor.");
+        }
+
         await new StreamRetry(terminal, time)
             .BeginAsync(() => node.JoinIfMayAsync(topic, terminal, stop), stop);
         _joinedAt = node.Address;
+        if (Start is not null && await ExistsAsync(stop))
+        {
+            terminal.Note(
+                $"the group '{group}' exists and continues where it was; to move it, use gossip "
+                + "group reset");
+        }
     }
 
     public async Task<FetchedMessageShape[]> FetchAsync(
@@ -67,7 +83,7 @@ internal sealed class GroupClient(
         {
             var request = Post(
                 FilterQuery.AddTo("fetch", Filter),
-                new FetchRequestShape(max, wait.TotalSeconds, AckTimeout.TotalSeconds));
+                new FetchRequestShape(max, wait.TotalSeconds, AckTimeout.TotalSeconds, Start));
             request.Options.Set(NodeClient.LikeRead, true);
             return request;
         }
@@ -132,6 +148,19 @@ internal sealed class GroupClient(
 
     private HttpRequestMessage Post<T>(string verb, T body) =>
         new(HttpMethod.Post, $"{_path}/{verb}") { Content = ApiJson.Content(body) };
+
+    private async Task<bool> ExistsAsync(CancellationToken stop)
+    {
+        try
+        {
+            await StatusAsync(stop);
+            return true;
+        }
+        catch (CommandException e) when (e.Code == "group-unknown")
+        {
+            return false;
+        }
+    }
 
     /// <summary>Ctrl+C does not cancel this. It gives up when the tokens have timed out.</summary>
     private async Task<int> SettleAsync(

@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Text;
-using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
@@ -63,19 +61,12 @@ internal sealed class GroupWork(GroupClient group, WorkProgram program, Terminal
             "waiting for the running command to finish; a second Ctrl+C exits at once"));
         try
         {
-            // Not GOSSIP_…: the program may run gossip, which reads such variables as settings.
+            using var variables = new WorkVariables(message, group.Topic, group.Group, terminal);
             return await program.RunAsync(
                 message.Data is { } text
                     ? Encoding.UTF8.GetBytes(text)
                     : Convert.FromBase64String(message.Base64!),
-                new()
-                {
-                    ["MESSAGE_ID"] = message.Id,
-                    ["MESSAGE_TOPIC"] = group.Topic,
-                    ["MESSAGE_SUBJECT"] = SubjectOf(message),
-                    ["MESSAGE_GROUP"] = group.Group,
-                    ["MESSAGE_ATTEMPT"] = message.Attempt.ToString(CultureInfo.InvariantCulture),
-                });
+                variables.All);
         }
         catch (CommandException)
         {
@@ -83,12 +74,4 @@ internal sealed class GroupWork(GroupClient group, WorkProgram program, Terminal
             throw;
         }
     }
-
-    /// <summary>An author can put anything into the header, also what no variable can hold.
-    /// </summary>
-    private static string SubjectOf(FetchedMessageShape message) =>
-        message.Headers?.GetValueOrDefault(Payload.SubjectHeader) is { } subject
-        && SubjectPattern.RefusalOf(subject, isPattern: false) is null
-            ? subject
-            : "";
 }

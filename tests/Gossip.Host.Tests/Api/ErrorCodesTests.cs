@@ -124,7 +124,7 @@ public sealed partial class ErrorCodesTests
     /// machine declines. The name of an actor is followed by its props.
     /// </summary>
     [GeneratedRegex("""
-        (?:GossipException|=>\s*new|:\s*new|Refusal|Decline)\((?:writer,|(?:asked\.C|c)all,)?
+        (?:GossipException|=>\s*new|:\s*new|Refusal|Decline)\((?:writer,|(?:\w+\.C|c)all,)?
         \s*"([a-z]+(?:-[a-z]+)*)",\s(?!\s*ActorProps\.)
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Codes();

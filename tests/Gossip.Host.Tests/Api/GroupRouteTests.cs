@@ -120,10 +120,21 @@ public sealed class GroupRouteTests : IDisposable
         tokens["view"] = AccessToken.Draw();
         new TokenFile(path).Add(new("view", Scope.View, AccessToken.HashOf(tokens["view"])));
         await using var rig = await ApiRig.StartAsync(new() { Tokens = path });
+        var cursor = new string('x', 30);
         (string Scope, string Path, string Body, string Code)[] cases =
         [
             .. "fetch acknowledge reject release extend leave reset retry".Split(' ')
                 .Select(verb => ("view", $"{Group}/{verb}", "", "scope-missing")),
+            .. "discard dead-letters/x/retry dead-letters/x/discard".Split(' ')
+                .Select(verb => ("read", $"{Group}/{verb}", "", "scope-missing")),
+            ("read", $"{Group}/fetch", "{\"start\":{}}", "position-invalid"),
+            ("read", $"{Group}/fetch", "{\"start\":{\"position\":\"9\"}}", "position-ahead"),
+            ("read", $"{Group}/fetch", "{\"start\":{\"last\":-1}}", "body-invalid"),
+            ("admin", $"{Group}/discard", "", "group-unknown"),
+            ("admin", $"{Group}/reset", "{\"since\":\"9:30\",\"create\":true}", "body-invalid"),
+            ("admin", $"{Group}/reset", "{\"since\":\"1m\",\"last\":1}", "body-invalid"),
+            ("admin", $"{Group}/reset", $"{{\"position\":\"{cursor}\",\"create\":true}}",
+                "cursor-invalid"),
             ("read", $"{Group}/fetch", "{\"max\":501}", "body-invalid"),
             ("read", $"{Group}/fetch", "{\"waitSeconds\":51}", "body-invalid"),
             ("read", $"{Group}/fetch", "{\"ackTimeoutSeconds\":0}", "body-invalid"),
@@ -149,6 +160,13 @@ public sealed class GroupRouteTests : IDisposable
         await using var own = await rig.Node.Groups.JoinAsync("news", "g");
         using var taken = await rig.Client(tokens["read"]).PostAsync($"{Group}/fetch", null);
         Assert.Equal((409, "group-joined"), await ApiRig.ReadAsync(taken));
+        using var forbidden = await rig.Client(tokens["read"]).DeleteAsync(Group);
+        Assert.Equal((403, "scope-missing"), await ApiRig.ReadAsync(forbidden));
+        using var inUse = await rig.Client(tokens["admin"]).DeleteAsync(Group);
+        Assert.Equal((409, "group-in-use"), await ApiRig.ReadAsync(inUse));
+        using var unknown =
+            await rig.Client(tokens["admin"]).PostAsync($"{Group}/dead-letters/x/discard", null);
+        Assert.Equal((404, "dead-letter-unknown"), await ApiRig.ReadAsync(unknown));
     }
 
     private static async Task<JsonNode> PostAsync(HttpClient http, string path, string body)

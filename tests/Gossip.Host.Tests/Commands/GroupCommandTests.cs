@@ -26,7 +26,8 @@ public sealed class GroupCommandTests : IDisposable
         Assert.Equal(ExitCode.Failed, unwritable);
         Assert.Equal("a\nb\n", await RunAsync(rig, [.. tail, "--count", "2"]));
         Assert.Matches(
-            "^{.*\"attempt\":1,.*\"data\":\"c\",\"headers\":{\"partition-key\":\"k\"}}\n$",
+            "^{.*\"attempt\":1,.*\"data\":\"c\",\"headers\":{\"partition-key\":\"k\"},"
+                + "\"idempotencyKey\":\"[0-9a-f]{64}:2\"}\n$",
             await RunAsync(rig, [.. tail, "--no-follow", "--json"]));
         Assert.Matches(@"news +g +\d +0 +0 +0 +0\n", await RunAsync(rig, "group", "list"));
 
@@ -77,6 +78,96 @@ public sealed class GroupCommandTests : IDisposable
             return fetched.Message.Id;
         }
     }
+
+    [Fact]
+    public async Task Single_dead_letters_are_retried_and_discarded()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var receipts = await rig.Node.PublishManyAsync(
+            "news", ["a", "b", "c", "d"], new() { PartitionKey = "k" });
+        List<string> attempts = [];
+        await using var worker = await rig.Node.Groups.JoinAsync<string>(
+            "news", "g", FailOnceAsync, new() { MaxAttempts = 1, JoinTimeout = TimeSpan.Zero });
+        await rig.Node.Groups.WaitUntilIdleAsync("news", "g");
+        foreach (var wrong in new string[][] { [], [".."], [""], [receipts[0].Id, "--all"] })
+        {
+            Assert.Equal(ExitCode.Usage, await CodeAsync(rig, ["discard", "news", "g", .. wrong]));
+        }
+
+        Assert.Equal("dead letters discarded: 1\n", await GroupAsync("discard", receipts[0].Id));
+        Assert.Equal("dead letters sent back: 1\n", await GroupAsync("retry", receipts[2].Id));
+        await rig.Node.Groups.WaitUntilIdleAsync("news", "g");
+        Assert.Matches(
+            $"^.*{receipts[1].Id}.*\n.*{receipts[3].Id}.*\n$", await GroupAsync("dead-letters"));
+        await rig.Node.PurgeTopicAsync("news", force: true);
+        Assert.Contains("had deleted the message: 1", await GroupAsync("retry", receipts[1].Id));
+        await rig.Node.Groups.WaitUntilIdleAsync("news", "g");
+        Assert.Equal("{\"discarded\":1}\n", await GroupAsync("discard", "--all", "--json"));
+        Assert.Equal(("", "abcdcb"), (await GroupAsync("dead-letters"), string.Concat(attempts)));
+
+        Task<string> GroupAsync(string verb, params string[] more) =>
+            RunAsync(rig, ["group", verb, "news", "g", .. more]);
+
+        Task FailOnceAsync(Message<string> message, CancellationToken token)
+        {
+            attempts.Add(message.Value);
+            return attempts.Count <= 4 ? throw new IOException() : Task.CompletedTask;
+        }
+    }
+
+    [Fact]
+    public async Task A_group_is_reset_to_a_cursor_a_time_or_the_last_messages()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        foreach (var text in new[] { "a", "b", "c", "d" })
+        {
+            await rig.Node.PublishAsync("news", text);
+        }
+
+        await DeliveredAsync(rig, entries: 4);
+        var first = await rig.Node.SubscribeAsync<string>("news").FirstAsync();
+
+        Assert.EndsWith("lag is 3\n", await ResetAsync(first.Cursor, "--create"));
+        Assert.EndsWith("lag is 4\n", await ResetAsync("--since", "2001-01-01"));
+        Assert.EndsWith("lag is 0\n", await ResetAsync("--since", "2999-01-01T00:00Z"));
+        Assert.EndsWith("lag is 2\n", await ResetAsync("--last", "2"));
+        foreach (var wrong in new string[][] { [], ["now", "--last", "1"], ["--since", "soon"] })
+        {
+            Assert.Equal(ExitCode.Usage, await CodeAsync(rig, ["reset", "news", "g", .. wrong]));
+        }
+
+        Task<string> ResetAsync(params string[] start) =>
+            RunAsync(rig, ["group", "reset", "news", "g", .. start]);
+    }
+
+    [Fact]
+    public async Task A_start_applies_only_to_a_group_that_is_new_or_was_deleted()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        await rig.Node.PublishManyAsync("news", ["a", "b", "c"], new() { PartitionKey = "k" });
+        await DeliveredAsync(rig, entries: 1);
+        string[] tail = ["tail", "news", "--group", "g", "--count", "1"];
+
+        Assert.Equal("b\n", await RunAsync(rig, [.. tail, "--last", "2"]));
+        var (_, output, error) =
+            await InProcess.RunAsync([.. tail, "--from", "start", "--api", rig.Server.Address]);
+        Assert.Equal("c", output.Trim());
+        Assert.Contains("the group 'g' exists", error);
+
+        Assert.Equal(
+            "deleted group 'g' of 'news'\n", await RunAsync(rig, "group", "delete", "news", "g"));
+        Assert.Empty(rig.Node.Groups.List());
+        Assert.Equal("a\n", await RunAsync(rig, [.. tail, "--from", "start"]));
+    }
+
+    /// <summary>A publish completes a moment before a start can refer to its position.</summary>
+    private static Task DeliveredAsync(ApiRig rig, int entries) => Cluster.UntilAsync(
+        async () =>
+            (await rig.Node.OffsetOfAsync(Cluster.Topic, StartAt.Now, default)).Position == entries,
+        () => "the entries are not delivered");
+
+    private static async Task<int> CodeAsync(ApiRig rig, string[] command) =>
+        (await InProcess.RunAsync(["group", .. command, "--api", rig.Server.Address])).Code;
 
     private static async Task<string> RunAsync(ApiRig rig, params string[] command)
     {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
@@ -22,6 +23,7 @@ public sealed class WorkCommandTests : IDisposable
         var receipt = await rig.Node.PublishAsync("news", new byte[] { 0xff, 0, (byte)'\n' });
         const string script =
             """
+            [ "$MESSAGE_IDEMPOTENCY_KEY" = "$MESSAGE_ID" ] || exit 9
             echo "$1 $MESSAGE_TOPIC $MESSAGE_GROUP $MESSAGE_ID" $(od -An -tx1) >"$0"
             [ "$MESSAGE_ATTEMPT" = 2 ] || exit 7
             sleep 11
@@ -41,6 +43,44 @@ public sealed class WorkCommandTests : IDisposable
             output);
         Assert.Equal(
             $"$HOME;-h news g {receipt.Id} ff 00 0a\n", await File.ReadAllTextAsync(_file));
+    }
+
+    [ShellFact("true")]
+    public async Task The_program_gets_the_headers_and_the_partition_key_whatever_they_contain()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        const string key = "$(exit 1) 'ä' \"b\"; *";
+        Dictionary<string, string>[] headers =
+        [
+            new() { ["partition-key"] = "before the start" },
+            new() { ["partition-key"] = key, ["a=b\n"] = "`id`\0\n" },
+            new() { ["partition-key"] = "a\0b", ["large"] = new('x', 200_000) },
+            [],
+        ];
+        foreach (var each in headers)
+        {
+            await rig.Node.PublishAsync("news", new byte[] { 1 }, new() { Headers = each });
+        }
+
+        const string script =
+            """
+            printf '%s\n%s\n%s' "$MESSAGE_PARTITION_KEY" "$MESSAGE_HEADERS_FILE" "$MESSAGE_HEADERS"
+            [ -z "$MESSAGE_HEADERS_FILE" ] || cat "$MESSAGE_HEADERS_FILE"
+            echo
+            """;
+        var (code, _, error) = await InProcess.RunAsync(
+            "work", "news", "--group", "g", "--from", "1", "--count", "3", "--api",
+            rig.Server.Address, "--", "sh", "-c", $"exec >>\"$0\"\n{script}", _file);
+
+        Assert.True(code == ExitCode.Done, error);
+        var runs = (await File.ReadAllLinesAsync(_file)).Chunk(3).ToArray();
+        Assert.Equal([key, "", ""], runs.Select(run => run[0]));
+        Assert.Equal([false, true, false], runs.Select(run => run[1].Length > 0));
+        Assert.False(File.Exists(runs[1][1]));
+        Assert.Equal(
+            headers[1..],
+            runs.Select(run => JsonSerializer.Deserialize<Dictionary<string, string>>(run[2])!));
+        Assert.Contains("no variable can hold the partition key", error);
     }
 
     [ShellFact("true")]

@@ -102,7 +102,13 @@ internal static class Operations
         new($"POST {Group}/leave", "leaveGroup", "Hands this node's work to other workers."),
         new($"GET {Group}/dead-letters", "readDeadLetters", "Reads a page of dead letters."),
         new($"POST {Group}/retry", "retryDeadLetters", "Sends dead letters back to the group."),
+        new($"POST {Group}/discard", "discardDeadLetters", "Closes all dead letters of the group."),
+        new($"POST {Group}/dead-letters/{{message}}/retry", "retryDeadLetter",
+            "Sends one dead letter back to the group."),
+        new($"POST {Group}/dead-letters/{{message}}/discard", "discardDeadLetter",
+            "Closes one dead letter without handling its message."),
         With<GroupResetShape>($"POST {Group}/reset", "resetGroup", "Moves a group's position."),
+        new($"DELETE {Group}", "deleteGroup", "Deletes a group that has no workers, on all nodes."),
     ];
 
     private static Operation[] Entities =>

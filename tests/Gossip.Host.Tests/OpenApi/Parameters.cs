@@ -14,6 +14,7 @@ internal static class Parameters
         ["{topic}"] = "The topic: a public name, or label@owner. Encode a slash as %2F.",
         ["{subscription}"] = "The name of the subscription.",
         ["{group}"] = "The name of the consumer group.",
+        ["{message}"] = "The message's id, which is in the header dead-letter-id of its letter.",
         ["{actor}"] = "The name of the topic actor.",
         ["{key}"] = "The key.",
         ["{type}"] = "The entity's type, such as kv.",
@@ -27,7 +28,8 @@ internal static class Parameters
         ["partition-key"] = "The partition key of messages that have none of their own.",
         ["publish subject"] = "The subject of messages that have none of their own.",
         ["message-id"] = "Makes a retry of one message safe on any member of the cluster.",
-        ["subject"] = "Only messages whose subject matches this pattern, such as orders.*.placed.",
+        ["subject"] = "Only messages whose subject matches this pattern, such as orders.*.placed. "
+            + "Repeat it for several patterns.",
         ["header"] = "Only messages with all of these headers, each as NAME=VALUE.",
         ["after"] = "Start after this position of this node: a number, or position.index.",
         ["streamMessages after"] = "Start after this position of this node, or now.",

@@ -276,6 +276,51 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
+    public async Task Only_a_node_that_can_have_no_peers_starts_a_worker_without_a_delay()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var listening = await cluster.StartAsync("a", null);
+        var dialing = await cluster.StartAsync("b", o => o with { Listen = null }, listening);
+        var alone = await cluster.StartAsync("c", o => o with { Listen = null });
+
+        Assert.Equal(
+            [false, false, true], new[] { listening, dialing, alone }.Select(n => n.IsStandalone));
+        await using var worker = await alone.Groups.JoinAsync("news", "invoicing");
+        Assert.Equal("working", await FirstStateAsync());
+
+        async Task<string> FirstStateAsync()
+        {
+            await _rig.UntilAsync(alone, status => status.Workers.Count == 1);
+            return _rig.StatusOf(alone)!.Workers[0].State;
+        }
+    }
+
+    [Fact]
+    public async Task A_wait_for_a_group_ends_when_it_is_idle_or_the_node_stops()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        var worker = await _rig.JoinAsync(node, "a");
+        for (var count = 1; count <= 5; count++)
+        {
+            await _rig.PublishAsync(node, "message");
+            await WaitAsync("invoicing");
+            Assert.Equal(count, _rig.Handled.Count);
+        }
+
+        var unknown = await Assert.ThrowsAsync<GossipException>(() => WaitAsync("other"));
+        await worker.DisposeAsync();
+        await _rig.PublishAsync(node, "unhandled");
+        var waiting = WaitAsync("invoicing");
+        await cluster.StopAsync(node);
+        var stopped = await Assert.ThrowsAsync<GossipException>(() => waiting);
+        Assert.Equal(("group-unknown", "stopped"), (unknown.Code, stopped.Code));
+
+        Task WaitAsync(string group) =>
+            node.Groups.WaitUntilIdleAsync("news", group).WaitAsync(Patience, TimeProvider.System);
+    }
+
+    [Fact]
     public async Task Invalid_names_and_options_are_refused()
     {
         await using var cluster = new Cluster(onDisk: false);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.TestKit;
 
@@ -81,6 +82,24 @@ public class SalesTests
 
         Assert.Equal(2, await cluster[0].AskAsync<int>("sales", new GetTotal()));
         Assert.Equal(2, await cluster[1].AskAsync<int>("sales", new GetTotal()));
+    }
+
+    [Fact]
+    public async Task Each_order_is_invoiced_by_one_instance()
+    {
+        await using var cluster = await TestCluster.StartAsync(2, Messages);
+        var invoices = new ConcurrentQueue<string>();
+        await cluster.JoinGroupAsync<OrderPlaced>("orders", "invoicing", (order, _) =>
+        {
+            invoices.Enqueue(order.Value.Product);
+            return Task.CompletedTask;
+        });
+
+        await cluster[0].PublishAsync("orders", new OrderPlaced("tea", 2));
+        await cluster[1].PublishAsync("orders", new OrderPlaced("milk", 1));
+        await cluster.WaitForGroupAsync("orders", "invoicing");
+
+        Assert.Equal(["milk", "tea"], invoices.Order());
     }
 }
 

@@ -8,16 +8,19 @@ namespace Gossip.Actors.Protocol;
 /// </remarks>
 internal static class IdempotencyKeys
 {
-    /// <summary>Returns null for a message without a message id, which has no copies.</summary>
+    /// <summary>
+    /// Returns null for a message without a message id, which has no copies. The message of a dead
+    /// letter that was published again has the key of its original.
+    /// </summary>
     public static string? SharedBy(TopicId topic, Payload payload)
     {
         if (payload.HeaderOf(Payload.MessageIdHeader) is null)
         {
-            return null;
+            return RepublishedMessage.FirstIdOf(payload, topic);
         }
 
         // The content includes the message id, which is a header.
-        var content = PublishKeyMarks.ContentOf([payload]);
+        var content = PublishKeyMarks.ContentOf([RepublishedMessage.OriginalOf(payload, topic)]);
         var key = Hash.Of(
             "gossip/idempotency-key/1", [.. topic.Hash.ToArray(), .. content.ToArray()]);
         return $"{key.Prefix:x32}";

@@ -90,7 +90,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest)
     /// Splits each run of consecutive entries of a log into ranges, for each bucket: one that ends
     /// with each of its messages, and one for the rest. A gap in a log is in no range.
     /// </summary>
-    private static void Load(
+    private void Load(
         GroupPage page, long after, BucketQueue[] takers, MessageFrontier progress)
     {
         var byNumber = new BucketQueue?[Buckets.Count];
@@ -107,7 +107,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest)
             for (var index = 0; index < entry.Payloads.Length; index++)
             {
                 var (number, slot) = (entry.BucketOf(index), entry.SlotOf(index));
-                if (byNumber[number] is { } bucket
+                if (byNumber[number] is { } bucket && entry.Payloads[index].IsFor(group)
                     && !progress.Contains(entry.Log, slot, Buckets.Bit(number)))
                 {
                     run.Add(bucket, slot.Next(entry.Payloads.Length), entry, index);

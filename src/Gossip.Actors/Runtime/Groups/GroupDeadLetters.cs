@@ -1,37 +1,50 @@
-using System.Globalization;
-using System.Text;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
 
-/// <summary>Writes the dead letters of consumer groups, and finds the messages they name.</summary>
+/// <summary>Writes, counts and lists the dead letters of consumer groups.</summary>
 internal sealed class GroupDeadLetters(
     NodeContext node, StoreAccess storage, CarriedTopics topics, TopicAdministration administration,
-    Publisher publisher, GroupTopicReader reader)
+    Publisher publisher, GroupTopicReader reader, DeliveryWatermarks watermarks)
 {
-    /// <summary>Every status names the messages last sent back, in up to 35 bytes each.</summary>
-    public const int SentBackMax = 1000;
-
-    private const string Prefix = "dead-letter-";
-    private const string IdHeader = Prefix + "id";
-
-    /// <summary>Enough for the type and the message of an exception.</summary>
-    private const int ErrorLengthMax = 1000;
-
+    private readonly Lock _gate = new();
+    private readonly Dictionary<GroupId, (DeadLetterIndex Index, Task Following)> _indexes = [];
     private Task _lastWrite = Task.CompletedTask;
 
-    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
-    public Task JoinAsync(GroupId group) => topics.IsReady(group.DeadLetterTopic.Name)
-        ? Task.CompletedTask
-        : administration.JoinAsync(group.DeadLetterTopic, null, node.Stopping);
+    public DeadLetterOriginals OriginalsOf(GroupId group) => new(group, storage, reader, publisher);
 
-    /// <summary>A failure is not reported here, because every use of the topic joins it.</summary>
+    /// <summary>Starts to replicate the dead letters of a group, and to count them.</summary>
+    /// <remarks>A failure is not reported here, because every use of the topic joins it.</remarks>
     public async Task TryJoinAsync(GroupId group) => await Task.Run(() => JoinAsync(group))
         .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
+    /// <summary>Returns the index of a group, and starts it if none follows the topic.</summary>
+    public DeadLetterIndex Follow(GroupId group, MessageFrontier closed)
+    {
+        lock (_gate)
+        {
+            if (!_indexes.TryGetValue(group, out var known) || known.Following.IsCompleted)
+            {
+                var index = new DeadLetterIndex(
+                    group.DeadLetterTopic.Id, closed, reader, watermarks);
+                _indexes[group] = known = (index, Task.Run(() => index.FollowAsync(node)));
+            }
+
+            return known.Index;
+        }
+    }
+
+    public void Forget(GroupId group)
+    {
+        lock (_gate)
+        {
+            _indexes.Remove(group);
+        }
+    }
+
     /// <summary>
     /// Called by the actor only. Dead letters are written one after the other, so that each has an
-    /// entry of its own and they can be counted without being read.
+    /// entry of its own and can be erased alone.
     /// </summary>
     /// <returns>Handled if the dead letter is durable.</returns>
     public Task<DeliveryOutcome> WriteAsync(GroupId group, GroupDelivery delivery, string error)
@@ -41,89 +54,29 @@ internal sealed class GroupDeadLetters(
         return write;
     }
 
+    /// <inheritdoc cref="DeadLetterIndex.Count"/>
     public long Count(GroupId group, GroupState state) =>
-        reader.Readable(group.DeadLetterTopic.Id).Except(state.Epoch.SentBack).CountEntries();
+        Follow(group, state.Epoch.SentBack).Count(state.Epoch.SentBack);
 
-    /// <summary>Finds the oldest dead letters not yet sent back, and their messages.</summary>
-    /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<(MessageFrontier Messages, MessageFrontier Letters, DeadLetterRetry Result)>
-        FindAsync(GroupId group, GroupState state, CancellationToken stop)
+    /// <inheritdoc cref="DeadLetterIndex.ListAsync"/>
+    public async Task<List<FailedMessage>> ListAsync(
+        GroupId group, GroupState state, CancellationToken stop)
     {
         await JoinAsync(group).ConfigureAwait(false);
-        var (topic, sentBack) = (group.DeadLetterTopic.Id, state.Epoch.SentBack);
-        List<MessageRange> messages = [], letters = [];
-        var unavailable = 0;
-        var after = await reader.LocateAsync(topic, MessageRange.AllBuckets, sentBack, stop)
-            .ConfigureAwait(false);
-        while (await reader.ReadAsync(topic, after, stop).ConfigureAwait(false)
-            is { Entries.IsEmpty: false } page)
-        {
-            foreach (var letter in page.Entries.Where(e => !sentBack.Contains(e.Log, e.SlotOf(0))))
-            {
-                if (messages.Count >= SentBackMax)
-                {
-                    return Found(hasMore: true);
-                }
-
-                if (await MessageOfAsync(group, letter, stop).ConfigureAwait(false) is { } message)
-                {
-                    messages.AddRange(message);
-                    letters.Add(MessageRange.Of(letter.Log, letter.SlotOf(0), 1));
-                }
-                else
-                {
-                    unavailable++;
-                }
-            }
-
-            after = page.Through;
-        }
-
-        return Found(hasMore: false);
-
-        (MessageFrontier, MessageFrontier, DeadLetterRetry) Found(bool hasMore) => (
-            MessageFrontier.Of(messages),
-            MessageFrontier.Of(letters),
-            new(letters.Count, unavailable, hasMore));
+        var closed = state.Epoch.SentBack;
+        return await Follow(group, closed).ListAsync(closed, stop).ConfigureAwait(false);
     }
 
-    private static Payload LetterOf(
-        GroupDelivery delivery, TopicName source, string id, string error)
+    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
+    private async Task JoinAsync(GroupId group)
     {
-        var message = delivery.Entry.Payloads[delivery.Index];
-        KeyValuePair<string, string>[] headers =
-        [
-            new(IdHeader, id),
-            new(Prefix + "topic", source.Value),
-            new(Prefix + "attempts", delivery.Attempt.ToString(CultureInfo.InvariantCulture)),
-
-            // The round trip replaces half a surrogate pair, which a header must not contain.
-            new(
-                Prefix + "error",
-                Encoding.UTF8.GetString(
-                    Encoding.UTF8.GetBytes(error[..Math.Min(error.Length, ErrorLengthMax)]))),
-        ];
-
-        // The copy must not look like an event of an entity, which would hold back retention.
-        // Without the message id, a second dead letter of a message is not hidden from readers.
-        var letter = message with
+        if (!topics.IsReady(group.DeadLetterTopic.Name))
         {
-            Headers =
-            [
-                .. message.Headers.Where(header => header.Key is not (Payload.EntityHeader
-                    or Payload.CheckpointHeader or Payload.CheckpointPartHeader
-                    or Payload.MessageIdHeader)
-                    && !header.Key.StartsWith(Prefix, StringComparison.Ordinal)),
-                .. message.Headers.Where(header => header.Key == Payload.MessageIdHeader)
-                    .Select(header => KeyValuePair.Create(Prefix + header.Key, header.Value)),
-                .. headers,
-            ],
-        };
+            await administration.JoinAsync(group.DeadLetterTopic, null, node.Stopping)
+                .ConfigureAwait(false);
+        }
 
-        // A message that fills an entry leaves no room for the error. Its id still finds it.
-        return default(PayloadListSize).With([letter]).FitsEntry
-            ? letter
-            : new(ReadOnlyMemory<byte>.Empty, [.. headers]);
+        Follow(group, MessageFrontier.Empty);
     }
 
     private async Task<DeliveryOutcome> WriteAfterAsync(
@@ -142,9 +95,10 @@ internal sealed class GroupDeadLetters(
                 return DeliveryOutcome.Removed;
             }
 
-            await publisher
-                .PublishAsync(target.Id, [LetterOf(delivery, source, id, error)], new(), default)
-                .ConfigureAwait(false);
+            var letter = DeadLetterFormat.LetterOf(
+                delivery.Entry.Payloads[delivery.Index], new(group.Topic, source), id,
+                delivery.Attempt, error);
+            await publisher.PublishAsync(target.Id, [letter], new(), default).ConfigureAwait(false);
             node.Logger.DeadLetterWritten(group.Name, source, id, delivery.Attempt, target.Name);
             return DeliveryOutcome.Handled;
         }
@@ -154,26 +108,4 @@ internal sealed class GroupDeadLetters(
             return DeliveryOutcome.Failed;
         }
     }
-
-    /// <summary>
-    /// Returns the message of a dead letter with its copies, because a copy that counts as handled
-    /// would hide it. Returns null if this node does not hold the message, or it was erased.
-    /// </summary>
-    private async Task<List<MessageRange>?> MessageOfAsync(
-        GroupId group, GroupEntry letter, CancellationToken stop) =>
-        letter.Payloads.SelectMany(payload => payload.Headers)
-            .FirstOrDefault(h => h.Key == IdHeader).Value?.Split(':') is [var id, var place]
-        && EntryId.TryParse(id, out var entryId)
-        && int.TryParse(place, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
-        && await storage.AskAsync(store => store.FindAsync(entryId, stop)).ConfigureAwait(false)
-            is { } entry
-        && entry.SignedHeader.Topic == group.Topic && index < entry.PayloadCount
-            ?
-            [
-                MessageRange.Of(
-                    LogKey.Of(entry.Header.Log), new(entry.Header.Seq, index), entry.PayloadCount),
-                .. (await reader.CopiesOfAsync(group.Topic, entry, index, stop)
-                    .ConfigureAwait(false)).Select(copy => copy.Range),
-            ]
-            : null;
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
@@ -11,6 +12,7 @@ internal sealed class GroupDirectory(
 {
     private readonly ConcurrentDictionary<GroupId, KnownGroup> _groups = new();
     private readonly ConcurrentDictionary<GroupId, LocalWorker> _workers = new();
+    private readonly Pulse _changed = new();
     private readonly GroupStateWriter? _writer =
         store is IGroupStore groups ? new(node, groups, topics) : null;
 
@@ -21,6 +23,9 @@ internal sealed class GroupDirectory(
     /// <summary>False for an application's own store, which has no place for groups.</summary>
     public bool IsDurable => _writer is not null;
 
+    /// <summary>Completes when the view of any group changes. Take it before you look.</summary>
+    public Task NextChange => _changed.Next;
+
     public KnownGroup this[GroupId id] => _groups.GetOrAdd(id, static id => new(id));
 
     public KnownGroup? Find(GroupId id) => _groups.GetValueOrDefault(id);
@@ -30,8 +35,16 @@ internal sealed class GroupDirectory(
     public void Remove(LocalWorker worker) => _workers.TryRemove(new(worker.Id, worker));
 
     /// <summary>Forgets the groups of a topic that was left, after the actor has.</summary>
-    public void Forget(TopicId topic) => _groups.Keys.Where(id => id.Topic == topic).ToList()
-        .ForEach(id => _groups.TryRemove(id, out _));
+    public void Forget(TopicId topic)
+    {
+        foreach (var id in _groups.Keys.Where(id => id.Topic == topic))
+        {
+            _groups.TryRemove(id, out _);
+            deadLetters.Forget(id);
+        }
+
+        _changed.Beat();
+    }
 
     /// <summary>Forgets that a group was deleted. Called by the actor only.</summary>
     public void Forget(GroupId id)
@@ -49,6 +62,7 @@ internal sealed class GroupDirectory(
             if (GroupId.IsName(id.Name) && GroupStatusFormat.DecodeStored(bytes) is { } state)
             {
                 this[id].View = this[id].View with { State = state };
+                deadLetters.Follow(id, state.Epoch.SentBack);
             }
             else
             {
@@ -80,14 +94,17 @@ internal sealed class GroupDirectory(
                 node.Logger.GroupHasProblem(view.Id.Name, topics.NameOf(view.Id.Topic), problem);
             }
         }
+
+        _changed.Beat();
     }
 
     /// <inheritdoc cref="GroupStateWriter.FlushAsync"/>
     public Task<GossipException?> FlushAsync() =>
         _writer?.FlushAsync() ?? Task.FromResult<GossipException?>(null);
 
-    /// <summary>Lets all workers leave, and waits for that at most the given time.</summary>
-    public async Task LeaveAllAsync(TimeSpan timeout) => await Task
-        .WhenAll(Workers.Select(worker => worker.LeaveAsync(timeout / 2)))
-        .WaitAsync(timeout, node.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    /// <summary>Lets all workers leave, and waits for at most twice their handlers' time.</summary>
+    public async Task LeaveAllAsync(TimeSpan handlerTime) => await Task
+        .WhenAll(Workers.Select(worker => worker.LeaveAsync(handlerTime)))
+        .WaitAsync(handlerTime * 2, node.Time)
+        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

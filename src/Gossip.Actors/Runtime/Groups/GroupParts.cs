@@ -13,7 +13,8 @@ internal sealed class GroupParts
         MessageIdIndex ids)
     {
         Reader = new(storage, outputs.Watermarks, outputs.Facts, ids);
-        DeadLetters = new(node, storage, topics, administration, publisher, Reader);
+        DeadLetters = new(
+            node, storage, topics, administration, publisher, Reader, outputs.Watermarks);
         Directory = new(node, storage.Store, topics, DeadLetters);
         _calls = calls;
     }

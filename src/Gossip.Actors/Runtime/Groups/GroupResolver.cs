@@ -3,7 +3,9 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Turns the names that a caller gives into the id of a consumer group.</summary>
-internal sealed class GroupResolver(GossipNode node, StoreAccess storage, CarriedTopics topics)
+internal sealed class GroupResolver(
+    StoreAccess storage, CarriedTopics topics,
+    Func<string, CancellationToken, ValueTask<TopicName>> useTopic)
 {
     /// <summary>Checks both names, and joins a public topic on first use.</summary>
     /// <exception cref="ArgumentException">A name is not valid.</exception>
@@ -27,7 +29,7 @@ internal sealed class GroupResolver(GossipNode node, StoreAccess storage, Carrie
                 nameof(topic));
         }
 
-        var name = await node.UseAsync(topic, stop).ConfigureAwait(false);
+        var name = await useTopic(topic, stop).ConfigureAwait(false);
         storage.ThrowIfStopping();
         return (new(topics.IdOf(name), group), name);
     }

@@ -4,7 +4,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Starts this node's workers of consumer groups.</summary>
 internal sealed class WorkerStarter(
-    GossipNode node, NodeContext context, GroupParts groups, GroupResolver resolver)
+    NodeContext context, MessageTypes messages, GroupParts groups, GroupResolver resolver,
+    Func<TopicName, StartAt, CancellationToken, Task<ReadStart>> findStart)
 {
     /// <summary>Starts a worker that calls a handler for each message.</summary>
     public async Task<LocalWorker> StartAsync<T>(
@@ -13,13 +14,13 @@ internal sealed class WorkerStarter(
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(handler);
-        var reader = new MessageReader<T>(node.Messages);
+        var reader = new MessageReader<T>(messages);
         reader.ThrowIfSelectsNothing();
         var worker = await JoinAsync(topic, group, options ?? new(), reader.SelectedTypes(), stop)
             .ConfigureAwait(false);
         for (var i = 0; i < worker.Options.MaxConcurrency; i++)
         {
-            var loop = new HandlerLoop<T>(context, worker, node.Messages, handler);
+            var loop = new HandlerLoop<T>(context, worker, messages, handler);
             _ = Task.Run(loop.RunAsync, CancellationToken.None);
         }
 
@@ -40,7 +41,7 @@ internal sealed class WorkerStarter(
         {
             Start = options.Start is StartAt.Oldest ? null : new(
                 context, groups.Reader, id.Topic, options.Start,
-                (start, token) => node.FindStartAsync(name, start, token)),
+                (start, token) => findStart(name, start, token)),
         };
         if (worker.Start is { } finder)
         {

@@ -38,6 +38,16 @@ internal sealed class NodeCore : IAsyncDisposable
         _stopTimeout = setup.IsOwn
             ? options.Times.StopTimeout
             : ApplicationShutdown.Limit(options.Times.StopTimeout, system);
+        HandlerTimeLimits = new(logger);
+        HandlerTimeLimits.Add(
+            "times.stop-timeout", options.Times.StopTimeout, HandlerTimeLimits.StopTimeoutDivisor);
+        if (_stopTimeout < options.Times.StopTimeout)
+        {
+            HandlerTimeLimits.Add(
+                ApplicationShutdown.TimeoutSetting, _stopTimeout,
+                HandlerTimeLimits.StopTimeoutDivisor);
+        }
+
         _system = new(system, setup);
 
         // Outputs and effects.
@@ -172,6 +182,17 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public GroupParts Groups { get; }
 
+    public HandlerTimeLimits HandlerTimeLimits { get; }
+
+    /// <summary>
+    /// Whether the node keeps its data in memory, accepts no connections and has no way to find a
+    /// peer, as in a test.
+    /// </summary>
+    public bool IsStandalone => Store is MemoryStore
+        && Options is { Listen: null, Bootstrap: [], Discovery.Multicast: not MulticastMode.On }
+        && !_setup.Parts.PeerSources.Any() && !PeerAdministration.Discovered.Any()
+        && PeerAdministration.Peers.IsEmpty;
+
     public PeerAdministration PeerAdministration { get; }
 
     public RemovalParts Removal { get; }
@@ -291,7 +312,8 @@ internal sealed class NodeCore : IAsyncDisposable
     private async Task StopAsync()
     {
         using var deadline = new CancellationTokenSource(_stopTimeout * 0.75, Time);
-        var workers = Groups.Directory.LeaveAllAsync(_stopTimeout / 2);
+        var workers = Groups.Directory
+            .LeaveAllAsync(_stopTimeout / HandlerTimeLimits.StopTimeoutDivisor);
         var hasEnded = await Actors.StopAsync(_stopTimeout / 2).ConfigureAwait(false);
         await workers.ConfigureAwait(false);
         await Trust.StopAsync().ConfigureAwait(false);

@@ -140,7 +140,11 @@ internal sealed class DeliveryWatermarks
             Disturb();
         }
 
-        public void CountErasure() => Interlocked.Increment(ref _erasures);
+        public void CountErasure()
+        {
+            Interlocked.Increment(ref _erasures);
+            Wake();
+        }
 
         public void Wake() => _moved.Beat();
 

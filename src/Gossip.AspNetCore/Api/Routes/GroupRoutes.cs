@@ -6,10 +6,11 @@ using static Gossip.AspNetCore.Api.JsonAnswer;
 namespace Gossip.AspNetCore.Api;
 
 /// <summary>Routes that show and administer consumer groups.</summary>
-internal sealed class GroupRoutes(GossipNode node)
+internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
 {
     public const string One = "/topics/{name}/groups/{group}";
 
+    private const string Letter = One + "/dead-letters/{message}";
     private const int PageDefault = 100;
     private const int PageMax = 1000;
 
@@ -24,6 +25,9 @@ internal sealed class GroupRoutes(GossipNode node)
             .ReadsQuery("after", "limit")
             .Needs(Scope.Read);
         routes.MapPost($"{One}/retry", Json(RetryAsync)).Needs(Scope.Admin);
+        routes.MapPost($"{One}/discard", Json(DiscardAsync)).Needs(Scope.Admin);
+        routes.MapPost($"{Letter}/retry", Json(RetryOneAsync)).Needs(Scope.Admin);
+        routes.MapPost($"{Letter}/discard", Json(DiscardOneAsync)).Needs(Scope.Admin);
         routes.MapPost($"{One}/reset", Json(ResetAsync)).ReadsBody().Needs(Scope.Admin);
     }
 
@@ -49,17 +53,8 @@ internal sealed class GroupRoutes(GossipNode node)
     private static string TopicOf(HttpContext context, GossipNode node) =>
         node.GetTopic(RequestParameters.Topic(context)).Name.Value;
 
-    private static StartAt StartOf(string? position) => position switch
-    {
-        "start" => StartAt.Beginning,
-        "now" => StartAt.Now,
-        not null when Cursor.TryParse(position, out var parsed) && parsed is { } cursor =>
-            cursor.IsWholeEntry
-                ? new StartAt.AtOffset(new(cursor.Position, 0))
-                : StartAt.After(new(cursor.Position, cursor.Index)),
-        _ => throw ApiException.Invalid("position-invalid",
-            $"The position '{position}' is not start, now, a number or an event's id."),
-    };
+    private static string MessageOf(HttpContext context) =>
+        (string)context.Request.RouteValues["message"]!;
 
     private Task<GroupsShape> ListAsync(string? topic) => Task.FromResult(new GroupsShape(
     [
@@ -78,45 +73,59 @@ internal sealed class GroupRoutes(GossipNode node)
         var group = Find(context);
         var after = (RequestParameters.After(context.Request.Query["after"]) ?? Cursor.Start).After;
         var limit = RequestParameters.Limit(context, PageDefault, PageMax);
-
-        // The topic of a new group may not exist yet.
-        var entries = group.DeadLetters == 0
+        var stop = context.RequestAborted;
+        var open = (await node.Groups.FindDeadLettersAsync(group.Topic, group.Name, stop))
+            .Select(failed => failed.Position).Where(position => position > after).ToHashSet();
+        var entries = open.Count == 0
             ? []
             : await node.ReadAsync(
-                new TopicName(group.DeadLetterTopic), after, limit, context.RequestAborted);
+                new TopicName(group.DeadLetterTopic), open.Min() - 1, limit, stop);
         return new(
-            [
-                .. entries.Where(e => !node.Groups.IsSentBack(group.Topic, group.Name, e.Entry))
-                    .Select(ResponseMapper.Shape),
-            ],
+            [.. entries.Where(entry => open.Contains(entry.Position)).Select(ResponseMapper.Shape)],
             entries.IsEmpty ? after : entries[^1].Position);
     }
 
     private async Task<SentBackShape> RetryAsync(HttpContext context)
     {
         var (topic, group) = NameOf(context, node);
-        var result = await node.Groups.RetryDeadLettersAsync(topic, group, context.RequestAborted);
-        return new(result.SentBack, result.Unavailable, result.HasMore);
+        return SentBackShape.Of(
+            await node.Groups.RetryDeadLettersAsync(topic, group, context.RequestAborted));
+    }
+
+    private async Task<SentBackShape> RetryOneAsync(HttpContext context)
+    {
+        var (topic, group) = NameOf(context, node);
+        return SentBackShape.Of(await node.Groups.RetryDeadLetterAsync(
+            topic, group, MessageOf(context), context.RequestAborted));
+    }
+
+    private async Task<DiscardedShape> DiscardAsync(HttpContext context)
+    {
+        var (topic, group) = NameOf(context, node);
+        return new(await node.Groups.DiscardDeadLettersAsync(topic, group, context.RequestAborted));
+    }
+
+    private async Task<DiscardedShape> DiscardOneAsync(HttpContext context)
+    {
+        var (topic, group) = NameOf(context, node);
+        await node.Groups.DiscardDeadLetterAsync(
+            topic, group, MessageOf(context), context.RequestAborted);
+        return new(1);
     }
 
     private async Task<GroupShape> ResetAsync(HttpContext context)
     {
         var asked = await RequestBody.ReadJsonAsync(
-            context, ApiJson.Shared.GroupResetShape, "{\"position\":\"start\"}");
+            context, ApiJson.Shared.GroupResetShape, "{\"position\":\"start\"}") ?? new();
         var (topic, group) = NameOf(context, node);
-        var start = StartOf(asked?.Position);
-        if (asked is { Create: false })
+        var start = GroupStartBody.Read(new(asked.Position, asked.Since, asked.Last), time);
+        if (!asked.Create)
         {
-            // A group cannot be deleted, so a misspelled name must not create one.
+            // A misspelled name must not create a group.
             _ = Find(context);
         }
 
-        if (start is StartAt.AtOffset(var offset))
-        {
-            // Refuses a position that the node has not reached.
-            await node.ReadAsync(new TopicName(topic), offset.Position, 0, context.RequestAborted);
-        }
-
+        await GroupStartBody.CheckAsync(start, node, topic, context.RequestAborted);
         await node.Groups.ResetAsync(topic, group, start, context.RequestAborted);
         return GroupShape.Of(Find(context));
     }

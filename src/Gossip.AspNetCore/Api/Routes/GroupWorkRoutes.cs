@@ -29,6 +29,7 @@ internal sealed class GroupWorkRoutes(
             .ReadsQuery(FilterQuery.Names)
             .Needs(Scope.Read);
         routes.MapPost($"{one}/leave", Json(LeaveAsync)).Needs(Scope.Read);
+        routes.MapDelete(one, Json(DeleteAsync)).Needs(Scope.Admin);
         MapSettle("acknowledge", (worker, tokens, _) => worker.AcknowledgeAsync(tokens));
         MapSettle("reject", (worker, tokens, error) =>
             worker.RejectAsync(tokens, error ?? "The client rejected the message."));
@@ -85,12 +86,13 @@ internal sealed class GroupWorkRoutes(
         var name = ConsumedBy(context);
         var filter = FilterQuery.Read(context.Request.Query);
         var asked = await ReadFetchAsync(context);
+        var start = await StartOfAsync(asked, name, context.RequestAborted);
         using var ended =
             CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
         while (true)
         {
             ended.Token.ThrowIfCancellationRequested();
-            var worker = FindOrStart(name, filter);
+            var worker = FindOrStart(name, filter, start);
             if (await worker.TryFetchAsync(asked, filter, ended.Token) is { } messages)
             {
                 await AnswerAsync(context, worker, messages);
@@ -99,6 +101,20 @@ internal sealed class GroupWorkRoutes(
 
             await worker.Left.WaitAsync(ended.Token);
         }
+    }
+
+    /// <summary>Only a new group uses the start, so a position is checked only then.</summary>
+    private async Task<StartAt> StartOfAsync(
+        FetchRequestShape asked, (string Topic, string Group) name, CancellationToken stop)
+    {
+        var start =
+            asked.Start is null ? StartAt.Beginning : GroupStartBody.Read(asked.Start, time);
+        if (start is StartAt.AtOffset && node.Groups.Find(name.Topic, name.Group) is null)
+        {
+            await GroupStartBody.CheckAsync(start, node, name.Topic, stop);
+        }
+
+        return start;
     }
 
     /// <summary>Messages that certainly did not reach the client need no timeout.</summary>
@@ -129,6 +145,19 @@ internal sealed class GroupWorkRoutes(
             && Find(name)?.TryClose(idle: TimeSpan.Zero) == true));
     }
 
+    /// <summary>The worker of clients that have gone must not prevent the deletion.</summary>
+    private async Task<GroupDeletedShape> DeleteAsync(HttpContext context)
+    {
+        var name = GroupRoutes.NameOf(context, node);
+        if (Find(name) is { } worker && worker.TryClose(idle: TimeSpan.Zero))
+        {
+            await worker.Left.WaitAsync(context.RequestAborted);
+        }
+
+        await node.Groups.DeleteAsync(name.Topic, name.Group, context.RequestAborted);
+        return new(name.Topic, name.Group);
+    }
+
     private SharedGroupWorker? Find((string, string) name)
     {
         lock (_gate)
@@ -138,7 +167,7 @@ internal sealed class GroupWorkRoutes(
     }
 
     private SharedGroupWorker FindOrStart(
-        (string Topic, string Group) name, MessageSelector? filter)
+        (string Topic, string Group) name, MessageSelector? filter, StartAt start)
     {
         lock (_gate)
         {
@@ -153,7 +182,7 @@ internal sealed class GroupWorkRoutes(
             }
 
             return _workers[name] =
-                new(node.Groups, name.Topic, name.Group, filter, time, stopping);
+                new(node.Groups, name.Topic, name.Group, filter, start, time, stopping);
         }
     }
 }

@@ -36,12 +36,13 @@ internal sealed class SharedGroupWorker
     private bool _isClosed;
 
     public SharedGroupWorker(
-        ConsumerGroups groups, string topic, string group, MessageSelector? filter,
+        ConsumerGroups groups, string topic, string group, MessageSelector? filter, StartAt start,
         TimeProvider time, CancellationToken stopping)
     {
         (_time, _filter) = (time, TextOf(filter));
         _startedAt = _usedAt = time.GetTimestamp();
-        _joined = groups.JoinAsync(topic, group, Options with { Filter = filter }, stopping);
+        _joined = groups.JoinAsync(
+            topic, group, Options with { Filter = filter, Start = start }, stopping);
         Left = RunAsync(stopping);
     }
 

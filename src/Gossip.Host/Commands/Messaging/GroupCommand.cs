@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
@@ -7,11 +8,10 @@ using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
 
-/// <summary><c>gossip group</c>: shows and resets consumer groups, and their dead letters.
-/// </summary>
+/// <summary><c>gossip group</c>: manages consumer groups and their dead letters.</summary>
 internal static class GroupCommand
 {
-    /// <summary>Workers must report their progress between two calls, or they repeat it.</summary>
+    /// <summary>Handlers must finish between two retries, or their messages run again.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
     public static Command Create(TimeProvider time) => new("group",
@@ -21,7 +21,7 @@ internal static class GroupCommand
             + "gossip work or gossip tail --group.",
             "gossip group list"))
     {
-        List(), Show(), Reset(), DeadLetters(), Retry(time),
+        List(), Show(), Reset(time), Delete(), DeadLetters(), Retry(time), Discard(),
     };
 
     private static Command List()
@@ -54,32 +54,61 @@ internal static class GroupCommand
                 ("NODE", w => w.Node));
         }));
 
-    private static Command Reset()
+    private static Command Reset(TimeProvider time)
     {
-        var position = Argument("POSITION",
-            "The position of this node to continue after: a number, an event's id, start or now.");
+        var position = OptionalArgument("POSITION",
+            "What to continue after: a cursor, a position of this node, an event's id, start or "
+            + "now.");
+        var since = Option<string?>("--since", "TIME",
+            $"Continue with the messages published since {StartTime.Forms}. A time without a zone "
+            + "is local.");
+        var last = Option<int?>("--last", "N", "Continue with the last N messages.")
+            .Check(count => count < 0 ? "--last must not be negative." : null);
         var create = Flag("--create", "Create the group if it does not exist.");
         return One(
             new("reset", CommandHelp.Of(
                 "Moves a consumer group to another position, on all nodes.",
-                "Its workers can keep running.",
+                "Its workers can keep running. The dead letters of the messages that it will "
+                + "handle again are closed.",
                 "gossip group reset orders invoicing start"))
             {
-                position, create,
+                position, since, last, create,
             },
             (call, path) => call.ShowAsync<GroupShape>(
                 new(HttpMethod.Post, $"{path}/reset")
                 {
-                    Content = ApiJson.Content(new GroupResetShape(
-                        call.Result.GetValue(position), call.Result.GetValue(create))),
+                    Content = ApiJson.Content(Ask(call.Result)),
                 },
                 group => call.Terminal.Print(
                     $"reset group '{group.Name}' of '{group.Topic}'; its lag is {group.Lag}")));
+
+        GroupResetShape Ask(ParseResult result)
+        {
+            var asked = new GroupResetShape(Create: result.GetValue(create));
+            return (result.GetValue(position), result.GetValue(since), result.GetValue(last)) switch
+            {
+                ({ } after, null, null) => asked with { Position = after },
+                (null, { } text, null) => asked with { Since = TailStartOptions.InUtc(text, time) },
+                (null, null, { } count) => asked with { Last = count },
+                _ => throw CommandException.Usage(
+                    "Specify exactly one of POSITION, --since and --last."),
+            };
+        }
     }
+
+    private static Command Delete() => One(
+        new("delete", CommandHelp.Of(
+            "Deletes a consumer group on all nodes.",
+            "Stop its workers first. Its progress is deleted and its dead letters are closed. The "
+            + "topic keeps its messages.",
+            "gossip group delete orders invoicing")),
+        (call, path) => call.ShowAsync<GroupDeletedShape>(
+            new(HttpMethod.Delete, path),
+            group => call.Terminal.Print($"deleted group '{group.Name}' of '{group.Topic}'")));
 
     private static Command DeadLetters() => One(
         new("dead-letters", CommandHelp.Of(
-            "Shows the dead letters that have not been sent back.",
+            "Shows the dead letters that still need attention.",
             "Prints the time, the message's id and the error. --json adds the message itself.",
             "gossip group dead-letters orders invoicing")),
         async (call, path) =>
@@ -97,27 +126,73 @@ internal static class GroupCommand
             }
         });
 
-    private static Command Retry(TimeProvider time) => One(
-        new("retry", CommandHelp.Of(
-            "Sends all dead letters back, so that the group handles their messages again.",
-            "gossip group retry orders invoicing")),
-        async (call, path) =>
-        {
-            var total = new SentBackShape(0, 0, HasMore: true);
-            while (total.HasMore)
+    private static Command Retry(TimeProvider time)
+    {
+        var id = MessageArgument("Default: all dead letters.");
+        return One(
+            new("retry", CommandHelp.Of(
+                "Sends dead letters back, so that the group handles their messages again.",
+                "If retention has deleted a message, the copy in its dead letter is published for "
+                + "this group.",
+                "gossip group retry orders invoicing"))
             {
-                await Task.Delay(total.SentBack > 0 ? RetryPause : TimeSpan.Zero, time, call.Stop);
-                var last = await call.Node.SendAsync<SentBackShape>(
-                    new(HttpMethod.Post, $"{path}/retry"), call.Stop);
-                total = last with { SentBack = total.SentBack + last.SentBack };
-            }
+                id,
+            },
+            async (call, path) =>
+            {
+                var route = $"{path}{LetterPath(call.Result.GetValue(id))}/retry";
+                var total = await RetryAllAsync(call, route, time);
+                call.Terminal.Print(call.Terminal.IsJson ? ApiJson.Text(total) : LineOf(total));
+            });
+    }
 
-            call.Terminal.Print(call.Terminal.IsJson
-                ? ApiJson.Text(total)
-                : $"dead letters sent back: {total.SentBack}" + (total.Unavailable == 0
-                    ? ""
-                    : $"; kept because this node no longer has the message: {total.Unavailable}"));
-        });
+    private static async Task<SentBackShape> RetryAllAsync(
+        ClientCall call, string route, TimeProvider time)
+    {
+        var total = new SentBackShape(0, 0, HasMore: true);
+        while (total.HasMore)
+        {
+            await Task.Delay(total.SentBack > 0 ? RetryPause : TimeSpan.Zero, time, call.Stop);
+            var last =
+                await call.Node.SendAsync<SentBackShape>(new(HttpMethod.Post, route), call.Stop);
+            total = last with
+            {
+                SentBack = total.SentBack + last.SentBack,
+                Republished = total.Republished + last.Republished,
+            };
+        }
+
+        return total;
+    }
+
+    private static Command Discard()
+    {
+        var id = MessageArgument("Leave it out with --all.");
+        var all = Flag("--all", "Discard all dead letters of the group.");
+        return One(
+            new("discard", CommandHelp.Of(
+                "Closes dead letters without handling their messages, on all nodes.",
+                "Their copies stay in the dead-letter topic until they are erased or retention "
+                + "deletes them.",
+                "gossip group discard orders invoicing --all"))
+            {
+                id, all,
+            },
+            (call, path) => call.Result.GetValue(all) == (call.Result.GetValue(id) is null)
+                ? call.ShowAsync<DiscardedShape>(
+                    new(HttpMethod.Post, $"{path}{LetterPath(call.Result.GetValue(id))}/discard"),
+                    result => call.Terminal.Print($"dead letters discarded: {result.Discarded}"))
+                : throw CommandException.Usage("Specify either the ID of a message or --all."));
+    }
+
+    private static Argument<string?> MessageArgument(string help) => OptionalArgument(
+        "ID", $"The id of a message, as gossip group dead-letters prints it. {help}");
+
+    /// <summary>The id is checked here, because one such as .. would name another route.</summary>
+    private static string LetterPath(string? id) => id is null ? ""
+        : MessageReference.Parse(id.Trim()) is { } message ? $"/dead-letters/{message}"
+        : throw CommandException.Usage(
+            $"'{id}' is not the id of a message. Use one that gossip group dead-letters prints.");
 
     /// <summary>Adds the arguments that name a group. The action gets the group's path.</summary>
     private static Command One(Command command, Func<ClientCall, string, Task> act)
@@ -146,6 +221,14 @@ internal static class GroupCommand
                 terminal.Warn($"group '{group.Name}' of '{group.Topic}': {problem}"));
         }
     }
+
+    private static string LineOf(SentBackShape total) => $"dead letters sent back: {total.SentBack}"
+        + (total.Republished == 0
+            ? ""
+            : $"; published again because retention had deleted the message: {total.Republished}")
+        + (total.Unavailable == 0
+            ? ""
+            : $"; kept because this node has no usable copy of the message: {total.Unavailable}");
 
     private static string LineOf(StreamShape letter) => ControlCharacters.Escape(
         $"{Terminal.Time(letter.Time)}  {letter.Headers?.GetValueOrDefault("dead-letter-id")}  "

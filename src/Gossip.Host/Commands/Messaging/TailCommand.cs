@@ -11,7 +11,7 @@ internal static class TailCommand
     public static Command Create(TimeProvider time)
     {
         var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
-        var from = new TailStartOptions();
+        var from = new TailStartOptions("Default: start, or with --name the stored position.");
         var name = Option<string?>("--name", "NAME",
             "Read as a named subscription, which has one reader at a time. The node remembers what "
             + "was printed or, for a pipe on Linux, what was read from it. --from moves the "
@@ -21,7 +21,7 @@ internal static class TailCommand
         var group = Option<string?>("--group", "GROUP",
             "Read as a worker of a consumer group, which gives each message to one of its workers. "
             + "Messages are acknowledged as with --name. With --no-follow, exit when the group has "
-            + "no lag.");
+            + "no lag. --from, --last and --since apply only if the group is new.");
         var follow = Option("--follow", null,
             "Keep printing new messages, also after the node restarts.", true);
         var noFollow = Flag("--no-follow", "Exit after the last stored message.");
@@ -48,16 +48,16 @@ internal static class TailCommand
             var filter = filters.Of(result);
             if (result.GetValue(group) is { } shared)
             {
-                if (result.GetValue(takeOver) || start.IsGiven || named is not null)
+                if (result.GetValue(takeOver) || named is not null)
                 {
                     throw CommandException.Usage(
-                        "--group cannot be combined with --from, --last, --since, --name or "
-                        + "--take-over. To move a group, use gossip group reset.");
+                        "--group cannot be combined with --name or --take-over.");
                 }
 
                 await using var client = new GroupClient(connect, carried, shared, terminal, time)
                 {
                     Filter = filter,
+                    Start = from.ReadForGroup(result, time),
                 };
                 await new GroupTail(client, terminal, time)
                     .RunAsync(result.GetValue(count), follows, stop);

@@ -7,16 +7,12 @@ using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
 
-/// <summary>The options of <c>gossip tail</c> that say where it starts.</summary>
+/// <summary>The options that say where a reader or a consumer group starts.</summary>
 internal sealed class TailStartOptions
 {
-    /// <summary>No cursor is shorter, so a shorter word is a typing error.</summary>
-    private const int CursorLengthMin = 20;
-
     private readonly Option<string?> _from = Option<string?>("--from", "CURSOR|N|start|now",
         "Start after a cursor that --json printed on any node, after position N of this node, at "
-        + "the first message, or with new messages only. Default: start, or with --name the stored "
-        + "position.");
+        + "the first message, or with new messages only.");
 
     private readonly Option<int?> _last = Option<int?>(
         "--last", "N", "Start with the last N messages.")
@@ -26,7 +22,17 @@ internal sealed class TailStartOptions
         $"Start with the messages published since {StartTime.Forms}. A time without a zone is "
         + "local.");
 
-    public TailStartOptions() => _last.Aliases.Add("-n");
+    /// <param name="fromHelp">What else the command's help says about --from.</param>
+    public TailStartOptions(string fromHelp)
+    {
+        _from.Description += $" {fromHelp}";
+        _last.Aliases.Add("-n");
+    }
+
+    /// <summary>Converts a time to UTC, because the node may be in another zone.</summary>
+    /// <exception cref="CommandException">usage.</exception>
+    public static string InUtc(string since, TimeProvider time) =>
+        $"{Since(since, time).UtcDateTime:O}";
 
     public void AddTo(Command command)
     {
@@ -42,10 +48,19 @@ internal sealed class TailStartOptions
             (null, null, null) => new("cursor=", null, IsGiven: false),
             ({ } from, null, null) => From(from),
             (null, { } last, null) => new($"cursor=&last={last}", null),
-            (null, null, { } since) => new(
-                $"cursor=&since={Since(since, time).UtcDateTime:O}", null),
+            (null, null, { } since) => new($"cursor=&since={InUtc(since, time)}", null),
             _ => throw CommandException.Usage("Use only one of --from, --last and --since."),
         };
+
+    /// <summary>Returns the start of a new consumer group; null if none is given.</summary>
+    /// <exception cref="CommandException">usage.</exception>
+    public GroupStartShape? ReadForGroup(ParseResult result, TimeProvider time) =>
+        Read(result, time).IsGiven
+            ? new(
+                result.GetValue(_from),
+                result.GetValue(_since) is { } since ? InUtc(since, time) : null,
+                result.GetValue(_last))
+            : null;
 
     private static Choice From(string from) => from switch
     {
@@ -53,7 +68,8 @@ internal sealed class TailStartOptions
         "start" => new("cursor=", new(Cursor.Start)),
         _ when Cursor.TryParse(from, out var position) =>
             new($"cursor=&after={from}", new(position)),
-        { Length: >= CursorLengthMin } => new($"cursor={Uri.EscapeDataString(from)}", null),
+        { Length: >= GroupStartShape.CursorLengthMin } =>
+            new($"cursor={Uri.EscapeDataString(from)}", null),
         _ => throw CommandException.Usage(
             $"--from must be a cursor, a position, start or now, not '{from}'."),
     };

@@ -16,16 +16,18 @@ internal static class WorkCommand
             Description = "The program and its arguments, after --. No shell interprets them.",
         };
         var group = Option<string>("--group", "GROUP",
-            "The consumer group. A new group begins with the oldest message.");
+            "The consumer group. --from, --last and --since apply only if it is new.");
         group.Required = true;
         var count = Option<long?>("--count", "N", "Exit after this number of runs.")
             .Check(AtLeastOne);
         var filter = new FilterOptions();
-        return new Command("work",
+        var from = new TailStartOptions("Default: start.");
+        var work = new Command("work",
             CommandHelp.Of(
                 "Runs a command for each message of a consumer group.",
                 "The command gets the message on standard input, and the variables MESSAGE_ID, "
-                + "MESSAGE_TOPIC, MESSAGE_SUBJECT, MESSAGE_GROUP and MESSAGE_ATTEMPT. It may run "
+                + "MESSAGE_IDEMPOTENCY_KEY, MESSAGE_TOPIC, MESSAGE_SUBJECT, MESSAGE_PARTITION_KEY, "
+                + "MESSAGE_GROUP, MESSAGE_ATTEMPT and MESSAGE_HEADERS (a JSON object). It may run "
                 + "as long as it needs. Exit code 0 acknowledges the message. After any other, the "
                 + "message is retried, and finally becomes a dead letter with the end of standard "
                 + "error. Ctrl+C waits for the running command. With --json, each run prints its "
@@ -34,13 +36,16 @@ internal static class WorkCommand
                 "gossip work orders --group invoicing -- ./write-invoice"))
         {
             topic, program, group, filter.Subject, filter.Headers, count,
-        }.Follows(async (result, connect, terminal, stop) =>
+        };
+        from.AddTo(work);
+        return work.Follows(async (result, connect, terminal, stop) =>
         {
             var command = new WorkProgram(result.GetValue(program)!, terminal.IsJson, time);
             await using var client = new GroupClient(
                 connect, result.GetValue(topic)!, result.GetValue(group)!, terminal, time)
             {
                 Filter = filter.Of(result),
+                Start = from.ReadForGroup(result, time),
             };
             await new GroupWork(client, command, terminal)
                 .RunAsync(result.GetValue(count) ?? long.MaxValue, stop);

@@ -1,6 +1,7 @@
 using Akka.Hosting;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Samples.Manual.SeveralInstances;
@@ -28,6 +29,30 @@ public static class SeveralInstancesPage
 
         var result = await node.Groups.RetryDeadLettersAsync("orders", "invoicing", token);
         return result.SentBack;
+    }
+
+    public static async Task JoinFromNowAsync(
+        GossipNode node, Invoicer invoicer, CancellationToken token)
+    {
+        await using var worker = await node.Groups.JoinAsync<OrderPlaced>(
+            "orders", "invoicing", invoicer.HandleAsync, new() { Start = StartAt.Now }, token);
+    }
+
+    public static async Task ReviewAsync(GossipNode node, CancellationToken token)
+    {
+        await foreach (var letter in node.Groups.ReadDeadLettersAsync("orders", "invoicing", token))
+        {
+            if (letter.Error.StartsWith("TimeoutException", StringComparison.Ordinal))
+            {
+                await node.Groups.RetryDeadLetterAsync("orders", "invoicing", letter.Id, token);
+            }
+        }
+    }
+
+    public static async Task WaitInTestAsync(IServiceProvider services, CancellationToken token)
+    {
+        var node = services.GetRequiredService<GossipNode>();
+        await node.Groups.WaitUntilIdleAsync("orders", "invoicing", token);
     }
 
     public static async Task ExportAsync(GossipNode node, IExport export, CancellationToken token)
@@ -82,5 +107,5 @@ public interface IExport
 public sealed class Invoicer(IInvoices invoices) : IMessageHandler<OrderPlaced>
 {
     public Task HandleAsync(Message<OrderPlaced> message, CancellationToken cancellationToken) =>
-        invoices.CreateIfAbsentAsync(message.Id, message.Value, cancellationToken);
+        invoices.CreateIfAbsentAsync(message.IdempotencyKey, message.Value, cancellationToken);
 }

@@ -1,0 +1,108 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Finds the messages that the dead letters of a group name, and replaces those that retention has
+/// deleted. It serves one call, and is not thread-safe.
+/// </summary>
+internal sealed class DeadLetterOriginals(
+    GroupId group, StoreAccess storage, GroupTopicReader reader, Publisher publisher)
+{
+    private const int ErasuresPerRead = 1024;
+
+    private HashSet<EntryId>? _erased;
+
+    /// <summary>
+    /// Returns a message with its copies, because a copy that counts as handled would hide it.
+    /// Returns null if this node does not hold the message, or it was erased.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<List<MessageRange>?> FindAsync(MessageReference id, CancellationToken stop)
+    {
+        if (await EntryOfAsync(id, stop).ConfigureAwait(false) is not { } entry
+            || entry.SignedHeader.Topic != group.Topic || id.Index >= entry.PayloadCount)
+        {
+            return null;
+        }
+
+        var slot = new MessageSlot(entry.Header.Seq, id.Index);
+        var copies = await reader.CopiesOfAsync(group.Topic, entry, id.Index, stop)
+            .ConfigureAwait(false);
+        return
+        [
+            MessageRange.Of(LogKey.Of(entry.Header.Log), slot, entry.PayloadCount),
+            .. copies.Select(copy => copy.Range),
+        ];
+    }
+
+    /// <summary>
+    /// Publishes the copy in a dead letter for the group, if retention has deleted the original.
+    /// Returns false if the original was erased or has yet to arrive, or the letter has no copy.
+    /// </summary>
+    /// <exception cref="GossipException">write-refused, store-…, stopped.</exception>
+    public async Task<bool> TryRepublishAsync(FailedMessage failed, CancellationToken stop)
+    {
+        if (!await IsDeletedAsync(failed.Id, stop).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        var page = await storage.AskAsync(store => store.ReadDeliveredAsync(
+            group.DeadLetterTopic.Id, failed.Position - 1, 1, 1, stop)).ConfigureAwait(false);
+        if (page is not [{ Payloads: [var letter, ..] } entry] || entry.Position != failed.Position
+            || DeadLetterFormat.MessageOf(letter, group) is not { } message)
+        {
+            return false;
+        }
+
+        // The caller must learn of the publish in order to close the letter, so it cannot cancel.
+        await publisher.PublishAsync(group.Topic, [message], new(), CancellationToken.None)
+            .ConfigureAwait(false);
+        return true;
+    }
+
+    private Task<Entry?> EntryOfAsync(MessageReference id, CancellationToken stop) =>
+        storage.AskAsync(store => store.FindAsync(id.Entry, stop));
+
+    private async Task<bool> IsDeletedAsync(MessageReference id, CancellationToken stop)
+    {
+        if (!await HasDeletedAnyAsync(stop).ConfigureAwait(false)
+            || await EntryOfAsync(id, stop).ConfigureAwait(false) is not null)
+        {
+            return false;
+        }
+
+        _erased ??= await ReadErasedAsync(stop).ConfigureAwait(false);
+        return !_erased.Contains(id.Entry);
+    }
+
+    /// <summary>
+    /// Whether peers had deleted entries before this node got them, or it has deleted some itself.
+    /// It asks the store about the latter, because the node's facts follow a deletion with a delay.
+    /// </summary>
+    private async Task<bool> HasDeletedAnyAsync(CancellationToken stop) =>
+        !reader.Delivered(group.Topic).Except(reader.Readable(group.Topic)).IsEmpty
+        || await storage.AskAsync(store => store.HistoryAsync(group.Topic, stop))
+            .ConfigureAwait(false) is { Forgotten: > 0 };
+
+    /// <summary>An erasure outlasts retention, but only its slot finds it, not its id.</summary>
+    private Task<HashSet<EntryId>> ReadErasedAsync(CancellationToken stop) =>
+        storage.AskAsync(async store =>
+        {
+            var (topic, erased) = (group.Topic, new HashSet<EntryId>());
+            foreach (var log in await store.ErasedLogsAsync(topic, stop).ConfigureAwait(false))
+            {
+                var next = 1L;
+                while (next <= Dot.SeqMax && await store
+                    .ReadErasuresAsync(topic, log, new(next, Dot.SeqMax), ErasuresPerRead, stop)
+                    .ConfigureAwait(false) is [.., var last] erasures)
+                {
+                    erased.UnionWith(erasures.Select(erasure => erasure.Entry));
+                    next = last.Dot.Seq + 1;
+                }
+            }
+
+            return erased;
+        });
+}

@@ -1,0 +1,212 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Resets and deletes consumer groups, and retries and discards their dead letters. Changes run one
+/// at a time, so that two of them never act on the same dead letter. Thread-safe.
+/// </summary>
+#pragma warning disable CA1001 // A semaphore without a wait handle holds no resources.
+internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
+#pragma warning restore CA1001
+{
+    /// <summary>Every status names the messages last sent back, in up to 35 bytes each.</summary>
+    public const int SentBackMax = 1000;
+
+    private readonly SemaphoreSlim _changing = new(1);
+
+    /// <summary>Also closes the dead letters of the messages that will run again.</summary>
+    public Task ResetAsync(GroupId id, MessageFrontier progress, CancellationToken stop) =>
+        InTurnAsync(
+            async () =>
+            {
+                var originals = groups.DeadLetters.OriginalsOf(id);
+                List<FailedMessage> repeated = [];
+                foreach (var failed in await ListAnyAsync(id, stop).ConfigureAwait(false))
+                {
+                    var ranges = await originals.FindAsync(failed.Id, stop).ConfigureAwait(false);
+                    if (ranges?.Exists(range => progress.Contains(range.Log, range.From)) == false)
+                    {
+                        repeated.Add(failed);
+                    }
+                }
+
+                await ChangeAsync(
+                    call => new GroupCall.Reset(id, call, progress)
+                    {
+                        Letters = LettersOf(repeated),
+                    },
+                    stop).ConfigureAwait(false);
+                return true;
+            },
+            stop);
+
+    /// <summary>Also closes all dead letters, so that a new group of this name has none.</summary>
+    public Task DeleteAsync(GroupId id, CancellationToken stop) =>
+        InTurnAsync(
+            async () =>
+            {
+                var open = await ListAnyAsync(id, stop).ConfigureAwait(false);
+                await ChangeAsync(
+                    call => new GroupCall.Delete(id, call) { Letters = LettersOf(open) }, stop)
+                    .ConfigureAwait(false);
+                return true;
+            },
+            stop);
+
+    /// <param name="id">The group.</param>
+    /// <param name="message">The id of one message; null for the oldest ones.</param>
+    /// <param name="stop">Ends the wait.</param>
+    public Task<DeadLetterRetry> RetryAsync(GroupId id, string? message, CancellationToken stop) =>
+        InTurnAsync(
+            async () =>
+            {
+                await WaitForWorkersAsync(id, stop).ConfigureAwait(false);
+                var selected = await SelectAsync(id, message, stop).ConfigureAwait(false);
+                return await SendBackAsync(id, selected, stop).ConfigureAwait(false);
+            },
+            stop);
+
+    /// <param name="id">The group.</param>
+    /// <param name="message">The id of one message; null for all.</param>
+    /// <param name="stop">Ends the wait.</param>
+    /// <returns>The number of messages.</returns>
+    public Task<int> DiscardAsync(GroupId id, string? message, CancellationToken stop) =>
+        InTurnAsync(
+            async () =>
+            {
+                var selected = await SelectAsync(id, message, stop).ConfigureAwait(false);
+                await CloseAsync(id, selected, stop).ConfigureAwait(false);
+                return selected.Count;
+            },
+            stop);
+
+    private static MessageFrontier LettersOf(List<FailedMessage> messages) =>
+        MessageFrontier.Of(messages.SelectMany(message => message.Letters));
+
+    private GroupState StateOf(GroupId id) =>
+        groups.Directory.Find(id)?.View.State ?? GroupState.None;
+
+    /// <summary>Does not join the dead-letter topic of a group without dead letters.</summary>
+    private async Task<List<FailedMessage>> ListAnyAsync(GroupId id, CancellationToken stop) =>
+        groups.Directory.Find(id) is null || groups.DeadLetters.Count(id, StateOf(id)) == 0
+            ? []
+            : await SelectAsync(id, null, stop).ConfigureAwait(false);
+
+    private async Task<List<FailedMessage>> SelectAsync(
+        GroupId id, string? message, CancellationToken stop)
+    {
+        var all = await groups.DeadLetters.ListAsync(id, StateOf(id), stop).ConfigureAwait(false);
+        if (message is null)
+        {
+            return all;
+        }
+
+        var wanted = MessageReference.Parse(message);
+        return all.Find(failed => failed.Id == wanted) is { } found
+            ? [found]
+            : throw new GossipException(
+                "dead-letter-unknown",
+                $"The consumer group '{id.Name}' has no dead letter for the message '{message}' on "
+                + "this node. Use an id from the list of its dead letters.");
+    }
+
+    private async Task<DeadLetterRetry> SendBackAsync(
+        GroupId id, List<FailedMessage> selected, CancellationToken stop)
+    {
+        var originals = groups.DeadLetters.OriginalsOf(id);
+        List<FailedMessage> reopened = [], republished = [];
+        List<MessageRange> messages = [];
+        var next = 0;
+        try
+        {
+            while (next < selected.Count && messages.Count + republished.Count < SentBackMax)
+            {
+                var failed = selected[next++];
+                if (await originals.FindAsync(failed.Id, stop).ConfigureAwait(false) is { } ranges)
+                {
+                    messages.AddRange(ranges);
+                    reopened.Add(failed);
+                }
+                else if (await originals.TryRepublishAsync(failed, stop).ConfigureAwait(false))
+                {
+                    republished.Add(failed);
+                }
+            }
+        }
+        finally
+        {
+            // Also after a failure, or the next call would publish these messages once more.
+            await CloseAsync(id, republished, CancellationToken.None).ConfigureAwait(false);
+        }
+
+        if (reopened.Count > 0)
+        {
+            await ChangeAsync(
+                call => new GroupCall.Reopen(
+                    id, call, MessageFrontier.Of(messages), LettersOf(reopened)),
+                stop).ConfigureAwait(false);
+        }
+
+        var sentBack = reopened.Count + republished.Count;
+        return new(sentBack, next - sentBack, HasMore: next < selected.Count)
+        {
+            Republished = republished.Count,
+        };
+    }
+
+    /// <summary>
+    /// Progress counts only in its own epoch and the next one. So a retry waits until the workers
+    /// have reported in the epoch of the previous retry, or for as long as they may be silent.
+    /// </summary>
+    private async Task WaitForWorkersAsync(GroupId id, CancellationToken stop)
+    {
+        try
+        {
+            await UntilAllFollowAsync().WaitAsync(WorkerSettings.DefaultTimeout, node.Time, stop)
+                .ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // The work that such a worker has not reported runs again, as after a crash.
+        }
+
+        async Task UntilAllFollowAsync()
+        {
+            var changed = groups.Directory.NextChange;
+            while (groups.Directory.Find(id)?.View is { } view
+                && view.Workers.Any(worker => !worker.State.Epoch.Is(view.State.Epoch)))
+            {
+                await changed.ConfigureAwait(false);
+                changed = groups.Directory.NextChange;
+            }
+        }
+    }
+
+    private Task CloseAsync(GroupId id, List<FailedMessage> messages, CancellationToken stop) =>
+        messages.Count == 0
+            ? Task.CompletedTask
+            : ChangeAsync(call => new GroupCall.Discard(id, call, LettersOf(messages)), stop);
+
+    private async Task ChangeAsync(Func<CallId, GroupCall> change, CancellationToken stop)
+    {
+        await groups.CallAsync<int>(change).WaitAsync(stop).ConfigureAwait(false);
+        if (await groups.Directory.FlushAsync().WaitAsync(stop).ConfigureAwait(false) is { } error)
+        {
+            throw error;
+        }
+    }
+
+    private async Task<T> InTurnAsync<T>(Func<Task<T>> change, CancellationToken stop)
+    {
+        await _changing.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            return await change().ConfigureAwait(false);
+        }
+        finally
+        {
+            _changing.Release();
+        }
+    }
+}
