@@ -21,34 +21,26 @@ internal sealed class HandlerMessageIds : IDisposable
     private static readonly AsyncLocal<HandlerMessageIds?> Running = new();
 
     private readonly GroupId _group;
-    private readonly EntryId _entry;
+    private readonly TopicName _topic;
+    private readonly Entry _entry;
     private readonly int _index;
-    private readonly Input? _identified;
+    private readonly Payload _input;
     private State? _state;
     private volatile bool _hasEnded;
 
     /// <summary>Applies to the calling asynchronous method, and to all that it calls.</summary>
-    public HandlerMessageIds(GroupId group, EntryId entry, int index)
-    {
-        (_group, _entry, _index) = (group, entry, index);
-        Running.Value = this;
-    }
-
-    /// <summary>Applies to the calling asynchronous method, and to all that it calls.</summary>
     public HandlerMessageIds(GroupId group, TopicName topic, GroupDelivery input)
-        : this(group, input.Entry.Entry.Id, input.Index)
     {
-        var payload = input.Entry.Payloads[input.Index];
-        _identified = payload.HeaderOf(Payload.MessageIdHeader) is null
-            ? null
-            : new(topic, input.Entry.Entry, payload);
+        (_group, _topic, _entry, _index) = (group, topic, input.Entry.Entry, input.Index);
+        _input = input.Entry.Payloads[input.Index];
+        Running.Value = this;
     }
 
     /// <summary>Null outside a handler, and in a task that has outlived its handler.</summary>
     public static HandlerMessageIds? Current =>
         Running.Value is { _hasEnded: false } running ? running : null;
 
-    public bool InputHasMessageId => _identified is not null;
+    public bool InputHasMessageId => _input.HeaderOf(Payload.MessageIdHeader) is not null;
 
     public void Dispose() => _hasEnded = true;
 
@@ -69,13 +61,12 @@ internal sealed class HandlerMessageIds : IDisposable
     public async Task<ImmutableArray<Payload>> ShareWithCopiesAsync(
         ImmutableArray<Payload> identified, MessageIdIndex index, CancellationToken stop)
     {
-        var (topic, entry, payload) = _identified!;
-        if (!await index.IsFirstUseOfIdAsync(topic, entry, payload, stop).ConfigureAwait(false))
+        if (!await index.IsFirstUseOfIdAsync(_topic, _entry, _input, stop).ConfigureAwait(false))
         {
             return identified;
         }
 
-        var key = IdempotencyKeys.SharedBy(entry.SignedHeader.Topic, payload);
+        var key = IdempotencyKeys.SharedBy(_entry.SignedHeader.Topic, _input);
         lock (_state!)
         {
             return
@@ -119,7 +110,7 @@ internal sealed class HandlerMessageIds : IDisposable
             + $"{payload.HeaderOf(Payload.SubjectHeader)}\n{payload.HeaderOf(Buckets.KeyHeader)}";
         var number = state.Counts[kind] = state.Counts.GetValueOrDefault(kind) + 1;
         var place = $"{number}\n{kind}";
-        var id = Derive($"{_entry}\n{_index}\n{place}");
+        var id = Derive($"{_entry.Id}\n{_index}\n{place}");
         state.Places[id] = place;
         return id;
     }
@@ -129,8 +120,6 @@ internal sealed class HandlerMessageIds : IDisposable
         var bytes = Encoding.UTF8.GetBytes($"{_group.Name}\n{source}");
         return $"{Hash.Of("gossip/handler-message/1", bytes).Prefix:x32}";
     }
-
-    private sealed record Input(TopicName Topic, Entry Entry, Payload Payload);
 
     /// <summary>Made at the first publish, because most handlers publish nothing.</summary>
     private sealed class State
