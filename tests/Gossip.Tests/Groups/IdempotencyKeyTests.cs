@@ -8,6 +8,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Groups;
 
 /// <summary>The key that the copies of a message share, and the ids derived from it.</summary>
+[Row("G24")]
 public sealed class IdempotencyKeyTests
 {
     private static readonly PublishOptions Order = new() { MessageId = "order-17" };

@@ -6,6 +6,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Library;
 
 /// <summary>Filters with several subject patterns, or with other spellings of a header.</summary>
+[Row("G25")]
 public sealed class FilterTests
 {
     [Theory]

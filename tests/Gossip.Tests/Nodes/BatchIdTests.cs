@@ -3,6 +3,7 @@ using Gossip.Actors;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>A message id that is used with another number of messages, or with a suffix.</summary>
+[Row("G24")]
 public sealed class BatchIdTests : IAsyncLifetime
 {
     private readonly LoggedWarnings _log = new();

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Nodes;
 /// <summary>
 /// Retries at a node that has stored the first attempt, but lacks an entry that precedes it.
 /// </summary>
+[Row("G24")]
 public sealed class UndeliveredRetryTests : IAsyncLifetime
 {
     private static readonly PublishOptions First = new() { PartitionKey = "k", MessageId = "m1" };
