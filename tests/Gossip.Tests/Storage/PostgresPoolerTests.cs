@@ -20,8 +20,11 @@ public sealed class PostgresPoolerTests(PostgresServer server) : IClassFixture<P
         var actors = await Task.WhenAll(Enumerable.Range(0, 30).Select(
             i => node.AttachAsync(Cluster.Topic, $"writer-{i}", () => new EventWriter(), default)));
 
-        var answers = await Task.WhenAll(actors.Select(EventWriter.WriteAsync));
-
-        Assert.All(answers, answer => Assert.Equal("stored", answer));
+        // The first round waits for the actors to start, so only later ones write all at once.
+        for (var round = 0; round < 3; round++)
+        {
+            var answers = await Task.WhenAll(actors.Select(EventWriter.WriteAsync));
+            Assert.All(answers, answer => Assert.Equal("stored", answer));
+        }
     }
 }
