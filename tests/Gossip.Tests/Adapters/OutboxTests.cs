@@ -1,12 +1,14 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Akka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
 using Gossip.Actors;
 using Gossip.Actors.Adapters;
 using Gossip.Actors.Hosting;
@@ -96,6 +98,24 @@ public sealed class OutboxTests : IDisposable
         published = published[0].Value == "a2" ? (await ReadAsync(second, 2))[1..] : published;
         Assert.Equal("a3", published[0].Value);
         await second.StopAsync();
+    }
+
+    [Fact]
+    public async Task No_late_events_are_looked_for_in_a_SQLite_journal()
+    {
+        var searches = new ConcurrentQueue<string>();
+        var outbox = Options(envelope => envelope.Event) with
+        {
+            ReadJournal = system =>
+                new WatchedJournal(system.ReadJournalFor<IEventsByTagQuery>(Query), searches),
+        };
+        using var host = await StartHostAsync("node", akka => akka.WithOutbox(outbox));
+
+        await StoreAsync(host, "a", "untagged", "a1");
+
+        await ReadAsync(host, 1);
+        Assert.Empty(searches);
+        await host.StopAsync();
     }
 
     [Fact]
@@ -395,6 +415,28 @@ public sealed class OutboxTests : IDisposable
 
         public IEventSequence FromJournal(object evt, string manifest) =>
             EventSequence.Create(((string)evt).Split('+').Cast<object>());
+    }
+
+    /// <summary>Notes the queries with which an outbox looks for late events.</summary>
+    private sealed class WatchedJournal(IEventsByTagQuery journal, ConcurrentQueue<string> searches)
+        : IEventsByTagQuery, ICurrentEventsByTagQuery, ICurrentEventsByPersistenceIdQuery
+    {
+        public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) =>
+            journal.EventsByTag(tag, offset);
+
+        public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset)
+        {
+            searches.Enqueue(tag);
+            return ((ICurrentEventsByTagQuery)journal).CurrentEventsByTag(tag, offset);
+        }
+
+        public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(
+            string persistenceId, long fromSequenceNr, long toSequenceNr)
+        {
+            searches.Enqueue(persistenceId);
+            return ((ICurrentEventsByPersistenceIdQuery)journal)
+                .CurrentEventsByPersistenceId(persistenceId, fromSequenceNr, toSequenceNr);
+        }
     }
 
     private sealed class Writer : ReceivePersistentActor

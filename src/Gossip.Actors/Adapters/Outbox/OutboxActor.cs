@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence;
 using Akka.Streams;
@@ -32,6 +33,12 @@ internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
 
     public OutboxActor(IGossipPublisher publisher, OutboxOptions options, Action<string?> report)
     {
+        if (IsSqlite(Context.System.Settings.Config, options.JournalPluginId))
+        {
+            // It has one writer at a time, so no commit can be late.
+            options = options with { LateCommitWindow = TimeSpan.Zero };
+        }
+
         (_options, _report) = (options, report);
         JournalPluginId = options.JournalPluginId ?? "";
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
@@ -114,6 +121,15 @@ internal sealed class OutboxActor : UntypedPersistentActor, IWithTimers
     {
         _stop.Cancel();
         base.PostStop();
+    }
+
+    private static bool IsSqlite(Config settings, string? journal)
+    {
+        var plugin = string.IsNullOrEmpty(journal)
+            ? settings.GetString("akka.persistence.journal.plugin", "")
+            : journal;
+        return plugin.Length > 0 && settings.GetString($"{plugin}.provider-name", "")
+            .Contains("SQLite", StringComparison.OrdinalIgnoreCase);
     }
 
     private void ReplayFrom(long sequenceNr)

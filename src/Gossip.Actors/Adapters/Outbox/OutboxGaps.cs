@@ -28,13 +28,8 @@ internal sealed class OutboxGaps(TimeSpan window)
     public long? OldestRecord => _open.Count == 0 ? null : _open[0].Record;
 
     /// <summary>Adds the gaps of a record, which follow all earlier ones.</summary>
-    public void Open(IEnumerable<OffsetRange> gaps, long record, long time)
-    {
-        if (window > TimeSpan.Zero)
-        {
-            _open.AddRange(gaps.Select(range => new Gap(range, record, time)));
-        }
-    }
+    public void Open(IEnumerable<OffsetRange> gaps, long record, long time) =>
+        _open.AddRange(gaps.Select(range => new Gap(range, record, time)));
 
     /// <summary>Notes that the events at these offsets were published.</summary>
     public void Fill(IEnumerable<long> offsets) => _found.UnionWith(offsets);

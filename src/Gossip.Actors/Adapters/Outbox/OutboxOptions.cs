@@ -64,6 +64,7 @@ public sealed record OutboxOptions
     /// How long the outbox looks for an event that is committed after the read journal has passed
     /// its offset. The default of 10 minutes outlasts the usual timeouts of a database connection.
     /// Whatever the length, the search reads each event three more times. Zero turns it off.
+    /// With a SQLite journal, whose commits cannot be late, it is always off.
     /// </summary>
     public TimeSpan LateCommitWindow { get; init; } = TimeSpan.FromMinutes(10);
 

@@ -25,6 +25,8 @@ internal sealed class OutboxRelay(
     private static readonly EventEnvelope Tick = new(Offset.NoOffset(), "", 0, "", 0, []);
 
     private readonly OutboxGaps _gaps = new(options.LateCommitWindow);
+
+    /// <summary>If it is null, no gaps are kept.</summary>
     private LateEventSearch? _search;
     private OutboxProgress _progress = OutboxProgress.Start;
     private long _sequenceNr;
@@ -41,22 +43,11 @@ internal sealed class OutboxRelay(
         IEventsByTagQuery journal, IReadOnlyList<OutboxRecord> records, long sequenceNr,
         CancellationToken stop)
     {
+        _search = SearchIn(journal);
         Resume(records, sequenceNr);
-        if (journal is ICurrentEventsByTagQuery current)
+        if (records is [.., { IsVersion1: true }] && journal is ICurrentEventsByTagQuery current)
         {
-            _search = new(current, IsWanted, options.Tag, _gaps, streams, log);
-            if (records is [.., { IsVersion1: true }])
-            {
-                await RepeatFormerBatchAsync(current, stop).ConfigureAwait(false);
-            }
-        }
-        else if (options.LateCommitWindow > TimeSpan.Zero)
-        {
-            log.Warning(
-                "The outbox '{0}' cannot look for events that are committed late, because its read "
-                + "journal does not implement ICurrentEventsByTagQuery. Set LateCommitWindow to "
-                + "zero to accept that.",
-                options.Name);
+            await RepeatFormerBatchAsync(current, stop).ConfigureAwait(false);
         }
 
         await Unread(journal.EventsByTag)
@@ -81,12 +72,37 @@ internal sealed class OutboxRelay(
     private bool IsWanted(EventEnvelope envelope) =>
         envelope.PersistenceId != options.PersistenceId;
 
+    private LateEventSearch? SearchIn(IEventsByTagQuery journal)
+    {
+        if (options.LateCommitWindow == TimeSpan.Zero)
+        {
+            return null;
+        }
+
+        if (journal is ICurrentEventsByTagQuery current)
+        {
+            return new(current, IsWanted, options.Tag, _gaps, streams, log);
+        }
+
+        log.Warning(
+            "The outbox '{0}' cannot look for events that are committed late, because its read "
+            + "journal does not implement ICurrentEventsByTagQuery. Set LateCommitWindow to "
+            + "zero to accept that.",
+            options.Name);
+        return null;
+    }
+
     private void Resume(IReadOnlyList<OutboxRecord> records, long sequenceNr)
     {
         _sequenceNr = sequenceNr;
+        _progress = records is [.., var last] ? last.Progress : OutboxProgress.Start;
+        if (_search is null)
+        {
+            return;
+        }
+
         foreach (var record in records)
         {
-            _progress = record.Progress;
             _gaps.Open(record.Gaps, record.SequenceNr, record.Time);
             _gaps.Fill(record.Late);
         }
@@ -123,8 +139,9 @@ internal sealed class OutboxRelay(
         List<EventEnvelope> batch, bool followsVersion1, CancellationToken stop)
     {
         var now = options.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        OffsetRange[] gaps =
-            [.. OffsetRange.Between([_progress.Last, .. batch.Select(one => one.Offset)])];
+        OffsetRange[] gaps = _search is null
+            ? []
+            : [.. OffsetRange.Between([_progress.Last, .. batch.Select(one => one.Offset)])];
         _gaps.Open(gaps, _sequenceNr + 1, now);
         var late = await FindLateAsync(batch, now, stop).ConfigureAwait(false);
         _gaps.CloseExpired();
@@ -154,7 +171,6 @@ internal sealed class OutboxRelay(
     {
         if (_search is null)
         {
-            _gaps.TakeDue(now); // They cannot be read, but they must expire.
             return [];
         }
 
