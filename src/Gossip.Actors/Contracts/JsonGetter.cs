@@ -11,10 +11,14 @@ namespace Gossip.Actors;
 /// Says where the getter of a property takes its value from. It reads the getter's code, because
 /// names cannot tell <c>Total =&gt; _total</c> from <c>Total =&gt; _total * 2</c>.
 /// </summary>
-/// <param name="Fields">The fields that it uses; none if it also uses other members.</param>
+/// <param name="Fields">The fields that it uses, also through other members; none if unknown.
+/// </param>
 /// <param name="Storage">The field whose value, or a copy of it, is returned; or null.</param>
 internal sealed record JsonGetter(FieldInfo[] Fields, FieldInfo? Storage)
 {
+    /// <summary>How many calls deep a getter is followed. It ends a recursion.</summary>
+    private const int DepthMax = 4;
+
     private static readonly JsonGetter Computed = new([], null);
 
     private static readonly FrozenDictionary<short, OpCode> OpCodeByValue = typeof(OpCodes)
@@ -37,36 +41,56 @@ internal sealed record JsonGetter(FieldInfo[] Fields, FieldInfo? Storage)
     public static JsonGetter Of(ICustomAttributeProvider? member) => member switch
     {
         FieldInfo field => new([field], field),
-        PropertyInfo { GetMethod: { } getter } => OfMethod(getter),
+        PropertyInfo { GetMethod: { } getter } => OfMethod(getter, 0),
         _ => Computed,
     };
 
-    private static JsonGetter OfMethod(MethodInfo getter)
+    private static JsonGetter OfMethod(MethodInfo method, int depth)
     {
-        if (AutomaticFieldOf(getter) is { } automatic)
+        if (AutomaticFieldOf(method) is { } automatic)
         {
             return new([automatic], automatic);
         }
 
-        var code = InstructionsOf(getter).ToArray();
-        FieldInfo[] uses = [.. code.Select(one => OwnField(one.Operand)).OfType<FieldInfo>()];
-        if (code.Count(one => one.Code == OpCodes.Ldarg_0) > uses.Length)
+        var code = InstructionsOf(method)
+            .Select(one => (Instruction: one, Use: UseOf(one, method.DeclaringType!, depth)))
+            .ToArray();
+        JsonGetter[] uses = [.. code.Select(one => one.Use).OfType<JsonGetter>()];
+        var usesOfThis = code.Count(one => one.Instruction.Code == OpCodes.Ldarg_0);
+        if (usesOfThis > uses.Length || uses.Any(use => ReferenceEquals(use, Computed)))
         {
             return Computed;
         }
 
         // A getter such as "_lines ??= []" also returns what its field holds.
-        FieldInfo[] fields = [.. uses.Distinct()];
-        var isStorage = fields.Length == 1
-            && (code.All(one => OwnField(one.Operand) is not null || KeepsValue(one))
-                || code.Any(one => one.Code == OpCodes.Stfld && OwnField(one.Operand) is not null));
+        FieldInfo[] fields = [.. uses.SelectMany(use => use.Fields).Distinct()];
+        var isUnchanged = code.All(
+            one => one.Use is { } use ? use.Storage is not null : KeepsValue(one.Instruction));
+        var isInitialized =
+            code.Any(one => one.Use is not null && one.Instruction.Code == OpCodes.Stfld);
+        var isStorage =
+            fields.Length == 1 && usesOfThis == uses.Length && (isUnchanged || isInitialized);
         return new(fields, isStorage ? fields[0] : null);
+    }
 
-        FieldInfo? OwnField(MemberInfo? operand) => operand switch
+    /// <summary>
+    /// Describes the field or method of the owner that an instruction uses. Returns null for
+    /// anything else, and for a method that a derived class may replace.
+    /// </summary>
+    private static JsonGetter? UseOf(Instruction instruction, Type owner, int depth)
+    {
+        if (instruction.Operand?.DeclaringType is not { } type || !type.IsAssignableFrom(owner))
         {
-            _ when operand?.DeclaringType?.IsAssignableFrom(getter.DeclaringType) != true => null,
-            FieldInfo { IsStatic: false } field => field,
-            MethodInfo { IsStatic: false, IsPublic: false } other => AutomaticFieldOf(other),
+            return null;
+        }
+
+        return instruction.Operand switch
+        {
+            FieldInfo { IsStatic: false } field => new([field], field),
+            MethodInfo { IsVirtual: true, IsFinal: false }
+                when instruction.Code != OpCodes.Call => null,
+            MethodInfo { IsStatic: false } method when !JsonTypes.IsOfNet(type) =>
+                depth < DepthMax ? OfMethod(method, depth + 1) : Computed,
             _ => null,
         };
     }
@@ -96,6 +120,7 @@ internal sealed record JsonGetter(FieldInfo[] Fields, FieldInfo? Storage)
         const byte TwoBytePrefix = 0xFE;
         var bytes = method.GetMethodBody()?.GetILAsByteArray() ?? [];
         var typeArguments = method.DeclaringType!.GetGenericArguments();
+        var methodArguments = method.GetGenericArguments();
         for (var at = 0; at < bytes.Length;)
         {
             var code = OpCodeByValue[bytes[at] == TwoBytePrefix
@@ -103,7 +128,7 @@ internal sealed record JsonGetter(FieldInfo[] Fields, FieldInfo? Storage)
                 : bytes[at]];
             at += code.Size;
             var operand = code.OperandType is OperandType.InlineField or OperandType.InlineMethod
-                ? method.Module.ResolveMember(IntegerAt(at), typeArguments, null)
+                ? method.Module.ResolveMember(IntegerAt(at), typeArguments, methodArguments)
                 : null;
             yield return new(code, operand);
             at += code.OperandType switch

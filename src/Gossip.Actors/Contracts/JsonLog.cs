@@ -13,8 +13,8 @@ internal static partial class JsonLog
     public static partial void MembersNotReadBack(this ILogger logger, string type, string members);
 
     [LoggerMessage(LogLevel.Warning,
-        "A {type} was read without its members that have no public setter, because the JSON of one "
-        + "of them does not fit. This is logged once for each type. {reason}")]
+        "A {type} was read incompletely, because the JSON of a member without a public setter does "
+        + "not fit. This is logged once for each type. {reason}")]
     public static partial void ReadWithoutReadOnlyMembers(
         this ILogger logger, string type, string reason);
 }

@@ -14,7 +14,7 @@ internal sealed class JsonReadOnlyMembers
 {
     private readonly JsonTypeInfo _standard;
     private readonly JsonPropertyInfo[] _readOnly;
-    private readonly Dictionary<string, Setter> _setters = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, JsonSetter> _setters = new(StringComparer.Ordinal);
 
     /// <summary>The fields that get their values through a member that is read.</summary>
     private readonly HashSet<FieldInfo> _restored = [];
@@ -36,12 +36,23 @@ internal sealed class JsonReadOnlyMembers
             return;
         }
 
-        _restored.UnionWith(standard.Properties.Where(IsRead).SelectMany(FieldsOf));
-        _setters = _readOnly.Select(member => (member.Name, Setter: SetterOf(member)))
-            .Where(member => member.Setter is not null)
-            .ToDictionary(member => member.Name, member => member.Setter!, StringComparer.Ordinal);
-        _restored.UnionWith(
-            _readOnly.Where(member => _setters.ContainsKey(member.Name)).SelectMany(FieldsOf));
+        JsonGetter[] read = [.. standard.Properties.Where(IsRead).Select(GetterOf)];
+        _restored.UnionWith(read.SelectMany(getter => getter.Fields));
+        var stored = read.Select(getter => getter.Storage).ToHashSet();
+
+        // Several members can show one field, and one of them sets it. A set may lack duplicates.
+        foreach (var member in _readOnly
+            .OrderBy(member => (SetMethodOf(member) is null, JsonTypes.IsSet(member.PropertyType))))
+        {
+            var getter = GetterOf(member);
+            var isAlias = SetMethodOf(member) is null && stored.Contains(getter.Storage);
+            if (!isAlias && SetterOf(member, getter.Storage) is { } setter)
+            {
+                _setters[member.Name] = setter;
+                _restored.UnionWith(getter.Fields);
+                stored.Add(getter.Storage);
+            }
+        }
     }
 
     /// <summary>The members that hold data and cannot be set.</summary>
@@ -49,7 +60,9 @@ internal sealed class JsonReadOnlyMembers
         _readOnly.Where(member => !_setters.ContainsKey(member.Name) && HoldsData(member));
 
     /// <summary>Makes a new contract of the same type read the settable members.</summary>
-    public void AddTo(JsonTypeInfo contract)
+    /// <param name="contract">The new contract.</param>
+    /// <param name="isTolerant">Whether a member is skipped if its JSON does not fit.</param>
+    public void AddTo(JsonTypeInfo contract, bool isTolerant)
     {
         if (JsonTypes.SpareConstructorOf(_standard) is { } constructor)
         {
@@ -60,35 +73,25 @@ internal sealed class JsonReadOnlyMembers
         for (var i = 0; i < contract.Properties.Count; i++)
         {
             var member = contract.Properties[i];
-            if (_setters.TryGetValue(member.Name, out var setter))
+            if (!_setters.TryGetValue(member.Name, out var setter))
             {
-                contract.Properties[i] = Settable(contract, member, setter);
+                continue;
+            }
+
+            if (member.IsExtensionData)
+            {
+                member.Set = setter.Set;
+            }
+            else
+            {
+                contract.Properties[i] =
+                    isTolerant ? setter.Tolerant(contract) : setter.Strict(contract);
             }
         }
     }
 
-    private static JsonPropertyInfo Settable(
-        JsonTypeInfo contract, JsonPropertyInfo member, Setter setter)
-    {
-        var settable = contract.CreateJsonPropertyInfo(setter.Type, member.Name);
-        settable.AttributeProvider = member.AttributeProvider;
-        settable.CustomConverter = member.CustomConverter;
-        settable.NumberHandling = member.NumberHandling;
-
-        // Other languages write null for an empty list. The member then keeps its initial value.
-        var isNullable = member.IsGetNullable;
-        settable.Set = (owner, value) =>
-        {
-            if (value is not null || isNullable)
-            {
-                setter.Set(owner, value);
-            }
-        };
-        return settable;
-    }
-
-    private static IEnumerable<FieldInfo> FieldsOf(JsonPropertyInfo member) =>
-        JsonGetter.Of(member.AttributeProvider).Fields;
+    private static JsonGetter GetterOf(JsonPropertyInfo member) =>
+        JsonGetter.Of(member.AttributeProvider);
 
     private static MethodInfo? SetMethodOf(JsonPropertyInfo member) =>
         (member.AttributeProvider as PropertyInfo)?.SetMethod;
@@ -98,7 +101,6 @@ internal sealed class JsonReadOnlyMembers
             is { Condition: JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading };
 
     private bool IsRead(JsonPropertyInfo member) => member.Set is not null
-        || member.IsExtensionData
         || member.ObjectCreationHandling == JsonObjectCreationHandling.Populate
         || (_usesParameters && member.AssociatedParameter is not null);
 
@@ -108,19 +110,26 @@ internal sealed class JsonReadOnlyMembers
     /// <summary>A member is computed if it uses anything that is restored or rebuilt.</summary>
     private bool HoldsData(JsonPropertyInfo member)
     {
-        var getter = JsonGetter.Of(member.AttributeProvider);
+        var getter = GetterOf(member);
         return SetMethodOf(member) is not null
             || (getter.Fields.Length > 0 && !getter.Fields.Any(_restored.Contains)
                 && (getter.Storage is not null || !getter.Fields.All(IsRebuilt)));
     }
 
-    private bool IsRebuilt(FieldInfo field) => field.FieldType.Name == typeof(Lazy<>).Name
-        || (_usesParameters && field.IsInitOnly
-            && !field.FieldType.IsAssignableTo(typeof(ICollection)));
-
-    private Setter? SetterOf(JsonPropertyInfo member)
+    /// <summary>
+    /// A field that cannot change after the constructor is taken to follow from its parameters.
+    /// </summary>
+    private bool IsRebuilt(FieldInfo field)
     {
-        var field = JsonGetter.Of(member.AttributeProvider).Storage;
+        var type = field.FieldType;
+        var isScalar = type == typeof(string)
+            || (type.IsValueType && !type.IsAssignableTo(typeof(IEnumerable)));
+        return type.Name == typeof(Lazy<>).Name
+            || (_usesParameters && field.IsInitOnly && isScalar);
+    }
+
+    private JsonSetter? SetterOf(JsonPropertyInfo member, FieldInfo? field)
+    {
         if (SetMethodOf(member) is { } method)
         {
             var invoker = MethodInvoker.Create(method);
@@ -128,18 +137,16 @@ internal sealed class JsonReadOnlyMembers
                 member, member.PropertyType, field, (owner, value) => invoker.Invoke(owner, value));
         }
 
-        return field is null || _restored.Contains(field)
-            ? null
-            : SetterOf(member, field.FieldType, field, field.SetValue);
+        return field is null ? null : SetterOf(member, field.FieldType, field, field.SetValue);
     }
 
     /// <summary>Returns null if the member's JSON cannot be read as the stored type.</summary>
-    private Setter? SetterOf(
+    private JsonSetter? SetterOf(
         JsonPropertyInfo member, Type stored, FieldInfo? field, Action<object, object?> set)
     {
         if (member.CustomConverter is not null)
         {
-            return stored == member.PropertyType ? new(stored, set) : null;
+            return stored == member.PropertyType ? new(member, stored, set) : null;
         }
 
         var type = JsonTypes.SubstituteFor(stored);
@@ -150,15 +157,31 @@ internal sealed class JsonReadOnlyMembers
             return null;
         }
 
-        if (read.ElementType is null)
+        // A constant such as "Kind { get; } = Kind.Placed" may be compared by reference.
+        if (SetMethodOf(member) is null && field is { FieldType.IsValueType: false }
+            && (read.Kind == JsonTypeInfoKind.Object || type == typeof(object)))
         {
-            return new(type, set);
+            return new(member, type, (owner, value) =>
+            {
+                if (!JsonTypes.AreWrittenAlike(field.GetValue(owner), value, read))
+                {
+                    set(owner, value);
+                }
+            });
         }
 
-        return new(type, (owner, value) =>
+        if (read.ElementType is null)
+        {
+            return new(member, type, set);
+        }
+
+        return new(member, type, (owner, value) =>
         {
             var collection = JsonTypes.FromSubstitute(stored, value);
-            set(owner, JsonTypes.WithComparerOf(field?.GetValue(owner), collection));
+            var replaced = field?.GetValue(owner);
+            set(owner, stored.IsInstanceOfType(replaced)
+                ? JsonTypes.WithComparerOf(replaced, collection)
+                : collection);
         });
     }
 
@@ -171,7 +194,4 @@ internal sealed class JsonReadOnlyMembers
         JsonTypes.CanCreate(read)
         && (read.ElementType is not { } element
             || JsonTypes.CanCreate(JsonTypes.ContractOf(element, options)));
-
-    /// <summary>The type as which a member is read, and what stores the value.</summary>
-    private sealed record Setter(Type Type, Action<object, object?> Set);
 }

@@ -13,15 +13,15 @@ internal sealed class JsonReading
 {
     private readonly JsonSerializerOptions _complete;
 
+    /// <summary>It is slower, and does not say which member it has skipped.</summary>
+    private readonly JsonSerializerOptions _tolerant;
+
     public JsonReading(JsonSerializerOptions standard)
     {
         standard.MakeReadOnly(populateMissingResolver: true);
         Standard = standard;
-        _complete = new(standard)
-        {
-            TypeInfoResolver = standard.TypeInfoResolver!.WithAddedModifier(AddReadOnlyMembers),
-        };
-        _complete.MakeReadOnly();
+        _complete = WithReadOnlyMembers(isTolerant: false);
+        _tolerant = WithReadOnlyMembers(isTolerant: true);
     }
 
     /// <summary>Reads with the serializer's default settings.</summary>
@@ -31,8 +31,8 @@ internal sealed class JsonReading
     public JsonSerializerOptions Standard { get; }
 
     /// <summary>
-    /// Reads a value. If only a read-only member does not fit, all such members keep their initial
-    /// values: release 0.2.0 read such JSON in that way, so it must stay readable.
+    /// Reads a value. A read-only member whose JSON does not fit keeps its initial value: release
+    /// 0.2.0 ignored such members, so that JSON must stay readable.
     /// </summary>
     /// <param name="json">The JSON, as UTF-8.</param>
     /// <param name="type">The type of the value.</param>
@@ -46,11 +46,7 @@ internal sealed class JsonReading
         }
         catch (Exception error) when (error is not OutOfMemoryException)
         {
-            if (!TryReadStandard(json, type, out var value))
-            {
-                throw;
-            }
-
+            var value = ReadWhatFits(json, type);
             onIncomplete?.Invoke(type, error);
             return value;
         }
@@ -79,11 +75,42 @@ internal sealed class JsonReading
     private static string NameOf(JsonTypeInfo owner, JsonPropertyInfo member) =>
         $"{owner.Type.Name}.{(member.AttributeProvider as MemberInfo)?.Name ?? member.Name}";
 
-    private void AddReadOnlyMembers(JsonTypeInfo contract)
+    private JsonSerializerOptions WithReadOnlyMembers(bool isTolerant)
+    {
+        var options = new JsonSerializerOptions(Standard)
+        {
+            Converters = { new JsonStacks() },
+            TypeInfoResolver = Standard.TypeInfoResolver!
+                .WithAddedModifier(contract => AddReadOnlyMembers(contract, isTolerant)),
+        };
+        options.MakeReadOnly();
+        return options;
+    }
+
+    private void AddReadOnlyMembers(JsonTypeInfo contract, bool isTolerant)
     {
         if (contract.Kind == JsonTypeInfoKind.Object && !JsonTypes.IsOfNet(contract.Type))
         {
-            new JsonReadOnlyMembers(Standard.GetTypeInfo(contract.Type)).AddTo(contract);
+            new JsonReadOnlyMembers(Standard.GetTypeInfo(contract.Type))
+                .AddTo(contract, isTolerant);
+        }
+    }
+
+    private object? ReadWhatFits(ReadOnlySpan<byte> json, Type type)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, type, _tolerant);
+        }
+        catch (Exception error) when (error is not OutOfMemoryException)
+        {
+            // The type's own code may refuse the members that it now gets.
+            if (TryReadStandard(json, type, out var value))
+            {
+                return value;
+            }
+
+            throw;
         }
     }
 
@@ -108,11 +135,6 @@ internal sealed class JsonReading
         {
             found.AddRange(name is null ? [] : [name]);
             return;
-        }
-
-        if (JsonTypes.IsStack(contract.Type))
-        {
-            found.Add($"{name ?? type.Name} (a stack arrives in reverse order)");
         }
 
         if (!seen.Add(contract.Type))

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Collections.ObjectModel;
+using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
@@ -22,9 +24,8 @@ internal static class JsonTypes
     public static bool IsOfNet(Type type) =>
         $"{type.Namespace}.".StartsWith("System.", StringComparison.Ordinal);
 
-    /// <summary>The serializer writes a stack from the top, and pushes in the same order.</summary>
-    public static bool IsStack(Type type) =>
-        IsOfNet(type) && type.Name.EndsWith("Stack`1", StringComparison.Ordinal);
+    public static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(
+        face => face.Name is "ISet`1" or "IReadOnlySet`1" or "IImmutableSet`1");
 
     /// <summary>The contract of a type, or of the struct that it makes nullable.</summary>
     public static JsonTypeInfo ContractOf(Type type, JsonSerializerOptions options) =>
@@ -46,17 +47,46 @@ internal static class JsonTypes
     /// Gives a collection the comparer of the one that it replaces. The old one is not refilled,
     /// because several objects may share it.
     /// </summary>
-    public static object? WithComparerOf(object? replaced, object? value)
+    public static object? WithComparerOf(object replaced, object? value)
     {
-        return value is not null && ComparerOf(replaced) is { } comparer
-            && !comparer.Equals(ComparerOf(value))
-                ? Activator.CreateInstance(replaced!.GetType(), value, comparer)
-                : value;
+        if (value is null || ComparerOf(replaced) is not { } comparer
+            || comparer.Equals(ComparerOf(value)))
+        {
+            return value;
+        }
 
-        static object? ComparerOf(object? collection) => collection?.GetType() is
-        { Namespace: "System.Collections.Generic" or "System.Collections.Concurrent" } type
-            ? type.GetProperty(nameof(HashSet<>.Comparer))?.GetValue(collection)
-            : null;
+        var type = replaced.GetType();
+        if (type.Namespace != typeof(ImmutableArray).Namespace)
+        {
+            return Activator.CreateInstance(type, value, comparer);
+        }
+
+        var method = IsSet(type) ? "WithComparer" : "WithComparers";
+        return type.IsInstanceOfType(value)
+            ? type.InvokeMember(
+                method, BindingFlags.InvokeMethod, null, value, [comparer],
+                CultureInfo.InvariantCulture)
+            : value;
+    }
+
+    /// <summary>Whether both values exist and have the same JSON.</summary>
+    public static bool AreWrittenAlike(object? first, object? second, JsonTypeInfo contract)
+    {
+        if (first is null || second is null)
+        {
+            return false;
+        }
+
+        try
+        {
+            var json = JsonSerializer.SerializeToUtf8Bytes(first, contract);
+            return json.SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(second, contract));
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The getters of an object that was never filled may throw.
+            return false;
+        }
     }
 
     /// <summary>
@@ -78,6 +108,20 @@ internal static class JsonTypes
         JsonTypeInfoKind.Dictionary => CanRead("{}", contract),
         _ => true,
     };
+
+    private static object? ComparerOf(object collection)
+    {
+        var type = collection.GetType();
+        var property = type.Namespace switch
+        {
+            "System.Collections.Generic" or "System.Collections.Concurrent" =>
+                type.GetProperty(nameof(HashSet<>.Comparer)),
+            "System.Collections.Immutable" =>
+                type.GetProperty(nameof(ImmutableHashSet<>.KeyComparer)),
+            _ => null,
+        };
+        return property?.GetValue(collection);
+    }
 
     private static bool HasConstructor(JsonTypeInfo contract) => contract.CreateObject is not null
         || (!contract.Type.IsAbstract

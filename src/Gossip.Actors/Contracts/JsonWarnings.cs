@@ -19,7 +19,7 @@ internal sealed class JsonWarnings(ILogger logger)
         }
     }
 
-    /// <summary>Reports that a value was read without its read-only members.</summary>
+    /// <summary>Reports that a value was read without some read-only members.</summary>
     public void OnIncomplete(Type type, Exception reason)
     {
         if (_incomplete.TryAdd(type, true))

@@ -28,6 +28,9 @@ public abstract class ReplicatedEntity
     /// </summary>
     internal virtual bool IsAttachedByReaders => false;
 
+    /// <summary>Is told when a member of an event or a state does not fit its JSON.</summary>
+    internal Action<Type, Exception>? OnIncomplete { get; set; }
+
     /// <summary>Returns what creates the actor that runs all entities of this class in a topic.
     /// </summary>
     internal abstract Func<TopicActor> ActorIn(EntityHost host);
@@ -81,7 +84,7 @@ public abstract class ReplicatedEntity<TCommand, TEvent, TState> : ReplicatedEnt
     /// pure function; by default the JSON is read as the present type.
     /// </summary>
     protected internal virtual TState Upgrade(int version, JsonElement state) =>
-        EntityJson.Read<TState>(state);
+        EntityJson.Read<TState>(state, OnIncomplete);
 
     /// <summary>
     /// Performs the side effects of an event once it is durable, on the node that stored it alone,

@@ -116,8 +116,7 @@ public sealed class ReadOnlyMemberTests : IDisposable
         _types.Add<Holder>("holder").Add<Holder>("holder");
 
         Assert.Contains(
-            "read back: Lossy.Shape, Lossy.Amount, Lossy.Tags, Holder.Code, Holder.Undo (a stack "
-            + "arrives in reverse order), BigInteger.",
+            "read back: Lossy.Shape, Lossy.Amount, Lossy.Tags, Holder.Code, BigInteger.",
             Assert.Single(_log.With("")), StringComparison.Ordinal);
     }
 

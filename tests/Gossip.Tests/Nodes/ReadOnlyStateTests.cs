@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Akka.Actor;
 using Gossip.Actors;
 using Gossip.Actors.Entities;
@@ -55,6 +56,23 @@ public sealed class ReadOnlyStateTests
     [Fact]
     public void An_entity_keeps_its_state_in_snapshots_and_checkpoints() =>
         EntityLaws.Check(_ => new Account(), Money (random) => new(random.Next(1, 9), "EUR"));
+
+    [Fact]
+    public async Task An_entity_warns_if_a_member_of_an_older_state_does_not_fit()
+    {
+        using var log = new LoggedWarnings();
+        await using var cluster = new Cluster { Logs = log };
+        var account = new Account();
+        var node = await cluster.StartAsync("a", null);
+        var accounts = await node.AttachEntitiesAsync(Cluster.Topic, account);
+        await accounts.AskAsync<Balance>("1", Price, default);
+
+        var state = account.Upgrade(
+            0, JsonElement.Parse("""{"Total":{"Amount":19.9,"Currency":"EUR"},"Count":"one"}"""));
+
+        Assert.Equal((Price, 0), (state.Total, state.Count));
+        Assert.Contains("Balance", Assert.Single(log.With("$.Count")), StringComparison.Ordinal);
+    }
 
     private sealed record Sold(Money Price);
 

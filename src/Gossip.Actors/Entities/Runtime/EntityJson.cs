@@ -60,12 +60,12 @@ internal static class EntityJson
     }
 
     /// <summary>Null when the bytes are no such value.</summary>
-    public static T? Read<T>(byte[] bytes)
+    public static T? Read<T>(byte[] bytes, Action<Type, Exception>? onIncomplete = null)
         where T : class
     {
         try
         {
-            return (T?)Reading.Read(bytes, typeof(T), null);
+            return (T?)Reading.Read(bytes, typeof(T), onIncomplete);
         }
         catch (Exception e) when (e is JsonException or ArgumentException)
         {
@@ -74,8 +74,8 @@ internal static class EntityJson
     }
 
     /// <exception cref="JsonException">It is no such value.</exception>
-    public static T Read<T>(JsonElement json) =>
-        (T)(Read(json, typeof(T), null) ?? throw new JsonException("The value is null."));
+    public static T Read<T>(JsonElement json, Action<Type, Exception>? onIncomplete) =>
+        (T)(Read(json, typeof(T), onIncomplete) ?? throw new JsonException("The value is null."));
 
     /// <inheritdoc cref="JsonReading.Read"/>
     public static object? Read(

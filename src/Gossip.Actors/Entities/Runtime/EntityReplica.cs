@@ -85,7 +85,7 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
     public (EntityHistory<TEvent, TState> History, long Saved) Load(string id)
     {
         if (index.FindSnapshot(id, Rules.Code) is var (position, data)
-            && EntityJson.Read<HistorySnapshot<TState>>(data) is { } saved)
+            && EntityJson.Read<HistorySnapshot<TState>>(data, entity.OnIncomplete) is { } saved)
         {
             var since = new EntityHistory<TEvent, TState>(Rules, saved, index.FindErased, Settled);
             if (index.Read(id, position).All(since.TryAdd))
@@ -344,7 +344,7 @@ internal sealed class EntityReplica<TCommand, TEvent, TState>(
             var part = JsonSerializer.Deserialize<CheckpointPart>(bytes, EntityJson.Options)!;
             var state = version > own ? throw new NotSupportedException("Upgrade this node.")
                 : version < own ? entity.Upgrade(version, part.State)
-                : EntityJson.Read<TState>(part.State);
+                : EntityJson.Read<TState>(part.State, entity.OnIncomplete);
             return new(
                 state, null, part.Count, part.Digest, part.Newest, part.CommandIds, [], null);
         }

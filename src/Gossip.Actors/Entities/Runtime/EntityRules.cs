@@ -33,7 +33,6 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         ByName.ToFrozenDictionary(named => named.Value, named => named.Key);
 
     private readonly ArrayBufferWriter<byte> _buffer = new();
-    private Action<Type, Exception>? _onIncomplete;
 
     /// <summary>
     /// Identifies the compiled code that computes states: a snapshot of other code is not used.
@@ -82,7 +81,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
         read =
         [
             .. named.Select(item =>
-                (TEvent)(EntityJson.Read(item.Event, ByName[item.Name], _onIncomplete)
+                (TEvent)(EntityJson.Read(item.Event, ByName[item.Name], entity.OnIncomplete)
                     ?? throw new JsonException("The event is null."))),
         ];
         return true;
@@ -143,7 +142,7 @@ internal sealed class EntityRules<TCommand, TEvent, TState>(
     public void WarnThrough(ILogger logger)
     {
         var warnings = new JsonWarnings(logger);
-        _onIncomplete = warnings.OnIncomplete;
+        entity.OnIncomplete = warnings.OnIncomplete;
         foreach (var type in ByType.Keys.Append(typeof(TState)))
         {
             warnings.Check(type, EntityJson.Reading);

@@ -57,16 +57,13 @@ internal sealed class JsonShape
     {
         JsonTypeInfoKind.Object => "an object",
         JsonTypeInfoKind.Dictionary => "a dictionary",
-        JsonTypeInfoKind.Enumerable => IsSet(contract.Type) ? "a set" : "a list",
+        JsonTypeInfoKind.Enumerable => JsonTypes.IsSet(contract.Type) ? "a set" : "a list",
         _ when contract.Type.IsEnum => "an enum",
         _ when Type.GetTypeCode(contract.Type) is >= TypeCode.SByte and <= TypeCode.UInt64 =>
             "an integer",
         _ when DeclaredTypes.IsOfNet(contract.Type) => contract.Type.Name,
         _ => "a value with a converter",
     };
-
-    private static bool IsSet(Type type) => type.GetInterfaces().Append(type).Any(
-        face => face.Name is "ISet`1" or "IReadOnlySet`1" or "IImmutableSet`1");
 
     /// <summary>JSON calls the elements of a tuple Item1 and Item2, whatever their names.</summary>
     private static string TupleNamesOf(JsonPropertyInfo member) =>
