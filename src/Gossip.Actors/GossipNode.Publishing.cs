@@ -36,6 +36,11 @@ public sealed partial class GossipNode : IGossipPublisher
         var batch = MessageBatch.Of(
             named.Name, messages, options, _node.Messages, _node.Options.Sizes);
         await UseAsync(named, cancellationToken).ConfigureAwait(false);
+        if (batch.HasFalseContentType)
+        {
+            _node.Publisher.Headers.Warn(named.Name, ContentTypeCorrection.Warning, options);
+        }
+
         var target = GetTopic(named.Name);
         return await (batch.HasIds
                 ? batch.PublishAsync(target, _node.MessageIdPublisher, cancellationToken)

@@ -110,9 +110,8 @@ public sealed class Message<T>
     /// </summary>
     public IReadOnlyDictionary<string, string> Headers
     {
-        get => field ??= Value is string or byte[] or ReadOnlyMemory<byte>
-            ? _headers.DistinctBy(header => header.Key).ToDictionary()
-            : new TypedMessageHeaders(_headers.DistinctBy(header => header.Key));
+        get => field ??= _headers.DistinctBy(header => header.Key).ToDictionary(
+            Value is string or byte[] or ReadOnlyMemory<byte> ? null : TypedMessageHeaders.Mark);
         init;
     }
 

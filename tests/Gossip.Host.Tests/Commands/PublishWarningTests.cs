@@ -24,7 +24,7 @@ public sealed class PublishWarningTests : IAsyncLifetime
 
         var longer = await PublishAsync("x", "a", "b", "c");
         Assert.Matches("^published 1 message, .* already published 2 more", longer.Output);
-        Assert.Contains("warning: This message id had already published 2 of", longer.Error);
+        Assert.Contains("warning: This message id had already published some", longer.Error);
 
         var shorter = await PublishAsync("x", "a");
         Assert.StartsWith("nothing was written", shorter.Output);

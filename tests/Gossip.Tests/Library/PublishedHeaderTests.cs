@@ -44,6 +44,20 @@ public sealed class PublishedHeaderTests : IAsyncLifetime
 
         var output = Assert.Single(await StoredAsync());
         Assert.Equal((expected, "a"), (ContentTypes.Of(output), output.HeaderOf("partition-key")));
+        Assert.Equal(isCopied && expected != Label, _log.With("is not JSON").Length == 1);
+    }
+
+    [Fact]
+    public async Task The_headers_of_a_message_can_be_persisted_and_sent_to_remote_actors()
+    {
+        await _node.PublishAsync("orders", new Order("a"));
+        var headers = (await _node.SubscribeAsync<Order>("orders").FirstAsync()).Headers;
+        using var system = Akka.Actor.ActorSystem.Create("shop", "akka.loglevel = OFF");
+        var serializer = system.Serialization.FindSerializerFor(headers);
+
+        var read = serializer.FromBinary(serializer.ToBinary(headers), headers.GetType());
+
+        Assert.Equal(headers, Assert.IsType<Dictionary<string, string>>(read));
     }
 
     [Fact]

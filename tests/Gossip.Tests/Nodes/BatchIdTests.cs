@@ -28,10 +28,24 @@ public sealed class BatchIdTests : IAsyncLifetime
         Assert.Empty(Warnings);
 
         await PublishAsync("x", "a", "b", "c");
-        Assert.Single(_log.With("already published 2 of these 3 messages"));
+        Assert.Single(_log.With("already published some of these messages"));
         await PublishAsync("x", "a");
         Assert.Single(_log.With("a longer batch"));
         Assert.Equal(["a", "b", "c"], await Cluster.ReadAllAsync(_node));
+    }
+
+    [Fact]
+    public async Task A_warning_that_every_call_gets_is_logged_once()
+    {
+        List<string> returned = [];
+        var options = new PublishOptions { MessageId = "x", OnWarning = returned.Add };
+        for (var count = 1; count <= 4; count++)
+        {
+            await _node.PublishManyAsync("news", Enumerable.Repeat("a", count), options);
+        }
+
+        Assert.Equal(3, returned.Count);
+        Assert.Single(Warnings);
     }
 
     [Theory]

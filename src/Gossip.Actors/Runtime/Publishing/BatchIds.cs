@@ -12,6 +12,10 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class BatchIds(MessageIdIndex index)
 {
+    private const string PartlyRepeated =
+        "This message id had already published some of these messages, so only the others were "
+        + "written. If all of them are new messages, use a new message id.";
+
     /// <summary>Gives each payload of a call its id.</summary>
     public static ImmutableArray<Payload> Identify(ImmutableArray<Payload> payloads, string id) =>
         [.. payloads.Select((payload, i) => payload.WithMessageId(IdAt(id, i)))];
@@ -48,13 +52,13 @@ internal sealed class BatchIds(MessageIdIndex index)
                 ? throw Conflict(
                     repeated[0], "with a suffix such as #1",
                     "The messages of a batch get such ids. Use another message id.")
-                : Partly(repeated.Length, known.Length);
+                : PartlyRepeated;
         }
 
         var asPart = await CompareWithPartAsync(topic, id, first, stop).ConfigureAwait(false);
         if (repeated.Length < known.Length)
         {
-            return Partly(repeated.Length, known.Length);
+            return PartlyRepeated;
         }
 
         var next = await FindAsync(topic, IdAt(id, known.Length), stop).ConfigureAwait(false);
@@ -63,10 +67,6 @@ internal sealed class BatchIds(MessageIdIndex index)
             : "This message id was already used for a longer batch that begins with the same "
                 + "messages. Nothing was written. If these are new messages, use a new message id.";
     }
-
-    private static string Partly(int repeated, int count) =>
-        $"This message id had already published {repeated} of these {count} messages, so only the "
-        + "others were written. If all of them are new messages, use a new message id.";
 
     /// <summary>Handles a caller's id, such as <c>a#2</c>, that a batch could have derived.
     /// </summary>

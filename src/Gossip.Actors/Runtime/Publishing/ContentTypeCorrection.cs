@@ -11,6 +11,10 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal static class ContentTypeCorrection
 {
+    public const string Warning =
+        "A string is not JSON although its content-type says so, so it is published as text. To "
+        + "keep the content-type, publish the string as bytes.";
+
     /// <param name="message">The message as the caller gave it.</param>
     /// <param name="payload">Its payload, with the headers of the call.</param>
     /// <param name="options">The options of the call.</param>
@@ -24,7 +28,8 @@ internal static class ContentTypeCorrection
         }
 
         var label = ContentTypes.Of(payload);
-        var isWrong = options.Headers is TypedMessageHeaders && types.FindFor(label) is { } type
+        var isWrong = TypedMessageHeaders.AreMarked(options.Headers)
+            && types.FindFor(label) is { } type
             ? type.TryRead(type.Read, payload.Data, out _) is null
             : message is string && NamesJson(label) && !MayBeJson(payload.Data.Span);
         if (!isWrong)

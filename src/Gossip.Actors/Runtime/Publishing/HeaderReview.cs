@@ -52,6 +52,22 @@ internal sealed class HeaderReview(ILogger logger)
         return hasEmpty ? WithoutEmptyKeys(payload, options?.PartitionKey) : payload;
     }
 
+    /// <summary>Tells the caller every time, and the log once for each topic.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="warning">One of a few fixed texts.</param>
+    /// <param name="options">The options of the call.</param>
+    /// <param name="messageId">The id of a stored message that shows the mistake.</param>
+    public void Warn(
+        TopicName topic, string warning, PublishOptions? options, string? messageId = null)
+    {
+        options?.OnWarning?.Invoke(warning);
+        if (_logged.TryAdd((topic, warning), true))
+        {
+            logger.PublishWarning(
+                topic, messageId is null ? warning : $"{warning} See message {messageId}.");
+        }
+    }
+
     /// <summary>
     /// Messages with an empty key or id would all share one bucket, and those with an empty id
     /// would hide each other. Only the publisher can correct that: workers of all releases must
@@ -95,14 +111,5 @@ internal sealed class HeaderReview(ILogger logger)
         }
 
         return null;
-    }
-
-    private void Warn(TopicName topic, string warning, PublishOptions? options)
-    {
-        options?.OnWarning?.Invoke(warning);
-        if (_logged.TryAdd((topic, warning), true))
-        {
-            logger.PublishWarning(topic, warning);
-        }
     }
 }

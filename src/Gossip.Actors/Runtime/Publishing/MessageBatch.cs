@@ -49,6 +49,10 @@ internal sealed class MessageBatch(
     /// </summary>
     public bool HasIds => options.MessageId is not null || handler is not null;
 
+    /// <summary>Whether a content type was replaced that the caller may have chosen.</summary>
+    public bool HasFalseContentType =>
+        options.FormerPayloads is not null && !TypedMessageHeaders.AreMarked(options.Headers);
+
     /// <summary>Serializes one message, with the headers of its call.</summary>
     /// <exception cref="GossipException">
     /// message-type-unknown, message-invalid, payload-header-invalid.

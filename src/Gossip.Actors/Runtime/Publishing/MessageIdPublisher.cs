@@ -129,8 +129,7 @@ internal sealed class MessageIdPublisher(
             .ConfigureAwait(false);
         if (warning is not null)
         {
-            options.OnWarning?.Invoke(warning);
-            node.Logger.PublishWarning(topic.Name, $"{warning} See message {IdOf(receipts[0])}.");
+            publisher.Headers.Warn(topic.Name, warning, options, IdOf(receipts[0]));
         }
 
         return receipts;
