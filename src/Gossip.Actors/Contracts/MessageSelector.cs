@@ -24,7 +24,8 @@ public sealed record MessageSelector
 
     /// <summary>
     /// The headers that a message must have. Values are case-sensitive. The case of a name matters
-    /// only if a message has it in several spellings. Surrounding white space is ignored.
+    /// only if a message has it in several spellings. White space around a name or a value in this
+    /// dictionary is optional.
     /// </summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 

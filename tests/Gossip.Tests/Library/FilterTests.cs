@@ -29,6 +29,19 @@ public sealed class FilterTests
         Assert.Equal(matches, filter.Matches(payload));
     }
 
+    [Theory]
+    [InlineData("acme", "acme ", false)]
+    [InlineData("", " ", false)]
+    [InlineData("acme ", "acme ", true)]
+    public void White_space_in_the_value_of_a_message_counts(
+        string wanted, string actual, bool matches)
+    {
+        var headers = new Dictionary<string, string> { ["tenant"] = wanted };
+        var filter = new MessageSelector { Headers = headers }.ToFilter()!;
+
+        Assert.Equal(matches, filter.Matches(new(default, [new("tenant", actual)])));
+    }
+
     [Fact]
     public void The_text_that_workers_compare_is_that_of_release_0_2_0_and_ignores_order()
     {

@@ -39,7 +39,7 @@ internal sealed class PayloadFilter
         foreach (var (name, value) in _headers)
         {
             if ((payload.HeaderOf(name) ?? HeaderInAnySpelling(payload, name)) is not { } actual
-                || !actual.AsSpan().Trim().SequenceEqual(value.AsSpan().Trim()))
+                || (actual != value && !value.AsSpan().Trim().SequenceEqual(actual)))
             {
                 return false;
             }
