@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.TestKit;
 using Gossip.Tests.Nodes;
 
@@ -118,6 +120,67 @@ public sealed class IdempotencyKeyTests
 
         Assert.Equal(["invoice", "invoice"], await Cluster.ReadAllAsync(node));
     }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(13)]
+    [InlineData(25)]
+    public async Task A_recent_result_does_not_hide_that_for_a_reused_id(int hoursOfLag)
+    {
+        var clock = new ShiftedTime();
+        await using var cluster = new Cluster { Time = _ => clock };
+        var node = await cluster.StartAsync("a", null);
+        await node.PublishAsync("orders", "paid", Order);
+        await cluster.StopAsync(node);
+        clock.Shift = TimeSpan.FromHours(hoursOfLag);
+        node = await cluster.StartAsync("a", null);
+        await BillAsync(node, 1);
+        await _rig.FinishedAsync(0, node);
+        await cluster.StopAsync(node);
+        clock.Shift = TimeSpan.FromHours(25);
+        node = await cluster.StartAsync("a", null);
+        var expired = clock.GetUtcNow() - node.Options.Retention.MessageIdWindow;
+        await CoreOf(node).MessageIds.Store!.ExpireIdsAsync(
+            expired.ToUnixTimeMilliseconds(), default);
+        await node.PublishAsync("orders", "paid", Order);
+
+        await BillAsync(node, 2);
+
+        await node.PublishAsync("news", "end");
+        Assert.Equal(["invoice", "invoice", "end"], await MessageIdTests.ReadToEndAsync(node));
+    }
+
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(0, 13)]
+    [InlineData(13, 25)]
+    public async Task A_second_run_finds_the_result_of_the_first_at_any_age_of_the_input(
+        int firstHour, int secondHour)
+    {
+        var clock = new ShiftedTime();
+        await using var cluster = new Cluster { Time = _ => clock };
+        var node = await cluster.StartAsync("a", null);
+        await node.PublishAsync("orders", "paid", Order);
+        foreach (var hour in new[] { firstHour, secondHour })
+        {
+            await cluster.StopAsync(node);
+            clock.Shift = TimeSpan.FromHours(hour);
+            node = await cluster.StartAsync("a", null);
+            var runs = _handled.Count;
+            if (runs > 0)
+            {
+                await node.Groups.ResetAsync("orders", "billing", StartAt.Beginning);
+            }
+
+            await BillAsync(node, runs + 1);
+            await _rig.FinishedAsync(0, node);
+        }
+
+        Assert.Equal(["invoice"], await Cluster.ReadAllAsync(node));
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_node")]
+    private static extern ref NodeCore CoreOf(GossipNode node);
 
     private static PublishOptions WithIdHeader(string id) =>
         new() { Headers = new Dictionary<string, string> { ["message-id"] = id } };
