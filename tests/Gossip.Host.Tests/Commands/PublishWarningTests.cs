@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;

@@ -169,7 +169,11 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
                     StreamEvents.Passed,
                     item with
                     {
-                        Of = 0, Data = null, Base64 = null, Headers = null, IdempotencyKey = null,
+                        Of = 0,
+                        Data = null,
+                        Base64 = null,
+                        Headers = null,
+                        IdempotencyKey = null,
                     });
             }
         }
