@@ -145,10 +145,14 @@ internal static class PostgresSchema
         CREATE TABLE cluster_members(did bytea PRIMARY KEY, seen bigint NOT NULL);
         """;
 
+    /// <summary>Changes no table; see the migration of this name in <see cref="SqliteSchema"/>.
+    /// </summary>
+    private const string GroupAttempts = "SELECT 1";
+
     private static readonly string[] Migrations =
     [
         First, KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys, ConsumerGroups, SegmentTimes, MessageIds,
+        UnconfirmedKeys, ConsumerGroups, SegmentTimes, MessageIds, GroupAttempts,
     ];
 
     /// <summary>Moves and migrates in one transaction, under the writer's lock.</summary>

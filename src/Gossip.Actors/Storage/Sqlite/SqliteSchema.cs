@@ -229,11 +229,17 @@ internal static class SqliteSchema
         CREATE TABLE cluster_members(did BLOB PRIMARY KEY, seen INTEGER NOT NULL) WITHOUT ROWID;
         """;
 
+    /// <summary>
+    /// The state of a consumer group has fields for attempts, types and a start. Older states stay
+    /// valid, but an older version would drop these fields, so it must not open the store.
+    /// </summary>
+    private const string GroupAttempts = "SELECT 1";
+
     public static readonly IReadOnlyList<string> Migrations =
     [
         First, Second, Third, Exclusions, Erasures, Retention, History, Checksums, Extents,
         KeyContents, AcknowledgedPayloads, PositionGaps, Tombstones, DeletedHeads,
-        UnconfirmedKeys, ConsumerGroups, Tail, SegmentTimes, MessageIds,
+        UnconfirmedKeys, ConsumerGroups, Tail, SegmentTimes, MessageIds, GroupAttempts,
     ];
 
     /// <summary>Whether the file is of a version with <see cref="PayloadFiles"/>.</summary>
