@@ -1,9 +1,12 @@
+using System.Globalization;
 using Gossip.Crash;
 
 return args switch
 {
     [ActorRun.Victim, ..] => await ActorRun.SufferAsync(args),
     [EntityRun.Victim, var data] => await EntityRun.SufferAsync(data),
+    [FatalMessageVictim.Verb, var data, var life] =>
+        await FatalMessageVictim.RunAsync(data, int.Parse(life, CultureInfo.InvariantCulture)),
     [GroupVictim.Verb, var data, var listen, .. var others] =>
         await GroupVictim.RunAsync(data, listen, others),
     [PowerCutRun.Victim, var data, var isControl] =>

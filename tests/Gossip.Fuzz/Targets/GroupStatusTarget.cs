@@ -23,7 +23,15 @@ internal sealed class GroupStatusTarget() : ProtobufTarget(Proto.GroupStatus.Des
     {
         while (true)
         {
-            var state = new GroupState { Exists = true, Progress = Draw(random) }
+            var record = new BucketRecord(random.Next(1, 1000))
+            {
+                IsHeld = true,
+                Suspects = random.Next(3),
+                Attempts = [new(new(1, 0), new(random.Next(1, 50), 0), 2, AttemptState.Running)],
+            };
+            var records = BucketRecords.None.All.SetItem(random.Next(Buckets.Count), record);
+            var state = new GroupState { Progress = Draw(random), Records = new(records) }
+                .Create(random.Next(2) == 0 ? null : new(random.Next(), 1, Draw(random)))
                 .Reopen((ulong)random.Next(), Draw(random), Draw(random));
             yield return GroupStatusFormat.Encode(
                 new GroupStatus("invoicing", Author.Keys.Self, random.Next(), state)
@@ -31,6 +39,7 @@ internal sealed class GroupStatusTarget() : ProtobufTarget(Proto.GroupStatus.Des
                     Lifetime = TimeSpan.FromSeconds(10),
                     Role = (WorkerRole)random.Next(4),
                     WorkerName = "worker-ä",
+                    Types = TypeSelection.Of([("placed", null), ("order", "Canceled")]),
                     Claims = (ulong)random.NextInt64(),
                     Seen = [(1, random.Next())],
                     Recipients = [1, 2],

@@ -6,6 +6,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Groups;
 
 /// <summary>The attempts at a message outlive the worker that made them.</summary>
+[Row("G23")]
 public sealed class AttemptTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -101,12 +102,47 @@ public sealed class AttemptTests
             .FirstAsync();
         Assert.Equal(("fatal", "2"), (letter.Value, letter.Headers["dead-letter-attempts"]));
         Assert.Contains("process ended", letter.Headers["dead-letter-error"]);
+    }
 
-        static Task RunForeverAsync(ConcurrentQueue<string> running, string text)
+    [Fact]
+    public async Task The_suspects_of_two_groups_in_one_process_take_turns()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        await PublishAsync(node, "fatal", "good", "harmless");
+        GroupRig[] rigs = [_rig, new("news", "shipping")];
+        for (var life = 0; life < 2; life++)
         {
-            running.Enqueue(text);
-            return new TaskCompletionSource().Task;
+            var running = new ConcurrentQueue<string>();
+            await JoinAllAsync((text, _) => RunForeverAsync(running, text));
+            await GroupRig.UntilAsync(() => running.Count == 6, () => string.Join(' ', running));
+            await cluster.KillAsync(node);
+            node = await cluster.StartAsync("a", null);
         }
+
+        var (active, overlaps) = (0, 0);
+        await JoinAllAsync(async (_, token) =>
+        {
+            Interlocked.Add(ref overlaps, Interlocked.Increment(ref active) - 1);
+            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, token);
+            Interlocked.Decrement(ref active);
+        });
+        await Task.WhenAll(rigs.Select(rig => rig.FinishedAsync(3, node)));
+
+        Assert.Equal(0, overlaps);
+
+        Task JoinAllAsync(Func<string, CancellationToken, Task> handler)
+        {
+            Array.ForEach(rigs, rig => rig.Before = handler);
+            var options = Options with { LeaveTimeout = TimeSpan.Zero };
+            return Task.WhenAll(rigs.Select(rig => rig.JoinAsync(node, "a", options)));
+        }
+    }
+
+    private static Task RunForeverAsync(ConcurrentQueue<string> running, string text)
+    {
+        running.Enqueue(text);
+        return new TaskCompletionSource().Task;
     }
 
     /// <summary>Each message is its own partition key.</summary>

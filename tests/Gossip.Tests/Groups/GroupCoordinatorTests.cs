@@ -327,6 +327,8 @@ public sealed class GroupCoordinatorTests
 
         Assert.True(deleted.Merge(state).Exists);
         Assert.Equal(StateUpTo(3).Progress, deleted.Merge(state).Progress);
+        var newer = deleted.Create(null) with { Progress = StateUpTo(9).Progress };
+        Assert.Equal(newer.Progress, newer.Merge(state).Progress);
     }
 
     [Theory]

@@ -5,6 +5,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Groups;
 
 /// <summary>Where a new consumer group begins, on real nodes.</summary>
+[Row("G23")]
 public sealed class GroupStartTests
 {
     private static readonly ConsumerGroupOptions FromNow =

@@ -8,6 +8,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Groups;
 
 /// <summary>Workers of one group whose handlers take different types of messages.</summary>
+[Row("G23")]
 public sealed class WorkerTypesTests
 {
     private static readonly string[] Numbers = GroupRig.Numbers(0, 200);

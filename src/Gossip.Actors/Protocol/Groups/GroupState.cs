@@ -154,7 +154,8 @@ internal sealed record GroupState
 
     /// <summary>
     /// Carries this state past a deletion that missed a running worker. Nodes that do so from the
-    /// same epoch choose the same id, so they keep each other's progress.
+    /// same epoch choose the same id, so they keep each other's progress. From the first epoch it
+    /// is that of <see cref="Create"/>, so a worker with an empty disk replaces no newer group.
     /// </summary>
     public GroupState Revive(GroupEpoch deletion) => this with
     {
@@ -163,7 +164,7 @@ internal sealed record GroupState
         Epoch = Epoch with
         {
             Number = deletion.Number + 1,
-            Id = (Epoch.Id >> 1) | 1,
+            Id = Epoch.Id >> 1,
             Parent = IsDeleted ? Epoch.Id : null,
         },
     };
