@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gossip.Actors;
 using Gossip.TestKit;
 using Gossip.Tests.Nodes;
@@ -50,13 +51,13 @@ public sealed class GroupStartTests
             var (old, fresh, rig) = (cluster[0].Node, cluster[1].Node, new GroupRig());
             await PartitionAsync(cluster);
             await rig.PublishAsync(old, GroupRig.Numbers(0, 50));
-            await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System);
-            await rig.JoinAsync(
-                fresh, "fresh", options with { JoinTimeout = TimeSpan.FromSeconds(seconds) });
+            await NextMillisecondAsync();
+            var (watch, timeout) = (Stopwatch.StartNew(), TimeSpan.FromSeconds(seconds));
+            await rig.JoinAsync(fresh, "fresh", options with { JoinTimeout = timeout });
             await rig.PublishAsync(old, "0050");
             cluster.Heal();
             await Cluster.ConvergeAsync(51, old, fresh);
-            if (rig.StatusOf(fresh)?.Workers is [{ State: "joining" }])
+            if (watch.Elapsed < timeout / 2)
             {
                 await rig.FinishedAsync(1, fresh);
                 Assert.Equal(GroupRig.Numbers(50 - last, last + 1), rig.Messages.Order());
@@ -98,15 +99,23 @@ public sealed class GroupStartTests
             _rig.Handled.Where(each => each != ("b", "0010")).Select(each => each.Message).Order());
     }
 
+    /// <summary>A message from the millisecond of a join counts as a later one.</summary>
+    private static Task NextMillisecondAsync()
+    {
+        var next = TimeProvider.System.GetUtcNow().AddMilliseconds(1);
+        return GroupRig.UntilAsync(() => TimeProvider.System.GetUtcNow() >= next, () => $"{next}");
+    }
+
+    /// <summary>A node lists its peers with a delay, so it must have listed them first.</summary>
     private static async Task PartitionAsync(TestCluster cluster)
     {
-        await Cluster.CompareAsync(cluster[0].Node, 1);
+        await UntilPeersAsync(1);
         cluster.Partition(0);
-        foreach (var node in cluster.Nodes)
-        {
-            await Cluster.UntilAsync(
-                async () => (await Cluster.StatusAsync(node.Node)).Lags.IsEmpty,
-                () => "a peer is still connected");
-        }
+        await UntilPeersAsync(0);
+
+        Task UntilPeersAsync(int peers) => Task.WhenAll(cluster.Nodes.Select(node =>
+            Cluster.UntilAsync(
+                async () => (await Cluster.StatusAsync(node.Node)).Lags.Length == peers,
+                () => $"a node does not list {peers} peers")));
     }
 }
