@@ -119,7 +119,8 @@ public sealed class ConsumerGroups
     /// <summary>
     /// Replaces the progress of a group on all members, so that it handles exactly the messages
     /// from a starting point on. Workers may be running. A group that does not exist is created.
-    /// The dead letters of the messages that it will handle again are closed.
+    /// The dead letters of the messages that it will handle again are closed. A node that has not
+    /// caught up with its peers waits for them first.
     /// </summary>
     /// <param name="topic">The name of the topic.</param>
     /// <param name="group">The name of the group.</param>
@@ -134,6 +135,7 @@ public sealed class ConsumerGroups
         ArgumentNullException.ThrowIfNull(start);
         var (id, name) = await _resolver.ResolveAsync(topic, group, cancellationToken)
             .ConfigureAwait(false);
+        await _groups.CatchUp.WaitAsync(id, cancellationToken).ConfigureAwait(false);
         var progress = start is StartAt.Next
             ? _groups.Reader.Delivered(id.Topic)
             : await _groups.Reader.BeforeAsync(
@@ -206,7 +208,8 @@ public sealed class ConsumerGroups
         return result.Unavailable == 0 ? result : throw new GossipException(
             "dead-letter-unavailable",
             $"The message {id} cannot be sent back from this node. It was erased, has not arrived "
-            + "yet, or was deleted and was too large for its dead letter. Try another node, or "
+            + "yet, or was deleted and cannot be published again: its dead letter has no copy, or "
+            + "this node or the letter's author may not write to the topic. Try another node, or "
             + "discard the dead letter.");
     }
 

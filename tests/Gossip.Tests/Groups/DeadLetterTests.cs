@@ -206,6 +206,83 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
+    public async Task A_member_that_may_not_write_still_sends_back_the_messages_that_it_holds()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var (_, reader, rig, topic) = await FailInOwnedTopicAsync(cluster);
+        await reader.PurgeTopicAsync(topic, force: true);
+
+        var result = await reader.Groups.RetryDeadLettersAsync(topic, "invoicing");
+
+        Assert.Equal(new(1, 1, false), result);
+        await rig.FinishedAsync(1, reader);
+        Assert.Equal(["x2"], rig.Messages);
+    }
+
+    [Fact]
+    public async Task A_member_that_may_not_write_cannot_have_its_letter_published_by_the_owner()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var (owner, reader, rig, topic) = await FailInOwnedTopicAsync(cluster);
+        await owner.PurgeTopicAsync(topic, force: true);
+        await PublishLetterAsync(reader, rig.StatusOf(reader)!.DeadLetterTopic, 1);
+        await rig.UntilAsync(owner, status => status.DeadLetters == 3);
+
+        var result = await owner.Groups.RetryDeadLettersAsync(topic, "invoicing");
+
+        Assert.Equal(new(2, 1, false) { Republished = 1 }, result);
+        await rig.FinishedAsync(2, owner);
+        Assert.Equal(["x1", "x2"], rig.Messages.Order());
+    }
+
+    [Theory]
+    [InlineData(1UL, 2UL)]
+    [InlineData(2UL, 1UL)]
+    public void Of_concurrent_retries_only_the_one_that_remains_closes_its_letter(
+        ulong firstId, ulong secondId)
+    {
+        var failed = new GroupState { Exists = true, Progress = At(1).Union(At(2)) };
+        var first = failed.Reopen(firstId, At(1), letters: At(11));
+        var second = failed.Reopen(secondId, At(2), letters: At(12));
+
+        var winner = firstId > secondId ? 1 : 2;
+        GroupState[] merged = [first.Merge(second), second.Merge(first)];
+        Assert.All(merged, state => Assert.Equal(
+            (At(winner), At(10 + winner)),
+            (failed.Progress.Except(state.Progress), state.Epoch.SentBack)));
+
+        static MessageFrontier At(long seq) =>
+            MessageFrontier.Of(MessageRange.Of(default, new SeqRange(seq, seq)));
+    }
+
+    [Fact]
+    public async Task A_status_does_not_go_through_the_letters_again_if_nothing_has_changed()
+    {
+        const int Letters = 1000;
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        await FailAsync(node, "x1");
+        var topic = _rig.StatusOf(node)!.DeadLetterTopic;
+        for (var number = 1; number < Letters; number++)
+        {
+            await PublishLetterAsync(node, topic, number);
+        }
+
+        await FinishAsync(node);
+        await _rig.UntilAsync(node, status => status.DeadLetters == Letters);
+
+        // The id of a message alone has more than 32 bytes.
+        Assert.InRange(Enumerable.Range(0, 10).Min(_ => BytesOfStatus()), 0, Letters * 32);
+
+        long BytesOfStatus()
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            _rig.StatusOf(node);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
+    [Fact]
     public void A_letter_that_had_no_room_for_its_message_yields_no_empty_one()
     {
         var large = new Payload(new byte[ProtocolLimits.PayloadListBytesMax - 16]);
@@ -247,6 +324,14 @@ public sealed class DeadLetterTests
 
     private static EntryId EntryOf(string id) => MessageOrigin.EntryOf(id)!.Value;
 
+    /// <summary>Publishes the letter of a message that never existed.</summary>
+    private static Task<PublishReceipt> PublishLetterAsync(
+        GossipNode node, string topic, int number)
+    {
+        var headers = new Dictionary<string, string> { ["dead-letter-id"] = $"{number:x64}:0" };
+        return node.PublishAsync(topic, "invented", new() { Headers = headers });
+    }
+
     private static Task<DeadLetterRetry> RetryAllAsync(GossipNode node) =>
         node.Groups.RetryDeadLettersAsync("news", "invoicing");
 
@@ -262,6 +347,27 @@ public sealed class DeadLetterTests
     {
         await FinishAsync(node);
         await node.PurgeTopicAsync("news", force: true);
+    }
+
+    /// <summary>Lets the owner give up on x1 and x2. A purge keeps x2, the last entry.</summary>
+    private async Task<(GossipNode Owner, GossipNode Reader, GroupRig Rig, string Topic)>
+        FailInOwnedTopicAsync(Cluster cluster)
+    {
+        var owner = await cluster.StartAsync("owner", null);
+        var reader = await cluster.StartAsync("reader", null, owner);
+        var topic = await owner.Policies.CreateAsync("orders", new(), default);
+        await owner.Policies.InviteAsync(topic.Name, reader.Did, new() { Writes = false }, default);
+        await reader.JoinAsync(topic, default);
+        var name = topic.Name.Value;
+        var rig = new GroupRig(name) { Before = _rig.Before };
+        await rig.PublishAsync(owner, "x1");
+        await rig.PublishAsync(owner, "x2");
+        await reader.SubscribeAsync<string>(name).FirstAsync(message => message.Value == "x2");
+        await rig.JoinAsync(owner, "owner", OneAttempt);
+        await rig.UntilAsync(owner, status => status is { DeadLetters: 2, Lag: 0 });
+        await rig.UntilAsync(reader, status => status is { DeadLetters: 2, Lag: 0 });
+        _isBroken = false;
+        return (owner, reader, rig, name);
     }
 
     /// <summary>Publishes each message as an entry, and lets a worker give up on all.</summary>

@@ -5,8 +5,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Knows which entries of a dead-letter topic are dead letters, and of which messages. The others
-/// are erased, or are the records of erasures. It takes about 100 bytes for each dead letter that
-/// was open when it was read. Thread-safe.
+/// are erased, or are the records of erasures. It takes about 100 bytes for each open dead letter,
+/// and drops the others when the next letter arrives. Thread-safe.
 /// </summary>
 /// <param name="topic">The dead-letter topic.</param>
 /// <param name="closedAtStart">The letters that need not be read.</param>
@@ -22,16 +22,27 @@ internal sealed class DeadLetterIndex(
 
     private readonly SemaphoreSlim _reading = new(1);
     private volatile Snapshot _snapshot = new(0, Removals: -1, closedAtStart);
+    private volatile Tally? _tally;
+
+    /// <summary>The letters that the index need not keep while it follows the topic.</summary>
+    public MessageFrontier Closed { get; set; } = closedAtStart;
 
     /// <summary>
     /// Counts the messages with an open dead letter. An entry that is not read yet counts as one.
     /// </summary>
     public long Count(MessageFrontier closed)
     {
-        var snapshot = _snapshot;
+        var (snapshot, tally, gone) = (_snapshot, _tally, ClosedOrDeleted(closed));
+
+        // Every status and every collection of metrics counts, and mostly nothing has changed.
+        if (tally is null || tally.Letters != snapshot.Letters || !tally.Gone.Equals(gone))
+        {
+            var messages = OpenIn(snapshot, gone).DistinctBy(letter => letter.Message).Count();
+            _tally = tally = new(snapshot.Letters, gone, messages);
+        }
+
         var unread = reader.Readable(topic).Except(closed).Except(snapshot.Read);
-        var messages = OpenIn(snapshot, closed).DistinctBy(letter => letter.Message);
-        return unread.CountEntries() + messages.Count();
+        return unread.CountEntries() + tally.Messages;
     }
 
     /// <summary>Returns each message with its open dead letters, the oldest first.</summary>
@@ -41,7 +52,7 @@ internal sealed class DeadLetterIndex(
         var snapshot = await RefreshAsync(closed, stop).ConfigureAwait(false);
         return
         [
-            .. OpenIn(snapshot, closed).GroupBy(letter => letter.Message)
+            .. OpenIn(snapshot, ClosedOrDeleted(closed)).GroupBy(letter => letter.Message)
                 .Select(letters => new FailedMessage(
                     letters.Key, letters.Last().Position, [.. letters.Select(l => l.Range)]))
                 .OrderBy(message => message.Position),
@@ -59,7 +70,7 @@ internal sealed class DeadLetterIndex(
                 changed = watermarks.NextMove(topic);
                 if (watermarks.Of(topic) > 0)
                 {
-                    await RefreshAsync(null, CancellationToken.None).ConfigureAwait(false);
+                    await RefreshAsync(Closed, CancellationToken.None).ConfigureAwait(false);
                 }
             }
             catch (GossipException e) when (e.Code == CallErrors.TopicLeft.Code)
@@ -77,20 +88,20 @@ internal sealed class DeadLetterIndex(
         }
     }
 
-    private IEnumerable<Letter> OpenIn(Snapshot snapshot, MessageFrontier closed)
-    {
-        var gone = reader.Delivered(topic).Except(reader.Readable(topic)).Union(closed);
-        return snapshot.Letters.Where(letter => !letter.IsIn(gone));
-    }
+    private static IEnumerable<Letter> OpenIn(Snapshot snapshot, MessageFrontier gone) =>
+        snapshot.Letters.Where(letter => !letter.IsIn(gone));
 
-    /// <param name="closed">The letters to leave out; null for the same as before.</param>
+    private MessageFrontier ClosedOrDeleted(MessageFrontier closed) =>
+        reader.Delivered(topic).Except(reader.Readable(topic)).Union(closed);
+
+    /// <param name="closed">The letters to leave out.</param>
     /// <param name="stop">Cancels the read. The pages that were read are kept.</param>
-    private async Task<Snapshot> RefreshAsync(MessageFrontier? closed, CancellationToken stop)
+    private async Task<Snapshot> RefreshAsync(MessageFrontier closed, CancellationToken stop)
     {
         await _reading.WaitAsync(stop).ConfigureAwait(false);
         try
         {
-            var snapshot = await KeepValidAsync(closed ?? _snapshot.Skipped, stop)
+            var snapshot = await KeepValidAsync(ClosedOrDeleted(closed), stop)
                 .ConfigureAwait(false);
 
             // Withdrawn entries are in no page, but must not count as unread.
@@ -131,9 +142,12 @@ internal sealed class DeadLetterIndex(
         public bool IsIn(MessageFrontier letters) => letters.Contains(Log, new(Seq, 0));
     }
 
+    /// <summary>The number of messages among some letters, without those that are gone.</summary>
+    private sealed record Tally(ImmutableList<Letter> Letters, MessageFrontier Gone, int Messages);
+
     /// <param name="Through">The position up to which the topic was read.</param>
     /// <param name="Removals">The topic's count of removals before it was read.</param>
-    /// <param name="Skipped">The entries that were left out because they are closed.</param>
+    /// <param name="Skipped">The entries that were left out as closed or deleted.</param>
     private sealed record Snapshot(long Through, long Removals, MessageFrontier Skipped)
     {
         /// <summary>The entries of which it is known whether they are dead letters.</summary>

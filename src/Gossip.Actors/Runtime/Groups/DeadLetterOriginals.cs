@@ -7,11 +7,13 @@ namespace Gossip.Actors.Runtime;
 /// deleted. It serves one call, and is not thread-safe.
 /// </summary>
 internal sealed class DeadLetterOriginals(
-    GroupId group, StoreAccess storage, GroupTopicReader reader, Publisher publisher)
+    GroupId group, StoreAccess storage, CarriedTopics topics, GroupTopicReader reader,
+    DeliveryWatermarks watermarks, Publisher publisher, GroupCatchUp catchUp)
 {
     private const int ErasuresPerRead = 1024;
 
     private HashSet<EntryId>? _erased;
+    private long _removals;
 
     /// <summary>
     /// Returns a message with its copies, because a copy that counts as handled would hide it.
@@ -38,9 +40,10 @@ internal sealed class DeadLetterOriginals(
 
     /// <summary>
     /// Publishes the copy in a dead letter for the group, if retention has deleted the original.
-    /// Returns false if the original was erased or has yet to arrive, or the letter has no copy.
+    /// Returns false if the original was erased or has yet to arrive, if the letter has no copy, or
+    /// if this node or the letter's author may not write to the topic.
     /// </summary>
-    /// <exception cref="GossipException">write-refused, store-…, stopped.</exception>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<bool> TryRepublishAsync(FailedMessage failed, CancellationToken stop)
     {
         if (!await IsDeletedAsync(failed.Id, stop).ConfigureAwait(false))
@@ -51,30 +54,58 @@ internal sealed class DeadLetterOriginals(
         var page = await storage.AskAsync(store => store.ReadDeliveredAsync(
             group.DeadLetterTopic.Id, failed.Position - 1, 1, 1, stop)).ConfigureAwait(false);
         if (page is not [{ Payloads: [var letter, ..] } entry] || entry.Position != failed.Position
+            || !MayWrite(entry.Entry.Header.Log.Author)
             || DeadLetterFormat.MessageOf(letter, group) is not { } message)
         {
             return false;
         }
 
-        // The caller must learn of the publish in order to close the letter, so it cannot cancel.
-        await publisher.PublishAsync(group.Topic, [message], new(), CancellationToken.None)
-            .ConfigureAwait(false);
-        return true;
+        try
+        {
+            // The caller must learn of the publish to close the letter, so it cannot cancel.
+            await publisher.PublishAsync(group.Topic, [message], new(), CancellationToken.None)
+                .ConfigureAwait(false);
+            return true;
+        }
+        catch (GossipException e) when (e.Code == "write-refused")
+        {
+            return false;
+        }
     }
+
+    /// <summary>
+    /// A member that may only read a topic can still write dead letters, with any content. Nothing
+    /// proves that the content was ever in the topic, so it must not enter under this node's name.
+    /// </summary>
+    private bool MayWrite(Did author) =>
+        topics.NameOf(group.Topic).IsPublic || topics.WritersOf(group.Topic).Allow(author);
 
     private Task<Entry?> EntryOfAsync(MessageReference id, CancellationToken stop) =>
         storage.AskAsync(store => store.FindAsync(id.Entry, stop));
 
     private async Task<bool> IsDeletedAsync(MessageReference id, CancellationToken stop)
     {
-        if (!await HasDeletedAnyAsync(stop).ConfigureAwait(false)
-            || await EntryOfAsync(id, stop).ConfigureAwait(false) is not null)
+        if (!await HasDeletedAnyAsync(stop).ConfigureAwait(false))
         {
             return false;
         }
 
-        _erased ??= await ReadErasedAsync(stop).ConfigureAwait(false);
-        return !_erased.Contains(id.Entry);
+        if (_erased is null)
+        {
+            // A new node can get a dead letter before the erasure of its message.
+            await catchUp.WaitAsync(group, stop).ConfigureAwait(false);
+        }
+
+        var isHeld = await EntryOfAsync(id, stop).ConfigureAwait(false) is not null;
+
+        // A message that is erased during a long retry must not look deleted.
+        var removals = watermarks.RemovalsOf(group.Topic);
+        if (_erased is null || removals != _removals)
+        {
+            (_erased, _removals) = (await ReadErasedAsync(stop).ConfigureAwait(false), removals);
+        }
+
+        return !isHeld && !_erased.Contains(id.Entry);
     }
 
     /// <summary>

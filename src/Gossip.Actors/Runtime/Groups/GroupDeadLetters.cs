@@ -5,13 +5,15 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Writes, counts and lists the dead letters of consumer groups.</summary>
 internal sealed class GroupDeadLetters(
     NodeContext node, StoreAccess storage, CarriedTopics topics, TopicAdministration administration,
-    Publisher publisher, GroupTopicReader reader, DeliveryWatermarks watermarks)
+    Publisher publisher, GroupTopicReader reader, DeliveryWatermarks watermarks,
+    GroupCatchUp catchUp)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<GroupId, (DeadLetterIndex Index, Task Following)> _indexes = [];
     private Task _lastWrite = Task.CompletedTask;
 
-    public DeadLetterOriginals OriginalsOf(GroupId group) => new(group, storage, reader, publisher);
+    public DeadLetterOriginals OriginalsOf(GroupId group) =>
+        new(group, storage, topics, reader, watermarks, publisher, catchUp);
 
     /// <summary>Starts to replicate the dead letters of a group, and to count them.</summary>
     /// <remarks>A failure is not reported here, because every use of the topic joins it.</remarks>

@@ -81,6 +81,11 @@ internal sealed class GroupDirectory(
             _writer?.Write(view.Id, view.State);
         }
 
+        if (view.State.Epoch.SentBack is var closed && !closed.Equals(before.State.Epoch.SentBack))
+        {
+            deadLetters.Follow(view.Id, closed).Closed = closed;
+        }
+
         // Every member replicates the dead letters, so that they outlive the workers.
         if (view.State.Exists && !before.State.Exists)
         {

@@ -10,16 +10,19 @@ internal sealed class GroupParts
     public GroupParts(
         NodeContext node, StoreAccess storage, NodeOutputs outputs, CarriedTopics topics,
         TopicAdministration administration, Publisher publisher, MachineCalls calls,
-        MessageIdIndex ids)
+        MessageIdIndex ids, Func<bool> mayHavePeers)
     {
         Reader = new(storage, outputs.Watermarks, outputs.Facts, ids);
+        CatchUp = new(node, topics, Reader, mayHavePeers);
         DeadLetters = new(
-            node, storage, topics, administration, publisher, Reader, outputs.Watermarks);
+            node, storage, topics, administration, publisher, Reader, outputs.Watermarks, CatchUp);
         Directory = new(node, storage.Store, topics, DeadLetters);
         _calls = calls;
     }
 
     public GroupTopicReader Reader { get; }
+
+    public GroupCatchUp CatchUp { get; }
 
     public GroupDeadLetters DeadLetters { get; }
 

@@ -94,7 +94,8 @@ internal sealed class NodeCore : IAsyncDisposable
         PeerAdministration = new(node, Storage, Outputs, _router, _system.Remove);
         _damaged = new(logger);
         Groups = new(
-            node, Storage, Outputs, Topics, TopicAdministration, Publisher, Calls, MessageIds);
+            node, Storage, Outputs, Topics, TopicAdministration, Publisher, Calls, MessageIds,
+            MayHavePeers);
 
         // Tracing and status.
         var tracer = new EntryTracer(
@@ -188,10 +189,7 @@ internal sealed class NodeCore : IAsyncDisposable
     /// Whether the node keeps its data in memory, accepts no connections and has no way to find a
     /// peer, as in a test.
     /// </summary>
-    public bool IsStandalone => Store is MemoryStore
-        && Options is { Listen: null, Bootstrap: [], Discovery.Multicast: not MulticastMode.On }
-        && !_setup.Parts.PeerSources.Any() && !PeerAdministration.Discovered.Any()
-        && PeerAdministration.Peers.IsEmpty;
+    public bool IsStandalone => Store is MemoryStore && Options.Listen is null && !MayHavePeers();
 
     public PeerAdministration PeerAdministration { get; }
 
@@ -308,6 +306,12 @@ internal sealed class NodeCore : IAsyncDisposable
         await late.Listening.ConfigureAwait(false);
         _logger.Listening(late.Address);
     }
+
+    /// <summary>Whether the node knows a peer, or has a way to find one.</summary>
+    private bool MayHavePeers() =>
+        Options is not { Bootstrap: [], Discovery.Multicast: not MulticastMode.On }
+        || _setup.Parts.PeerSources.Any() || PeerAdministration.Discovered.Any()
+        || !PeerAdministration.Peers.IsEmpty;
 
     private async Task StopAsync()
     {

@@ -32,6 +32,7 @@ internal static class TopicRouteRules
 {
     private const string Topic = "/topics/{name}";
     private const string Group = $"{Topic}/groups/{{group}}";
+    private const string Letter = $"{Group}/dead-letters/{{message}}";
 
     private static readonly (TopicRule Rule, string Method, string[] Patterns)[] Table =
     [
@@ -48,12 +49,13 @@ internal static class TopicRouteRules
             $"{Topic}/entries", $"{Topic}/counters/{{key}}", $"{Topic}/sets/{{key}}",
             $"{Group}/fetch", $"{Group}/acknowledge", $"{Group}/reject", $"{Group}/release",
             $"{Group}/extend", $"{Group}/leave", $"{Group}/retry", $"{Group}/reset",
+            $"{Group}/discard", $"{Letter}/retry", $"{Letter}/discard",
             $"{Topic}/join", $"{Topic}/end", $"{Topic}/skip", $"{Topic}/actors/{{actor}}/resume",
         ]),
         (TopicRule.InPath, "PUT",
             [$"{Topic}/keys/{{key}}", $"{Topic}/subscriptions/{{subscription}}"]),
         (TopicRule.InPath, "DELETE",
-            [$"{Topic}/keys/{{key}}", $"{Topic}/subscriptions/{{subscription}}"]),
+            [$"{Topic}/keys/{{key}}", $"{Topic}/subscriptions/{{subscription}}", Group]),
         (TopicRule.InPath, "GET",
             [$"/dashboard{Topic}/messages", $"/dashboard{Topic}/messages/{{at}}"]),
         (TopicRule.InQuery, "GET", ["/trace", "/diagnosis", "/missing"]),

@@ -68,7 +68,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Damaged = new(Warnings),
             Groups = new(
                 Node, Storage, Outputs, Topics, null!, Publisher, Calls,
-                new(Node, Storage, Outputs, Topics)),
+                new(Node, Storage, Outputs, Topics), mayHavePeers: () => false),
             Discovered = () => [],
             BeforeTrim = _ => Task.CompletedTask,
         };
