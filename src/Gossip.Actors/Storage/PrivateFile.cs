@@ -77,7 +77,12 @@ public static class PrivateFile
         using (var file = OwnerOnlyFiles.Create(
             aside, FileMode.CreateNew, FileOptions.WriteThrough, bufferSize: 0))
         {
-            KeepOwner(path, file.SafeFileHandle);
+            // The owner of a file that is only in the way must not get the secret.
+            if (replaces)
+            {
+                KeepOwner(path, file.SafeFileHandle);
+            }
+
             file.Write(Encoding.UTF8.GetBytes(text));
         }
 
