@@ -27,6 +27,8 @@ public static class GossipBackup
 
     private static readonly ImmutableArray<string> OtherFiles = [KeyFile.Name, KnownPeersFile.Name];
 
+    private static readonly ImmutableArray<string> AllFiles = [.. Databases, .. OtherFiles];
+
     /// <summary>Writes a backup.</summary>
     /// <param name="dataDirectory">The data directory of a node, which may run.</param>
     /// <param name="file">A file that does not exist yet.</param>
@@ -89,7 +91,7 @@ public static class GossipBackup
         CancellationToken stop = default)
     {
         dataDirectory = Path.TrimEndingDirectorySeparator(Path.GetFullPath(dataDirectory));
-        using var target = RestoreTarget.Open(dataDirectory);
+        using var target = RestoreTarget.Open(dataDirectory, AllFiles);
         try
         {
             Extract(file, target.Begin(), progress, stop);
@@ -150,7 +152,7 @@ public static class GossipBackup
         using var sums = new StreamReader(Find(archive, Hashes).Open());
         var expected = sums.ReadToEnd().Split('\n').ToHashSet();
         _ = Find(archive, SqliteStore.FileName);
-        foreach (var name in Databases.Concat(OtherFiles))
+        foreach (var name in AllFiles)
         {
             if (archive.GetEntry(name) is null
                 && !expected.Any(line => line.EndsWith($" {name}", StringComparison.Ordinal)))
@@ -212,7 +214,13 @@ public static class GossipBackup
     private static ShareOf? Share(string what, IProgress<string>? progress) =>
         progress is null ? null : new(what, progress);
 
-    private static FileStream Create(string path) => OwnerOnlyFiles.Create(path, FileMode.Create);
+    /// <summary>An existing file may be a link, or be readable by others, so it is not reused.
+    /// </summary>
+    private static FileStream Create(string path)
+    {
+        File.Delete(path);
+        return OwnerOnlyFiles.Create(path, FileMode.CreateNew);
+    }
 
     private sealed class ShareOf(string what, IProgress<string> progress) : IProgress<double>
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Storage;
 
 namespace Gossip.Actors;
@@ -9,42 +10,44 @@ namespace Gossip.Actors;
 /// </summary>
 internal sealed class RestoreTarget : IDisposable
 {
-    /// <summary>What may be in a directory that counts as empty. A new volume has the first.
-    /// </summary>
-    private static readonly string[] Ignored =
-        ["lost+found", DataDirectory.LockFile, DataDirectory.RestoreFolder];
-
     private readonly DataDirectory _directory;
+    private readonly ImmutableArray<string> _names;
     private readonly bool _isNew;
     private readonly List<string> _moved = [];
     private bool _isFinished;
 
-    private RestoreTarget(DataDirectory directory, bool isNew) =>
-        (_directory, _isNew) = (directory, isNew);
+    private RestoreTarget(DataDirectory directory, ImmutableArray<string> names, bool isNew) =>
+        (_directory, _names, _isNew) = (directory, names, isNew);
 
     private string Folder => Path.Combine(_directory.Path, DataDirectory.RestoreFolder);
 
+    private string[] Unpacked =>
+        [.. _names.Select(name => Path.Combine(Folder, name)).Where(File.Exists)];
+
     /// <summary>Locks the directory, and creates it if it is missing.</summary>
+    /// <param name="path">The directory.</param>
+    /// <param name="names">The files that a backup can contain. No others are moved or deleted.
+    /// </param>
     /// <exception cref="GossipException">directory-not-empty, directory-in-use.</exception>
-    public static RestoreTarget Open(string path)
+    public static RestoreTarget Open(string path, ImmutableArray<string> names)
     {
         var isNew = !Directory.Exists(path);
-        if (!isNew && Directory.EnumerateFileSystemEntries(path)
-            .Any(entry => !Ignored.Contains(Path.GetFileName(entry))))
+        if (!isNew && !new DirectoryInfo(path).EnumerateFileSystemInfos()
+            .All(entry => IsIgnored(entry, names)))
         {
             throw new GossipException(
                 "directory-not-empty",
                 $"'{path}' is not empty. Choose another directory, or move its contents away.");
         }
 
-        return new(DataDirectory.Lock(path), isNew);
+        return new(DataDirectory.Lock(path), names, isNew);
     }
 
     /// <summary>Returns an empty folder to unpack into.</summary>
     public string Begin()
     {
         PrivateFile.CreateFolder(Folder);
-        Array.ForEach(Directory.GetFiles(Folder), File.Delete);
+        Array.ForEach(Unpacked, File.Delete);
         NativeFile.FlushFolder(_directory.Path);
         return Folder;
     }
@@ -53,7 +56,7 @@ internal sealed class RestoreTarget : IDisposable
     public void Finish()
     {
         OwnerOnlyFiles.TryRestrictFolder(_directory.Path);
-        foreach (var file in Directory.GetFiles(Folder))
+        foreach (var file in Unpacked)
         {
             var target = Path.Combine(_directory.Path, Path.GetFileName(file));
             File.Move(file, target);
@@ -78,7 +81,8 @@ internal sealed class RestoreTarget : IDisposable
             _moved.ForEach(File.Delete);
             if (Directory.Exists(Folder))
             {
-                Directory.Delete(Folder, recursive: true);
+                Array.ForEach(Unpacked, File.Delete);
+                Directory.Delete(Folder);
             }
         }
 
@@ -88,4 +92,19 @@ internal sealed class RestoreTarget : IDisposable
             Directory.Delete(_directory.Path);
         }
     }
+
+    /// <summary>
+    /// Whether an entry is part of a new volume, or was left by an interrupted restore. A link is
+    /// neither, and would lead the restore to files outside the directory.
+    /// </summary>
+    private static bool IsIgnored(FileSystemInfo entry, ImmutableArray<string> names) =>
+        entry.LinkTarget is null && entry switch
+        {
+            DirectoryInfo { Name: "lost+found" } or FileInfo { Name: DataDirectory.LockFile } =>
+                true,
+            DirectoryInfo { Name: DataDirectory.RestoreFolder } folder => folder
+                .EnumerateFileSystemInfos()
+                .All(file => file is FileInfo && names.Contains(file.Name)),
+            _ => false,
+        };
 }

@@ -85,6 +85,53 @@ public sealed class RestoreTargetTests : IAsyncLifetime
         Assert.Empty(Directory.GetFileSystemEntries(Target));
     }
 
+    [ShellFact("true")]
+    public void A_restore_does_not_follow_a_link_with_the_name_of_its_folder()
+    {
+        var other = CreateOtherFile("other", "gossip.db");
+        Directory.CreateSymbolicLink(
+            InTarget(DataDirectory.RestoreFolder), Path.GetDirectoryName(other)!);
+
+        AssertRestoreIsRefused();
+
+        Assert.Equal("other", File.ReadAllText(other));
+    }
+
+    [ShellFact("true")]
+    public void A_restore_does_not_follow_a_link_with_the_name_of_the_lock_file()
+    {
+        var missing = _cluster.DirectoryOf("missing");
+        File.CreateSymbolicLink(InTarget(DataDirectory.LockFile), missing);
+
+        AssertRestoreIsRefused();
+
+        Assert.False(File.Exists(missing));
+    }
+
+    [Fact]
+    public void A_restore_does_not_delete_other_files_in_its_folder()
+    {
+        var other = CreateOtherFile(Path.Combine("target", DataDirectory.RestoreFolder), "notes");
+
+        AssertRestoreIsRefused();
+
+        Assert.Equal("other", File.ReadAllText(other));
+    }
+
+    [ShellFact("true")]
+    public async Task A_backup_does_not_write_through_links_with_the_names_of_its_temporary_files()
+    {
+        var other = CreateOtherFile("other", "notes");
+        File.Delete(Backup);
+        File.CreateSymbolicLink(Backup + ".new", other);
+        File.CreateSymbolicLink(Backup + ".copy", other);
+
+        GossipBackup.Write(_cluster.DirectoryOf("original"), Backup, null, default);
+
+        Assert.Equal("other", await File.ReadAllTextAsync(other));
+        await RestoreAndReadAsync();
+    }
+
     /// <summary>Leaves out what only a running process has: its lock and shared memory.</summary>
     private static void CopyFiles(string from, string to)
     {
@@ -106,6 +153,24 @@ public sealed class RestoreTargetTests : IAsyncLifetime
         using var process = Process.Start(program, arguments);
         await process.WaitForExitAsync();
         Assert.Equal(0, process.ExitCode);
+    }
+
+    private string InTarget(string name) =>
+        Path.Combine(Directory.CreateDirectory(Target).FullName, name);
+
+    private string CreateOtherFile(string folder, string name)
+    {
+        var file = Path.Combine(
+            Directory.CreateDirectory(_cluster.DirectoryOf(folder)).FullName, name);
+        File.WriteAllText(file, "other");
+        return file;
+    }
+
+    private void AssertRestoreIsRefused()
+    {
+        var refusal = Assert.Throws<GossipException>(
+            () => GossipBackup.Restore(Backup, Target, null, default));
+        Assert.Equal("directory-not-empty", refusal.Code);
     }
 
     private async Task RestoreAndReadAsync()
