@@ -12,9 +12,18 @@ internal sealed class PostgresTls(Func<string, string?> variable)
     /// <summary>The value of sslrootcert that stands for the authorities of the system.</summary>
     private const string SystemAuthorities = "system";
 
-    /// <summary>The variables that libpq reads and Npgsql does not, and their parameters.</summary>
-    private static readonly (string Variable, string Key)[] Defaults =
-        [("PGSSLMODE", "sslmode"), ("PGCHANNELBINDING", "channel_binding")];
+    /// <summary>
+    /// The variables that libpq reads and Npgsql does not, their parameters, and the values that
+    /// add a check. Only those apply, because a variable may be meant for another program.
+    /// </summary>
+    private static readonly (string Variable, string Key, string[] Strict)[] Defaults =
+    [
+        ("PGSSLMODE", "sslmode", ["require", "verify-ca", "verify-full"]),
+        ("PGCHANNELBINDING", "channel_binding", ["require"]),
+    ];
+
+    /// <summary>The other values that libpq accepts in such variables.</summary>
+    private static readonly string[] Lenient = ["disable", "allow", "prefer"];
 
     /// <summary>The variables that make libpq stricter, and have no equivalent in Npgsql.</summary>
     private static readonly string[] Unsupported =
@@ -34,10 +43,10 @@ internal sealed class PostgresTls(Func<string, string?> variable)
 
     /// <summary>The parameters that the environment gives to a URL that lacks them.</summary>
     public IEnumerable<(string Key, string Value)> DefaultParameters() =>
-        from pair in Defaults
-        let value = Read(pair.Variable)
-        where value is not null
-        select (pair.Key, value);
+        from setting in Defaults
+        let value = Read(setting.Variable)
+        where value is not null && setting.Strict.Contains(value)
+        select (setting.Key, value);
 
     /// <summary>Turns on the verification that a URL's root certificate implies.</summary>
     public void ApplyRootCertificate(NpgsqlConnectionStringBuilder settings)
@@ -66,6 +75,14 @@ internal sealed class PostgresTls(Func<string, string?> variable)
         {
             yield return "has a root certificate, but the server's certificate is not verified. "
                 + "Set sslmode=verify-full, and check that the root certificate's file exists.";
+        }
+
+        foreach (var (name, _, strict) in Defaults)
+        {
+            if (Read(name) is { } value && !strict.Contains(value) && !Lenient.Contains(value))
+            {
+                yield return $"is not affected by the variable {name}, whose value is not valid.";
+            }
         }
 
         foreach (var name in Unsupported.Where(name => Read(name) is not null))
