@@ -102,6 +102,7 @@ public sealed class ReloadedFileTests : IDisposable
         {
             Certificate = Path.Combine(_folder, "api.crt"),
             CertificateKey = Path.Combine(_folder, "api.key"),
+            TlsTimeout = GossipProcess.Deadline,
         };
         await using var server = await new ApiServer(
             new(options, "127.0.0.1:0") { Http = http }, _log, _time).ListenAsync(default);
