@@ -22,6 +22,7 @@ public sealed partial class HostLayerTests
         "Demo Doctor Node",
         "Server Client",
         "Server/Listening Server/Access",
+        "Server/Reloading",
         "Configuration",
         "Configuration/Hocon",
         "Output",
