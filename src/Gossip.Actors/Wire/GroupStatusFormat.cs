@@ -95,9 +95,7 @@ internal static class GroupStatusFormat
             Recipients = Pack(status.Recipients),
             Missing = Encode(status.Missing, OtherBytesMax),
             State = Encode(state with { Progress = MessageFrontier.Empty }, OtherBytesMax),
-            Selection = status.Types is { } types
-                ? new() { All = types.IsAll, Hashes = Pack(types.Types) }
-                : null,
+            Selection = status.Types is { } types ? Encode(types) : null,
         };
         var skipped = state.Epoch.Start?.Skipped ?? MessageFrontier.Empty;
         var isTruncated = message.State.Start?.Skipped.Length > SkippedBytesMax;
@@ -175,10 +173,19 @@ internal static class GroupStatusFormat
         {
             Time = (ulong)Math.Max(0, start.Time),
             Id = start.Id,
+            Confirmed = start.IsConfirmed,
             Skipped = Encode(start.Skipped, int.MaxValue),
         },
         Records = BucketRecordsFormat.Encode(state.Records),
+        Selection = Encode(state.Types.Selection),
+        SelectionVersion = (ulong)Math.Min(state.Types.Version, NumberMax),
     };
+
+    private static Proto.WorkerTypes Encode(TypeSelection types) =>
+        new() { All = types.IsAll, Hashes = Pack(types.Types) };
+
+    private static TypeSelection Decode(Proto.WorkerTypes types) =>
+        new(types.All, [.. Unpack(types.Hashes.Span, TypeSelection.TypesMax)]);
 
     private static ByteString Encode(MessageFrontier frontier, int bytesMax)
     {
@@ -213,9 +220,7 @@ internal static class GroupStatusFormat
             Role = (WorkerRole)status.Role,
             WorkerName = LinkMessageDecoder.Text(status.Worker.Memory, WorkerNameBytesMax),
             Rules = status.Rules,
-            Types = status.Selection is { } types
-                ? new(types.All, [.. Unpack(types.Hashes.Span, TypeSelection.TypesMax)])
-                : null,
+            Types = status.Selection is { } types ? Decode(types) : null,
             Claims = status.Claims,
             Granted = status.Granted,
             Declined = status.Declined,
@@ -239,6 +244,9 @@ internal static class GroupStatusFormat
             SentBack = FrontierFormat.Decode(state.SentBack.Span),
             Start = state.Start is { } start
                 ? new(Number(start.Time), start.Id, FrontierFormat.Decode(start.Skipped.Span))
+                {
+                    IsConfirmed = start.Confirmed,
+                }
                 : null,
         };
 
@@ -255,6 +263,7 @@ internal static class GroupStatusFormat
             LostEntries = Number(state.LostEntries),
             Duplicates = Number(state.Duplicates),
             Records = BucketRecordsFormat.Decode(state.Records),
+            Types = new(Number(state.SelectionVersion), Decode(state.Selection ?? new())),
         };
     }
 

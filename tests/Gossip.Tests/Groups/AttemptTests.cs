@@ -105,6 +105,29 @@ public sealed class AttemptTests
     }
 
     [Fact]
+    public async Task A_suspect_that_never_returns_holds_up_the_others_only_for_a_while()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        await PublishAsync(node, "fatal", "good");
+        var options = Options with { LeaveTimeout = TimeSpan.Zero };
+        for (var life = 0; life < 2; life++)
+        {
+            var running = new ConcurrentQueue<string>();
+            _rig.Before = (text, _) => RunForeverAsync(running, text);
+            await using var worker = await _rig.JoinAsync(node, "a", options);
+            await GroupRig.UntilAsync(() => running.Count == 2, () => string.Join(' ', running));
+        }
+
+        await PublishAsync(node, "harmless");
+        _rig.Before = (text, _) => text == "fatal" ? RunForeverAsync([], text) : Task.CompletedTask;
+        await _rig.JoinAsync(node, "a", options with { WorkerTimeout = TimeSpan.FromSeconds(0.2) });
+        await _rig.FinishedAsync(2);
+
+        Assert.Equal(["good", "harmless"], _rig.Messages.Order());
+    }
+
+    [Fact]
     public async Task The_suspects_of_two_groups_in_one_process_take_turns()
     {
         await using var cluster = new Cluster();

@@ -327,8 +327,10 @@ public sealed class GroupCoordinatorTests
 
         Assert.True(deleted.Merge(state).Exists);
         Assert.Equal(StateUpTo(3).Progress, deleted.Merge(state).Progress);
-        var newer = deleted.Create(null) with { Progress = StateUpTo(9).Progress };
-        Assert.Equal(newer.Progress, newer.Merge(state).Progress);
+        var newer = deleted.Create(null);
+        var skipping = state.Reset(ulong.MaxValue - 1, StateUpTo(9).Progress).Revive(deleted.Epoch);
+        Assert.Equal(newer.Progress, newer.Merge(skipping).Progress);
+        Assert.True(deleted.Reset(0, Logs(0, 1)).Epoch.Replaces(newer.Epoch));
     }
 
     [Theory]
@@ -367,7 +369,10 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public void A_start_is_taken_back_for_real_progress_or_a_reset_but_not_for_its_own_echo()
     {
-        var started = GroupState.None.Create(new(20, 1, StateUpTo(9).Progress));
+        var started = GroupState.None.Create(new(20, 1, StateUpTo(9).Progress)
+        {
+            IsConfirmed = true,
+        });
         var earlier = GroupState.None.Create(new(10, 2, StateUpTo(4).Progress));
         var echo = AsOfLastRelease(StatusOfPeer(1) with { State = started }).State;
         var reset = GroupState.None.Reset(1, StateUpTo(2).Progress);
@@ -381,6 +386,83 @@ public sealed class GroupCoordinatorTests
             Assert.Equal(real, started.Merge(real));
             Assert.Equal(real, real.Merge(started));
         });
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_mistaken_start_loses_against_a_group_that_has_not_handled_anything(bool isOld)
+    {
+        var start = new GroupStart(20, 1, StateUpTo(9).Progress) { IsConfirmed = !isOld };
+        var real = GroupState.None.Create(isOld ? null : GroupStart.AtOldest(10));
+        Tell(new GroupSignal.Restored(Group, GroupState.None.Create(start)));
+
+        var effects = Tell(Heard(StatusOfPeer(0) with { State = real }));
+
+        Assert.Equal(real, StateOf(effects));
+        Assert.Contains(new GroupEffect.Warn(Group, GroupWarning.StartTakenBack), effects);
+    }
+
+    [Fact]
+    public void A_worker_that_restarts_first_waits_for_the_stored_types_and_warns_when_it_stops()
+    {
+        var placed = TypeSelection.Of([("placed", null)]);
+        var both = new GroupTypes(1, TypeSelection.Of([("placed", null), ("canceled", null)]));
+        var stored = GroupStatusFormat.EncodeStored(StateUpTo(0) with { Types = both });
+        Tell(new GroupSignal.Restored(Group, GroupStatusFormat.DecodeStored(stored)!));
+        var locate = Tell(Join(placed)).OfType<GroupEffect.Locate>().Single();
+        Read(locate, 1);
+        var fetch = new GroupCall.Fetch(Group, default, 1, TimeSpan.FromHours(1));
+
+        var first = Delivered([.. Tell(fetch), .. Wait(1)]).Single();
+        Settlement left = new(first.Token, DeliveryOutcome.LeftToOthers);
+        Tell(new GroupCall.Settle(Group, default, [left]), fetch);
+        Effect[] waiting = [.. Enumerable.Range(0, 55).SelectMany(_ => Wait(1))];
+        Effect[] later = [.. Enumerable.Range(0, 6).SelectMany(_ => Wait(1))];
+
+        Assert.True(first.OtherWorkersTypes.Includes("canceled"));
+        Assert.Empty(Delivered(waiting));
+        Assert.Equal(TypeSelection.None, Assert.Single(Delivered(later)).OtherWorkersTypes);
+        Assert.Contains(new GroupEffect.Warn(Group, GroupWarning.TypesForgotten), later);
+        Assert.Equal(placed, StateOf(later).Types.Selection);
+    }
+
+    [Fact]
+    public void A_worker_that_handles_a_message_and_leaves_ends_the_probation_of_its_bucket()
+    {
+        RestoreAfterCrash(suspects: 0);
+        JoinAndRead(1);
+        var fetch = new GroupCall.Fetch(Group, default, 1, TimeSpan.FromHours(1));
+        var delivery = Delivered([.. Tell(fetch), .. Wait(1)]).Single();
+        Tell(new GroupCall.Settle(Group, default, [new(delivery.Token, default)]));
+
+        var state = StateOf([.. Tell(new GroupCall.Leave(Group, default, default)), .. Wait(1)]);
+
+        var record = state.Records.All[delivery.Entry.BucketOf(0)];
+        Assert.Equal((false, false), (record.IsHeld, record.IsOnProbation));
+    }
+
+    [Fact]
+    public void A_suspect_waits_for_the_messages_of_other_groups_and_then_they_wait_for_it()
+    {
+        var other = Group with { Name = "other" };
+        Read(Tell(Join() with { Group = other }).OfType<GroupEffect.Locate>().Single(), 1, 2);
+        var fetch = new GroupCall.Fetch(Group, default, 1, TimeSpan.FromHours(1));
+        var running = Delivered(Tell(fetch with { Group = other })).Single();
+        RestoreAfterCrash(suspects: 1);
+        JoinAndRead(3);
+
+        Assert.Empty(Delivered([.. Tell(fetch), .. Wait(0.25)]));
+        Effect[] effects =
+        [
+            .. Tell(new GroupCall.Settle(other, default, [new(running.Token, default)])),
+            .. Tell(fetch with { Group = other }),
+            .. Wait(0.25),
+            .. Wait(0.25),
+            .. Tell(new GroupSignal.Due(other, _now)),
+        ];
+
+        Assert.Equal(3, Assert.Single(Delivered(effects)).Entry.Position);
     }
 
     [Fact]
@@ -412,9 +494,7 @@ public sealed class GroupCoordinatorTests
     [Fact]
     public void A_suspect_waits_until_the_store_and_a_member_have_its_attempt()
     {
-        var crashed = new BucketRecord(1) { IsHeld = true, Suspects = 1 };
-        var records = new BucketRecords([.. Enumerable.Repeat(crashed, Buckets.Count)]);
-        Tell(new GroupSignal.Restored(Group, StateUpTo(0) with { Records = records }));
+        RestoreAfterCrash(suspects: 1);
         JoinAndRead(1, 2);
         var fetch = new GroupCall.Fetch(Group, default, 9, TimeSpan.FromMinutes(1));
         var member = new Signal.Subscribed(new(1), Peer.Self, Group.Topic, true)
@@ -489,6 +569,7 @@ public sealed class GroupCoordinatorTests
     {
         var message = Proto.GroupStatus.Parser.ParseFrom(GroupStatusFormat.Encode(status).Bytes);
         (message.Selection, message.State.Start) = (null, null);
+        (message.State.Selection, message.State.SelectionVersion) = (null, 0);
         (message.State.DeletedIn, message.State.Records) = (0, ByteString.Empty);
         Assert.True(GroupStatusFormat.TryDecode(message.ToByteArray(), out var old));
         return old;
@@ -534,15 +615,27 @@ public sealed class GroupCoordinatorTests
     private static GroupStatus OwnStatus(Effect[] effects) => effects.OfType<GroupEffect.Changed>()
         .Last().View.Workers.Single(worker => worker.Node == Keys.Self);
 
-    private void JoinAndRead(params int[] slots)
+    private static IEnumerable<GroupDelivery> Delivered(Effect[] effects) =>
+        effects.OfType<GroupEffect.Fetched>().SelectMany(fetched => fetched.Deliveries);
+
+    private void RestoreAfterCrash(int suspects)
     {
-        var locate = Tell(Join()).OfType<GroupEffect.Locate>().Single();
+        var crashed = new BucketRecord(1) { IsHeld = true, Suspects = suspects };
+        var records = new BucketRecords([.. Enumerable.Repeat(crashed, Buckets.Count)]);
+        Tell(new GroupSignal.Restored(Group, StateUpTo(0) with { Records = records }));
+    }
+
+    private void JoinAndRead(params int[] slots) =>
+        Read(Tell(Join()).OfType<GroupEffect.Locate>().Single(), slots);
+
+    private void Read(GroupEffect.Locate locate, params int[] slots)
+    {
         var read = Tell(
-            new GroupSignal.Located(Group, locate.Request, 0),
-            new GroupSignal.Grown(Group, slots[^1]))
+            new GroupSignal.Located(locate.Group, locate.Request, 0),
+            new GroupSignal.Grown(locate.Group, slots[^1]))
             .OfType<GroupEffect.Read>().Single();
         var page = new GroupPage(0, slots[^1], [.. slots.Select(seq => EntryAt(seq, 1))]);
-        Tell(new GroupSignal.PageRead(Group, read.Request, page));
+        Tell(new GroupSignal.PageRead(locate.Group, read.Request, page));
     }
 
     private void JoinAndHandle(params int[] slots)
@@ -568,7 +661,7 @@ public sealed class GroupCoordinatorTests
         [
             .. effects,
             .. effects.OfType<GroupEffect.Flush>()
-                .SelectMany(flush => Tell(new GroupSignal.Flushed(Group, flush.Version))),
+                .SelectMany(flush => Tell(new GroupSignal.Flushed(flush.Group, flush.Version))),
         ];
     }
 }

@@ -79,13 +79,16 @@ public sealed class GroupStartTests
         await Cluster.ConvergeAsync(10, a, b);
         await PartitionAsync(cluster);
 
+        // A worker waits this long for its configured peers before it begins without them.
+        var impatient = FromNow with { WorkerTimeout = TimeSpan.FromSeconds(1) };
+
         // The group exists on one side, and the other has a message that it has not handled.
-        var first = await _rig.JoinAsync(a, "a", hadStart ? FromNow : GroupRig.Options);
+        var first = await _rig.JoinAsync(a, "a", hadStart ? impatient : GroupRig.Options);
         await _rig.PublishAsync(a, "0010");
         await _rig.FinishedAsync(hadStart ? 1 : 11, a);
         await first.DisposeAsync();
         await _rig.PublishAsync(b, "0011");
-        await _rig.JoinAsync(b, "b", FromNow);
+        await _rig.JoinAsync(b, "b", impatient);
         await _rig.DividedAsync(b, 1);
         await _rig.PublishAsync(b, "0012");
         await _rig.FinishedAsync(hadStart ? 2 : 12, b);

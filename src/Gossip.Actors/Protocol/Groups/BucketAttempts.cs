@@ -22,6 +22,7 @@ internal sealed class BucketAttempts
     private int _running;
     private int _batches;
     private bool _hasFinishedAny;
+    private bool _isSuspectBatch;
     private TimeSpan _batchBegan;
     private TimeSpan _handlerTime;
 
@@ -77,7 +78,8 @@ internal sealed class BucketAttempts
     /// <summary>Adds a message to the batch. Returns true if that must be recorded first.</summary>
     public bool AddToBatch(BucketQueue.Item item)
     {
-        _alone = IsSuspect(item) ? Of(item) with { State = AttemptState.Running } : null;
+        _isSuspectBatch = IsSuspect(item);
+        _alone = _isSuspectBatch ? Of(item) with { State = AttemptState.Running } : null;
         if (!IsOnProbation && _alone is null)
         {
             return false;
@@ -88,12 +90,19 @@ internal sealed class BucketAttempts
         return true;
     }
 
+    /// <summary>Stops blaming a crash on a suspect that is still running.</summary>
+    public void Excuse()
+    {
+        IsChanged |= _alone is not null;
+        _alone = null;
+    }
+
     public void BeginBatch(TimeSpan now) => _batchBegan = now;
 
     /// <summary>Returns true if this ends the probation.</summary>
     public bool EndBatch(TimeSpan now)
     {
-        var isProof = IsOnProbation && _hasFinishedAny && _alone is null && _running > 0;
+        var isProof = IsOnProbation && _hasFinishedAny && !_isSuspectBatch && _running > 0;
         IsChanged |= _running > 0;
         (_running, _alone, _hasFinishedAny) = (0, null, false);
         if (!isProof)
@@ -149,7 +158,9 @@ internal sealed class BucketAttempts
         return _written = new(current.Version + 1)
         {
             IsHeld = isHeld,
-            IsOnProbation = IsOnProbation,
+
+            // Workers that live only briefly would otherwise never end a probation.
+            IsOnProbation = IsOnProbation && (isHeld || _batches == 0),
             Suspects = Math.Max(_suspects, _running),
             RetryAt = delay > 0 ? now.UnixMilliseconds + delay : 0,
             Attempts = [.. all.Take(BucketRecord.MessagesMax)],

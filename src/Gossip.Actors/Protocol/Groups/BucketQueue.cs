@@ -24,6 +24,8 @@ internal sealed class BucketQueue(
     /// <summary>The number of messages that are given out and not settled.</summary>
     public int Leases { get; set; }
 
+    public TimeSpan GivenAt { get; set; }
+
     public TimeSpan LeaseDeadline { get; set; } = TimeSpan.MaxValue;
 
     public BucketAttempts Attempts => attempts;
@@ -107,6 +109,9 @@ internal sealed class BucketQueue(
         public Item? Next { get; set; }
 
         public bool IsDone { get; set; }
+
+        /// <summary>It waits for another worker while the others want these types.</summary>
+        public TypeSelection? LeftFor { get; set; }
 
         public bool IsBecomingDeadLetter { get; set; }
     }

@@ -42,6 +42,8 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
     private IEnumerable<GroupReplica> All => _groups.Values.SelectMany(topic => topic.Values);
 
+    private SuspectTurn Turn => field ??= new(All.Select(group => group.Queue).OfType<WorkQueue>());
+
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
         switch (signal)
@@ -196,7 +198,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
 
         if (group is null)
         {
-            group = new(id, self, signer, draw, () => All.Any(any => any.IsSuspectRunning), now);
+            group = new(id, self, signer, draw, Turn, now);
             _groups.TryAdd(id.Topic, new(StringComparer.Ordinal));
             _groups[id.Topic].Add(id.Name, group);
             group.Connect(PeersOf(id.Topic), now.Elapsed, outbox);

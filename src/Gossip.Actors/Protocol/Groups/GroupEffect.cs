@@ -40,6 +40,11 @@ internal abstract record GroupEffect : Effect.OfGroups
     public sealed record WriteDeadLetter(GroupId Group, GroupDelivery Delivery, string Error)
         : GroupEffect;
 
+    /// <summary>Reports that other messages no longer wait for a suspect.</summary>
+    public sealed record ReportSlowSuspect(GroupId Group, GroupDelivery Delivery) : GroupEffect;
+
+    public sealed record Warn(GroupId Group, GroupWarning Warning) : GroupEffect;
+
     /// <summary>Reports that no reachable member holds entries that were not handled.</summary>
     public sealed record ReportLoss(GroupId Group, long Entries) : GroupEffect;
 
@@ -49,6 +54,14 @@ internal abstract record GroupEffect : Effect.OfGroups
 
     /// <summary>Completes any other call.</summary>
     public sealed record Done(CallId Call, int Settled = 0) : GroupEffect;
+}
+
+/// <summary>An event that changes which messages a group handles, unasked.</summary>
+internal enum GroupWarning
+{
+    StartTakenBack,
+    Revived,
+    TypesForgotten,
 }
 
 /// <summary>One attempt at one message. The token settles it, once.</summary>

@@ -22,7 +22,7 @@ internal sealed record GroupEpoch(long Number, ulong Id)
     /// <summary>The messages of the dead-letter topic that were sent back or discarded.</summary>
     public MessageFrontier SentBack { get; init; } = MessageFrontier.Empty;
 
-    /// <summary>Null if the group began with the oldest message, or was reset since.</summary>
+    /// <summary>Null after a reset, and if a worker of release 0.2.0 created the group.</summary>
     public GroupStart? Start { get; init; }
 
     /// <summary>Whether progress means the same in both epochs.</summary>
@@ -47,6 +47,12 @@ internal sealed record GroupEpoch(long Number, ulong Id)
             : progress;
         return HasIdOf(other) ? kept : kept.Except(Reopened);
     }
+
+    /// <summary>Whether messages that the other's start skipped must be handled after all.
+    /// </summary>
+    public bool TakesBackStartOf(GroupEpoch other) =>
+        other.Start is { } start && start.Id != Start?.Id && Continues(other)
+        && !start.Skipped.Except(Start?.Skipped ?? MessageFrontier.Empty).IsEmpty;
 
     private bool HasIdOf(GroupEpoch other) => Number == other.Number && Id == other.Id;
 }

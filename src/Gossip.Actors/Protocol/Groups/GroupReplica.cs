@@ -5,7 +5,7 @@ namespace Gossip.Actors.Protocol;
 /// worker if it runs one. After each input, <see cref="Advance"/> does what has become possible.
 /// </summary>
 internal sealed class GroupReplica(
-    GroupId id, LocalNode self, ISigner signer, Func<ulong> draw, Func<bool> isAnySuspectRunning,
+    GroupId id, LocalNode self, ISigner signer, Func<ulong> draw, SuspectTurn turn,
     ClockReading start)
 {
     /// <summary>The work that a crash repeats. A status costs a signature and a commit.</summary>
@@ -40,7 +40,7 @@ internal sealed class GroupReplica(
     /// <inheritdoc cref="GroupState.DeletedIn"/>
     public long DeletedIn => _state.DeletedIn;
 
-    public bool IsSuspectRunning => _worker is { Queue.IsSuspectRunning: true };
+    public WorkQueue? Queue => _worker?.Queue;
 
     public void Restore(GroupState stored) =>
         (_state, _isChanged, _isUrgent) = (_state.Merge(stored), true, true);
@@ -82,7 +82,12 @@ internal sealed class GroupReplica(
         }
 
         var (merged, isComplete) = _state.MergeWithinLimits(status.State);
-        _state = merged.IsDeleted ? ReviveIfInUse(merged, status, clock) : merged;
+        if (merged.Epoch.TakesBackStartOf(_state.Epoch))
+        {
+            outbox.Add(new GroupEffect.Warn(id, GroupWarning.StartTakenBack));
+        }
+
+        _state = merged.IsDeleted ? ReviveIfInUse(merged, status, clock, outbox) : merged;
         _isChanged = true;
         if (!isComplete)
         {
@@ -216,7 +221,7 @@ internal sealed class GroupReplica(
         if (_worker is null)
         {
             // Tokens of an earlier worker must not be valid. They stay exact as JSON numbers.
-            var queue = new WorkQueue(id, settings, (long)(draw() >> 12), isAnySuspectRunning);
+            var queue = new WorkQueue(id, settings, (long)(draw() >> 12), turn);
             _worker = new(id, self.Did, settings, queue, now)
             {
                 AwaitedVersion = _others.NextVersion,
@@ -248,13 +253,20 @@ internal sealed class GroupReplica(
     /// The node that deleted the group may not have heard of a running worker, which must neither
     /// stop nor start over. A worker of release 0.2.0 just continues in the deleted epoch.
     /// </summary>
-    private GroupState ReviveIfInUse(GroupState deleted, GroupStatus status, ClockReading clock)
+    private GroupState ReviveIfInUse(
+        GroupState deleted, GroupStatus status, ClockReading clock, Outbox outbox)
     {
         var inUse = _worker is { Role: WorkerRole.Working } ? _worker.Queue.MoveInto(_state, clock)
             : status.Role == WorkerRole.Working && status.State.Epoch.Is(deleted.Epoch) ? deleted
             : null;
-        _isUrgent |= inUse is not null;
-        return inUse?.Revive(deleted.Epoch) ?? deleted;
+        if (inUse is null)
+        {
+            return deleted;
+        }
+
+        _isUrgent = true;
+        outbox.Add(new GroupEffect.Warn(id, GroupWarning.Revived));
+        return inUse.Revive(deleted.Epoch);
     }
 
     /// <summary>What was deleted before a group started is not a loss of that group.</summary>
@@ -291,11 +303,18 @@ internal sealed class GroupReplica(
         var due = worker.Proceed(_others, !_state.Exists, now, outbox);
         if (worker.Role != role)
         {
-            _state = _state.Exists || worker.Role != WorkerRole.Working
-                ? _state
-                : WithoutPastLosses(_state.Create(worker.Start));
+            if (worker.Role == WorkerRole.Working)
+            {
+                BeginWork(worker, clock);
+            }
+
             (_isChanged, _askAt) = (true, now);
             Follow(worker, clock);
+        }
+
+        if (worker.Role == WorkerRole.Working)
+        {
+            FollowTypes(queue.OtherTypes, now, outbox);
         }
 
         var isLeaving = worker.Role is WorkerRole.Leaving or WorkerRole.None;
@@ -305,6 +324,34 @@ internal sealed class GroupReplica(
             || (worker.Role, claims.Claimed, claims.Granted, worker.Declined)
                 != (_own?.Role, _own?.Claims, _own?.Granted, _own?.Declined);
         return due;
+    }
+
+    private void BeginWork(GroupWorker worker, ClockReading clock)
+    {
+        if (!_state.Exists)
+        {
+            var start = worker.Start is { } found
+                ? found with { IsConfirmed = !_others.Peers.Members.IsEmpty }
+                : GroupStart.AtOldest(clock.UnixMilliseconds);
+            _state = WithoutPastLosses(_state.Create(start));
+        }
+
+        worker.Queue.OtherTypes.Recall(_state.Types.Selection, clock.Elapsed);
+    }
+
+    private void FollowTypes(OtherWorkersTypes types, TimeSpan now, Outbox outbox)
+    {
+        if (types.Expire(now))
+        {
+            _isChanged = true;
+            outbox.Add(new GroupEffect.Warn(id, GroupWarning.TypesForgotten));
+        }
+
+        if (types.TakeChange() is { } all && all != _state.Types.Selection)
+        {
+            _state = _state with { Types = new(_state.Types.Version + 1, all) };
+            _isChanged = true;
+        }
     }
 
     /// <summary>Brings claims and queues in line with what is known of the other workers.</summary>
@@ -321,7 +368,6 @@ internal sealed class GroupReplica(
             queue.OtherTypes.Follow(_others.Workers, clock.Elapsed);
         }
 
-        queue.OtherTypes.Expire(clock.Elapsed);
         queue.Follow(claims.Granted, _state, clock);
         if ((claims.Granted & ~queue.Open) != 0)
         {

@@ -9,6 +9,12 @@ namespace Gossip.Actors.Protocol;
 /// <param name="Skipped">The messages before the start.</param>
 internal sealed record GroupStart(long Time, ulong Id, MessageFrontier Skipped)
 {
+    /// <summary>Whether the worker could ask other members, and none knew the group.</summary>
+    public bool IsConfirmed { get; init; }
+
+    /// <summary>A start that skips nothing. Its time lets it win against later ones.</summary>
+    public static GroupStart AtOldest(long time) => new(time, 0, MessageFrontier.Empty);
+
     /// <summary>
     /// Returns the earlier of two starts. Of two copies of one start, it returns the larger,
     /// because a status may have had room for only a part.
@@ -18,10 +24,12 @@ internal sealed record GroupStart(long Time, ulong Id, MessageFrontier Skipped)
             < 0 ? other : this;
 
     /// <summary>
-    /// Whether a group without a start has worked on messages that this one skips. The lack of a
-    /// start alone proves nothing, because nodes of release 0.2.0 leave it out of their statuses.
+    /// Whether this start loses against a state that has none. That state may also be this very
+    /// group as a node of release 0.2.0 repeats it, so a confirmed start loses only if the other
+    /// has worked on messages that it skips.
     /// </summary>
-    public bool IsContradictedBy(MessageFrontier progress) => !progress.Intersect(Skipped).IsEmpty;
+    public bool LosesAgainst(GroupState other) =>
+        (other.Exists && !IsConfirmed) || !other.Progress.Intersect(Skipped).IsEmpty;
 
     /// <summary>Returns the start without messages that are to be handled after all.</summary>
     public GroupStart Except(MessageFrontier messages) =>

@@ -45,6 +45,14 @@ internal sealed record GroupState
 
     public BucketRecords Records { get; init; } = BucketRecords.None;
 
+    public GroupTypes Types { get; init; } = GroupTypes.None;
+
+    /// <summary>
+    /// The number for a reset. After a deletion, one number is left for a revival and one for a new
+    /// group, so that each of the three replaces the one before.
+    /// </summary>
+    private long NextNumber => Epoch.Number + (IsDeleted ? 3 : 1);
+
     /// <summary>Returns this very object if the other state adds nothing.</summary>
     public GroupState Merge(GroupState other)
     {
@@ -67,6 +75,7 @@ internal sealed record GroupState
             LostEntries = Math.Max(one.LostEntries, two.LostEntries),
             Duplicates = Math.Max(one.Duplicates, two.Duplicates),
             Records = one.Records.Merge(two.Records),
+            Types = one.Types.Merge(two.Types),
         };
         return merged == this ? this : merged;
     }
@@ -99,7 +108,7 @@ internal sealed record GroupState
     /// </summary>
     public GroupState Create(GroupStart? start)
     {
-        var epoch = IsDeleted ? new(Epoch.Number + 1, 0) { SentBack = Epoch.SentBack } : Epoch;
+        var epoch = IsDeleted ? new(NextNumber - 1, 0) { SentBack = Epoch.SentBack } : Epoch;
         var progress = IsDeleted ? MessageFrontier.Empty : Progress;
         return this with
         {
@@ -113,7 +122,7 @@ internal sealed record GroupState
     public GroupState Reset(ulong id, MessageFrontier progress) => this with
     {
         Exists = true,
-        Epoch = new(Epoch.Number + 1, id) { SentBack = Epoch.SentBack },
+        Epoch = new(NextNumber, id) { SentBack = Epoch.SentBack },
         Progress = progress,
         Records = Records.WithoutAttempts(),
     };
@@ -154,8 +163,8 @@ internal sealed record GroupState
 
     /// <summary>
     /// Carries this state past a deletion that missed a running worker. Nodes that do so from the
-    /// same epoch choose the same id, so they keep each other's progress. From the first epoch it
-    /// is that of <see cref="Create"/>, so a worker with an empty disk replaces no newer group.
+    /// same epoch choose the same id, so they keep each other's progress. A group that was
+    /// created since the deletion replaces it.
     /// </summary>
     public GroupState Revive(GroupEpoch deletion) => this with
     {
@@ -176,8 +185,8 @@ internal sealed record GroupState
             ({ } one, { } other) => one.Id == other.Id && !newer.Epoch.Is(older.Epoch)
                 ? one
                 : one.Earlier(other),
-            ({ } one, null) => one.IsContradictedBy(older.Progress) ? null : one,
-            (null, { } other) => other.IsContradictedBy(newer.Progress) ? null : other,
+            ({ } one, null) => one.LosesAgainst(older) ? null : one,
+            (null, { } other) => other.LosesAgainst(newer) ? null : other,
             _ => null,
         };
 }

@@ -68,7 +68,7 @@ internal sealed class GroupWorker(
             case WorkerRole.Leaving when Queue.Open != 0 && now < _deadline:
                 return _deadline;
             case WorkerRole.Leaving:
-                Queue.Abandon();
+                Queue.Abandon(now);
                 (Role, _deadline) = (WorkerRole.None, now + settings.Timeout);
                 AwaitedVersion = others.NextVersion;
                 return _deadline;

@@ -9,9 +9,9 @@ namespace Gossip.Actors.Protocol;
 /// <param name="group">The group.</param>
 /// <param name="settings">The worker's settings.</param>
 /// <param name="firstToken">Tokens are counted from here.</param>
-/// <param name="isAnySuspectRunning">Whether any group on this node runs a suspect.</param>
+/// <param name="turn">Is shared by all groups of the node.</param>
 internal sealed class WorkQueue(
-    GroupId group, WorkerSettings settings, long firstToken, Func<bool> isAnySuspectRunning)
+    GroupId group, WorkerSettings settings, long firstToken, SuspectTurn turn)
 {
     private const string InterruptedError =
         "The process ended, or the worker left, while only this message was running.";
@@ -30,7 +30,9 @@ internal sealed class WorkQueue(
     /// <summary>Answers to fetches that wait until their records are safe.</summary>
     private readonly List<Answer> _answers = [];
 
-    private BucketQueue.Item? _runningSuspect;
+    /// <summary>The suspect for which all other messages wait, and until when they do.</summary>
+    private (GroupDelivery Delivery, TimeSpan Until)? _alone;
+
     private long _token = firstToken;
 
     public FinishedRanges Finished { get; } = new();
@@ -43,8 +45,6 @@ internal sealed class WorkQueue(
 
     public OtherWorkersTypes OtherTypes { get; } = new(settings);
 
-    public bool IsSuspectRunning => _runningSuspect is not null;
-
     public bool HasSuspects =>
         _buckets.Exists(bucket => bucket.First is { } first && bucket.Attempts.IsSuspect(first));
 
@@ -54,6 +54,12 @@ internal sealed class WorkQueue(
 
     /// <summary>The buckets that have a queue. Their claims must not be released.</summary>
     public ulong Open { get; private set; }
+
+    /// <summary>Whether messages are given out, other than those that seem to hang.</summary>
+    public bool IsBusy(TimeSpan now) =>
+        _buckets.Exists(bucket => bucket.Leases > 0 && now < bucket.GivenAt + settings.AloneTime);
+
+    public void ExcuseSuspects() => _buckets.ForEach(bucket => bucket.Attempts.Excuse());
 
     /// <summary>Opens the granted buckets, and closes each other one once it is idle.</summary>
     public void Follow(ulong granted, GroupState state, ClockReading now)
@@ -131,7 +137,7 @@ internal sealed class WorkQueue(
     /// <summary>Returns false if the token is unknown, for example because it expired.</summary>
     public bool Settle(Settlement settlement, TimeSpan now, Outbox outbox)
     {
-        if (EndLease(settlement.Token) is not { } item)
+        if (EndLease(settlement.Token, now) is not { } item)
         {
             return false;
         }
@@ -146,7 +152,7 @@ internal sealed class WorkQueue(
                 Handled.Add(item.Key.Log, item.Key.Slot, bucket.Number, now);
                 break;
             case DeliveryOutcome.LeftToOthers:
-                bucket.RetryAt = now + AgreementInterval;
+                item.LeftFor = OtherTypes.Wanted;
                 break;
             case DeliveryOutcome.Removed:
                 bucket.IsClosing = true;
@@ -178,7 +184,7 @@ internal sealed class WorkQueue(
     /// Stops waiting for the messages that are given out. Their buckets are left as after a crash,
     /// because a handler that shuts its process down never returns either.
     /// </summary>
-    public void Abandon()
+    public void Abandon(TimeSpan now)
     {
         foreach (var item in _leases.Values)
         {
@@ -186,7 +192,7 @@ internal sealed class WorkQueue(
         }
 
         _leases.Clear();
-        _runningSuspect = null;
+        EndTurn(now);
     }
 
     /// <summary>Fails the first unacknowledged message of a bucket, and returns the rest.</summary>
@@ -210,6 +216,12 @@ internal sealed class WorkQueue(
     public TimeSpan Serve(MessageFrontier progress, bool isLeaving, TimeSpan now, Outbox outbox)
     {
         _answers.RemoveAll(answer => TrySend(answer, now, outbox));
+        if (_alone is var (suspect, aloneUntil) && aloneUntil <= now)
+        {
+            _alone = null;
+            outbox.Add(new GroupEffect.ReportSlowSuspect(group, suspect));
+        }
+
         var (due, isDrained) = (TimeSpan.MaxValue, isLeaving);
         for (var left = _fetches.Count; left > 0; left--)
         {
@@ -226,6 +238,12 @@ internal sealed class WorkQueue(
             {
                 _answers.Add(answer);
             }
+        }
+
+        // Nothing tells this group when the handlers of another one return.
+        if (turn.IsTaken(now) && now + AgreementInterval < due)
+        {
+            due = now + AgreementInterval;
         }
 
         _reader.Request(_buckets, progress, now, outbox);
@@ -267,7 +285,7 @@ internal sealed class WorkQueue(
     {
         foreach (var delivery in answer.Deliveries)
         {
-            EndLease(delivery.Token)?.Bucket.Attempts.EndBatch(now);
+            EndLease(delivery.Token, now)?.Bucket.Attempts.EndBatch(now);
         }
 
         _fetches.Enqueue((answer.Fetch, answer.Until));
@@ -276,7 +294,7 @@ internal sealed class WorkQueue(
     private ImmutableArray<GroupDelivery> Next(
         GroupCall.Fetch fetch, MessageFrontier progress, TimeSpan now, Outbox outbox)
     {
-        if (IsSuspectRunning)
+        if (_alone is not null || turn.IsTakenFrom(this, now))
         {
             return [];
         }
@@ -326,11 +344,13 @@ internal sealed class WorkQueue(
             else if (item.Bucket.Attempts.IsSuspect(item))
             {
                 // Newer messages wait too, or the running ones would never all end.
-                return _leases.Count == 0 ? GiveSuspect(item, outbox) : deliveries.ToImmutable();
+                return deliveries.Count == 0
+                    ? GiveSuspect(item, now, outbox)
+                    : deliveries.ToImmutable();
             }
             else
             {
-                deliveries.Add(Give(item));
+                deliveries.Add(Give(item, now));
                 if (fetch.IsForOneBucket && !settings.RunsOnOneNode)
                 {
                     oldest.Clear();
@@ -348,15 +368,16 @@ internal sealed class WorkQueue(
 
     private DeliveryRules.Verdict Decide(BucketQueue.Item item, MessageFrontier progress)
     {
-        var (verdict, attempts) = (Rules.Decide(item, progress), item.Bucket.Attempts);
-        var mustWait = attempts.IsBatchFull || (attempts.IsSuspect(item) && isAnySuspectRunning());
+        var verdict = Rules.Decide(item, progress);
+        var mustWait = item.Bucket.Attempts.IsBatchFull || item.LeftFor == OtherTypes.Wanted;
         return verdict == DeliveryRules.Verdict.Deliver && mustWait
             ? DeliveryRules.Verdict.Wait
             : verdict;
     }
 
     /// <summary>Gives the message out alone, or gives up on it if it has no attempt left.</summary>
-    private ImmutableArray<GroupDelivery> GiveSuspect(BucketQueue.Item item, Outbox outbox)
+    private ImmutableArray<GroupDelivery> GiveSuspect(
+        BucketQueue.Item item, TimeSpan now, Outbox outbox)
     {
         var attempts = item.Bucket.Attempts.Of(item);
         if (item.Bucket.Attempts.IsExhausted(attempts))
@@ -367,12 +388,31 @@ internal sealed class WorkQueue(
             return [];
         }
 
-        _runningSuspect = item;
-        return [Give(item)];
+        if (!turn.TryBegin(now))
+        {
+            turn.Hold(this, now + (2 * AgreementInterval));
+            return [];
+        }
+
+        var (delivery, until) = (Give(item, now), now + settings.AloneTime);
+        _alone = (delivery, until);
+        turn.Hold(this, until);
+        return [delivery];
     }
 
-    private GroupDelivery Give(BucketQueue.Item item)
+    /// <summary>The other groups wait a moment longer, while the record is written.</summary>
+    private void EndTurn(TimeSpan now)
     {
+        if (_alone is not null)
+        {
+            _alone = null;
+            turn.Hold(this, now + AgreementInterval);
+        }
+    }
+
+    private GroupDelivery Give(BucketQueue.Item item, TimeSpan now)
+    {
+        item.Bucket.GivenAt = now;
         if (item.Bucket.Attempts.AddToBatch(item))
         {
             item.Bucket.AwaitedWrite = WriteAhead.Request();
@@ -405,7 +445,7 @@ internal sealed class WorkQueue(
     }
 
     /// <summary>Returns null if the token is unknown.</summary>
-    private BucketQueue.Item? EndLease(long token)
+    private BucketQueue.Item? EndLease(long token, TimeSpan now)
     {
         if (_leases.Remove(token, out var item))
         {
@@ -414,11 +454,11 @@ internal sealed class WorkQueue(
         }
 
         // Until the record says that the suspect has ended, another crash would be blamed on it.
-        if (item is not null && item == _runningSuspect)
+        if (token == _alone?.Delivery.Token)
         {
             var write = WriteAhead.Request();
             _buckets.ForEach(bucket => bucket.AwaitedWrite = write);
-            _runningSuspect = null;
+            EndTurn(now);
         }
 
         return item;

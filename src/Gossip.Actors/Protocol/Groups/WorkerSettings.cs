@@ -34,6 +34,12 @@ internal sealed record WorkerSettings(string Name)
     /// <summary>How long another worker may take to restart: a minute by default.</summary>
     public TimeSpan RestartTime => 6 * Timeout;
 
+    /// <summary>
+    /// How long all other messages wait for a suspect, and a suspect for a running handler: a
+    /// minute by default, after which the handler may never return.
+    /// </summary>
+    public TimeSpan AloneTime => 6 * Timeout;
+
     /// <summary>Ten statuses can be late before the others take the worker for dead.</summary>
     public TimeSpan Heartbeat => Timeout / 10;
 

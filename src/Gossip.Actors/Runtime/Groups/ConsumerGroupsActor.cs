@@ -68,7 +68,7 @@ internal sealed class ConsumerGroupsActor(
                 Run(FlushAsync(id, version));
                 break;
             case GroupEffect.FindStart(var id, var hasPeers):
-                FindStart(id, hasPeers);
+                FindStart(id, hasPeers || Node.Options.Bootstrap.Any());
                 break;
             case GroupEffect.Forget(var id):
                 groups.Directory.Forget(id);
@@ -77,6 +77,14 @@ internal sealed class ConsumerGroupsActor(
                 break;
             case GroupEffect.WriteDeadLetter(var id, var delivery, var error):
                 Run(WriteDeadLetterAsync(id, delivery, error));
+                break;
+            case GroupEffect.Warn(var id, var warning):
+                Node.Logger.GroupHasProblem(
+                    id.Name, topics.NameOf(id.Topic), GroupLog.Describe(warning));
+                break;
+            case GroupEffect.ReportSlowSuspect(var id, var (_, _, entry, index)):
+                Node.Logger.SuspectIsSlow(
+                    id.Name, topics.NameOf(id.Topic), MessageOrigin.IdOf(entry.Entry.Id, index));
                 break;
             case GroupEffect.ReportLoss(var id, var entries):
                 Node.Logger.GroupLostEntries(id.Name, topics.NameOf(id.Topic), entries);

@@ -65,11 +65,30 @@ internal static partial class GroupLog
     public static partial void DeletionForgotten(
         this ILogger logger, string group, TopicName topic, int limit);
 
+    [LoggerMessage(650, LogLevel.Warning,
+        "Consumer group '{group}' of topic '{topic}' has been running message {id} alone for six "
+        + "times WorkerTimeout. Other messages no longer wait for it, except in its bucket.")]
+    public static partial void SuspectIsSlow(
+        this ILogger logger, string group, TopicName topic, string id);
+
     [LoggerMessage(422, LogLevel.Information,
         "Consumer group '{group}' of topic '{topic}' has the filter {filter}. Other messages count "
         + "as handled for the whole group.")]
     public static partial void GroupHasFilter(
         this ILogger logger, string group, TopicName topic, PayloadFilter filter);
+
+    public static string Describe(GroupWarning warning) => warning switch
+    {
+        GroupWarning.StartTakenBack =>
+            "Another member knew the group already, so its start is taken back. The group also "
+            + "handles the earlier messages that it has not handled yet.",
+        GroupWarning.Revived =>
+            "The group was deleted on a member that did not know of a running worker. It continues "
+            + "with that worker's progress. To delete it, stop all workers first.",
+        _ =>
+            "No worker handles some message types any longer that one handled before. Messages of "
+            + "these types are now skipped, or become dead letters if the type is not registered.",
+    };
 
     /// <summary>Says for each problem what it causes, and what to do.</summary>
     public static IEnumerable<string> Describe(GroupProblems problems) =>

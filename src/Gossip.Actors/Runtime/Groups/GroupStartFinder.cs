@@ -33,7 +33,7 @@ internal sealed class GroupStartFinder(
             : await BeforeAsync(start, stop).ConfigureAwait(false);
     }
 
-    /// <param name="hasPeers">Whether a peer that replicates the topic is connected.</param>
+    /// <param name="hasPeers">Whether a peer is connected or configured.</param>
     /// <param name="patience">How long to wait for a peer from which nothing arrives.</param>
     /// <param name="stop">Ends the wait.</param>
     /// <returns>The messages, and whether the node caught up with its peers first.</returns>
