@@ -29,6 +29,11 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
         Assert.Empty(TopicRouteRules.All.Keys.Except(Routes));
 
     [Fact]
+    public void Every_route_of_a_group_is_open_to_the_tokens_of_its_topic() => Assert.All(
+        Routes.Where(route => route.Contains(GroupRoutes.One, StringComparison.Ordinal)),
+        route => Assert.Equal(TopicRule.InPath, TopicRouteRules.All[route]));
+
+    [Fact]
     public async Task No_route_reveals_or_changes_another_topic()
     {
         var client = Rig.Client(node.Limited);

@@ -12,6 +12,12 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class HeaderReview(ILogger logger)
 {
+    /// <summary>With it, a publisher could hide a message from all but one group.</summary>
+    private const string RetryCheckHeader = "dead-letter-retry-check";
+
+    private const string RetryCheckWarning =
+        $"The header '{RetryCheckHeader}' is reserved for the node, so it is left out.";
+
     private static readonly string[] Reserved =
         [Payload.SubjectHeader, Buckets.KeyHeader, Payload.MessageIdHeader];
 
@@ -39,6 +45,15 @@ internal sealed class HeaderReview(ILogger logger)
     /// <summary>Returns the payload to write: the same one if it has not changed.</summary>
     public Payload Apply(TopicName topic, Payload payload, PublishOptions? options)
     {
+        if (payload.HeaderOf(RetryCheckHeader) is not null)
+        {
+            Warn(topic, RetryCheckWarning, options);
+            payload = payload with
+            {
+                Headers = payload.Headers.RemoveAll(header => header.Key == RetryCheckHeader),
+            };
+        }
+
         var hasEmpty = false;
         foreach (var header in payload.Headers)
         {
