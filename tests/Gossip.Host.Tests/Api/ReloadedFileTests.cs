@@ -44,6 +44,18 @@ public sealed class ReloadedFileTests : IDisposable
     }
 
     [ShellFact("true")]
+    public void A_token_that_is_revoked_through_a_link_is_removed_from_its_target()
+    {
+        PrivateFile.Write(Tokens, LineOf("one") + LineOf("two"), replaces: true);
+        var link = File.CreateSymbolicLink(Path.Combine(_folder, "link"), "api.tokens");
+
+        Assert.True(new TokenFile(link.FullName).Remove("one"));
+
+        Assert.Equal("two", Assert.Single(new TokenFile(Tokens).Read()).Name);
+        Assert.Equal("api.tokens", new FileInfo(link.FullName).LinkTarget);
+    }
+
+    [ShellFact("true")]
     public void A_failed_read_is_repeated_and_logged_once()
     {
         PrivateFile.Write(Tokens, LineOf("one"), replaces: true);

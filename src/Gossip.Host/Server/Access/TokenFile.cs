@@ -90,9 +90,18 @@ internal sealed class TokenFile(string path)
             throw new IOException($"it would have more than {BytesMax} bytes.");
         }
 
-        PrivateFile.Write(path, text + "\n", replaces: true);
+        PrivateFile.Write(ResolveLink(), text + "\n", replaces: true);
         return "";
     });
+
+    /// <summary>
+    /// Replacing a link would leave a revoked token in its target, which a node may read. A target
+    /// without tokens can be any file, so it is never written.
+    /// </summary>
+    private string ResolveLink() =>
+        new FileInfo(path) is { LinkTarget: not null } link && !Read().IsEmpty
+            ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName
+            : path;
 
     private string Try(Func<string> act)
     {
