@@ -12,6 +12,7 @@ public sealed class ScopeTests
 {
     private static readonly string[] Expected =
     [
+        "DELETE /topics/{name}/groups/{group}: Admin",
         "DELETE /topics/{name}/keys/{key}: Publish",
         "DELETE /topics/{name}/subscriptions/{subscription}: Admin",
         "DELETE /topics/{name}: Admin",
@@ -77,6 +78,9 @@ public sealed class ScopeTests
         "POST /topics/{name}/end: Admin",
         "POST /topics/{name}/entries: Publish",
         "POST /topics/{name}/groups/{group}/acknowledge: Read",
+        "POST /topics/{name}/groups/{group}/dead-letters/{message}/discard: Admin",
+        "POST /topics/{name}/groups/{group}/dead-letters/{message}/retry: Admin",
+        "POST /topics/{name}/groups/{group}/discard: Admin",
         "POST /topics/{name}/groups/{group}/extend: Read",
         "POST /topics/{name}/groups/{group}/fetch: Read",
         "POST /topics/{name}/groups/{group}/leave: Read",

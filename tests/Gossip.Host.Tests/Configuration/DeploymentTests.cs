@@ -29,7 +29,8 @@ public sealed partial class DeploymentTests
     [Fact]
     public void Kustomize_finds_both_files_and_the_target_of_the_patch()
     {
-        var files = SourceTree.Read("deploy/kustomization.yaml").Split(' ', '\n')
+        var files = SourceTree.Read("deploy/kustomization.yaml").Split("resources:")[1]
+            .Split(' ', '\n')
             .Where(word => word.EndsWith(".yaml", StringComparison.Ordinal)).ToList();
 
         Assert.Equal(2, files.Count);

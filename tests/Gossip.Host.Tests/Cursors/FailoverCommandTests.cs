@@ -36,7 +36,7 @@ public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNode
     [InlineData("--since", "10")]
     [InlineData("-n", "1", "--from", "now")]
     [InlineData("-n", "1", "--name", "s")]
-    [InlineData("-n", "1", "--group", "g")]
+    [InlineData("-n", "1", "--from", "now", "--group", "g")]
     [InlineData("--from", "1", "--api", "127.0.0.1:1")]
     [InlineData("--name", "s", "--api", "127.0.0.1:1")]
     public async Task A_start_that_cannot_be_honored_is_a_usage_error(params string[] start)
