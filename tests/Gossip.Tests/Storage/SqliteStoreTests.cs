@@ -17,6 +17,7 @@ public class SqliteStoreTests : StoreTestBase, IDisposable
 }
 
 /// <summary>The same contract, with all but the smallest payloads in files.</summary>
+[Slow]
 public sealed class SqliteStoreWithFilesTests : SqliteStoreTests
 {
     protected override async Task<IEntryStore> OpenAsync()

@@ -18,6 +18,7 @@ internal sealed record KeyRow(
 
 /// <summary>Does every documented key change what a node does?</summary>
 [Row("F1")]
+[Slow]
 public sealed class KeyBehaviourTests : IDisposable
 {
     // A node that meets nobody by itself, on free ports.
