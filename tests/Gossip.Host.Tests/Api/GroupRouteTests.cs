@@ -132,6 +132,7 @@ public sealed class GroupRouteTests : IDisposable
             ("read", $"{Group}/fetch", "{\"start\":{\"last\":-1}}", "body-invalid"),
             ("admin", $"{Group}/discard", "", "group-unknown"),
             ("admin", $"{Group}/reset", "{\"since\":\"9:30\",\"create\":true}", "body-invalid"),
+            ("admin", $"{Group}/reset", "{\"since\":\"2999-01-01\"}", "body-invalid"),
             ("admin", $"{Group}/reset", "{\"since\":\"1m\",\"last\":1}", "body-invalid"),
             ("admin", $"{Group}/reset", $"{{\"position\":\"{cursor}\",\"create\":true}}",
                 "cursor-invalid"),

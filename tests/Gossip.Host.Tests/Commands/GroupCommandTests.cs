@@ -129,7 +129,8 @@ public sealed class GroupCommandTests : IDisposable
 
         Assert.EndsWith("lag is 3\n", await ResetAsync(first.Cursor, "--create"));
         Assert.EndsWith("lag is 4\n", await ResetAsync("--since", "2001-01-01"));
-        Assert.EndsWith("lag is 0\n", await ResetAsync("--since", "2999-01-01T00:00Z"));
+        var shortly = TimeProvider.System.GetUtcNow().AddMinutes(1).ToUnixTimeMilliseconds();
+        Assert.EndsWith("lag is 0\n", await ResetAsync("--since", $"{shortly}"));
         Assert.EndsWith("lag is 2\n", await ResetAsync("--last", "2"));
         foreach (var wrong in new string[][] { [], ["now", "--last", "1"], ["--since", "soon"] })
         {
