@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Actors.Platform;
 
 namespace Gossip.Actors.Configuration;
 
@@ -40,7 +39,6 @@ internal sealed class OptionsBinder
     /// <exception cref="GossipException">options-invalid.</exception>
     public static BoundOptions Bind(SettingNode root, bool isHocon, GossipOptions? defaults)
     {
-        Trimming.ThrowIfTrimmed();
         var binder = new OptionsBinder(root, isHocon, defaults ?? new());
         if (defaults is null && root.Children.Count == 0)
         {

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Gossip.Actors.Entities;
+using Gossip.Actors.Platform;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -77,6 +78,8 @@ public static class GossipServiceCollectionExtensions
     private static IServiceCollection AddNode(
         this IServiceCollection services, Func<IServiceProvider, HostedGossip> hosted)
     {
+        // Binding the settings and starting Akka.Hosting would fail before the node can check this.
+        Trimming.ThrowIfTrimmed();
         services.AddSingleton(hosted)
             .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve());
 
