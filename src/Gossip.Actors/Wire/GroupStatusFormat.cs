@@ -72,7 +72,7 @@ internal static class GroupStatusFormat
     }
 
     /// <summary>
-    /// Leaving out progress is safe: it can only repeat messages. What a start skips is sent apart,
+    /// Leaving out progress is safe: it can only repeat messages. What a start skips has a field,
     /// because nodes of release 0.2.0 could not take it back if the start loses.
     /// </summary>
     public static (byte[] Bytes, bool IsTruncated) Encode(GroupStatus status)

@@ -2,7 +2,7 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// Where a worker began a group that it took to be new. The worker may have been wrong, so the
-/// skipped messages are kept apart from the handled ones, and a start can be taken back.
+/// skipped messages are separate from the handled ones, and a start can be taken back.
 /// </summary>
 /// <param name="Time">When the worker joined, in Unix milliseconds.</param>
 /// <param name="Id">A random number.</param>

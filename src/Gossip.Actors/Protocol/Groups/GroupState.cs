@@ -162,7 +162,7 @@ internal sealed record GroupState
     }
 
     /// <summary>
-    /// Carries this state past a deletion that missed a running worker. Nodes that do so from the
+    /// Keeps this state after a deletion that missed a running worker. Nodes that do so from the
     /// same epoch choose the same id, so they keep each other's progress. A group that was
     /// created since the deletion replaces it.
     /// </summary>
