@@ -216,6 +216,9 @@ public abstract record Effect
     /// <summary>Completes a <see cref="Signal.ListHolders"/>.</summary>
     internal sealed record ShowHolders(CallId Call, ImmutableArray<Did> Holders) : Effect;
 
+    /// <summary>Completes a <see cref="Signal.FindSoleCopies"/>.</summary>
+    internal sealed record ShowSoleCopies(CallId Call, SoleCopies Found) : Effect;
+
     /// <summary>Completes a <see cref="Signal.ListLanes"/>.</summary>
     public sealed record ShowLanes(CallId Call, ImmutableArray<LaneView> Lanes) : Effect;
 

@@ -92,7 +92,7 @@ public static class Routing
             or Signal.RoundDelayed => To(new MachineId.AntiEntropy()),
 
         Signal.ForGroups or GroupCall => To(new MachineId.Groups()),
-        Signal.ListHolders => To(new MachineId.VersionVectors()),
+        Signal.ListHolders or Signal.FindSoleCopies => To(new MachineId.VersionVectors()),
         Signal.Called called => To(new MachineId.Topic(called.Topic)),
         Signal.PublishKeyLookedUp recalled => To(new MachineId.Topic(recalled.Asked.Topic)),
         Signal.DigestsReceived(_, var topic, _, _) => To(new MachineId.Topic(topic)),

@@ -103,6 +103,11 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>Asks which connected peers hold an entry, whoever wrote it.</summary>
     internal sealed record ListHolders(TopicId Topic, CallId Call, Dot Dot) : Called(Topic, Call);
 
+    /// <summary>Asks which slots, of these or of all, none of these peers has claimed.</summary>
+    internal sealed record FindSoleCopies(
+        TopicId Topic, CallId Call, ImmutableHashSet<Did> Peers,
+        ImmutableDictionary<LogId, IntervalSet>? Among) : Called(Topic, Call);
+
     /// <summary>Changes a topic's policy.</summary>
     public sealed record Govern(TopicId Topic, CallId Call, PolicyCommand Wish)
         : Called(Topic, Call);

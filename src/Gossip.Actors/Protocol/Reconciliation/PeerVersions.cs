@@ -125,6 +125,8 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     public bool Holds(Dot dot) => dot.Log.Author.Equals(did)
         || (_claims.TryGetValue(dot.Log, out var claim) && claim.Covered.Contains(dot.Seq));
 
+    public Holdings ClaimOf(LogId log) => _claims.GetValueOrDefault(log, Holdings.None);
+
     public bool Wrote(LogDigest digest) => digest.Log.Author.Equals(did);
 
     /// <summary>Whether the peer has neither written nor claimed what this digest shows.</summary>

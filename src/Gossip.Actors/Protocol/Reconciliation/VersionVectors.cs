@@ -77,6 +77,10 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 outbox.Add(new Effect.ShowHolders(
                     call, [.. _topics.GetValueOrDefault(topic)?.HoldersOf(dot) ?? []]));
                 break;
+            case Signal.FindSoleCopies asked:
+                outbox.Add(new Effect.ShowSoleCopies(
+                    asked.Call, SoleCopies.Of(_topics.GetValueOrDefault(asked.Topic), asked)));
+                break;
             case Signal.PeerCompared compared:
                 Learn(compared, now, outbox);
                 ScheduleHeads(outbox);

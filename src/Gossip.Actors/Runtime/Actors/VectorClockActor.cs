@@ -33,6 +33,10 @@ internal sealed class VectorClockActor(
         {
             Effects.Calls.Answer(call, holders);
         }
+        else if (effect is Effect.ShowSoleCopies sole)
+        {
+            Effects.Calls.Answer(sole.Call, sole.Found);
+        }
         else
         {
             base.Perform(effect);

@@ -24,6 +24,7 @@ internal sealed class NodeCore : IAsyncDisposable
     private readonly PublishKeyRecovery _keyRecovery;
     private readonly KnownPeersFile _knownPeers;
     private readonly DamagedEntries _damaged;
+    private readonly ShutdownHandover _handover;
     private readonly ILogger _logger;
     private readonly TimeSpan _stopTimeout;
     private readonly CancellationTokenSource _stopping = new();
@@ -112,9 +113,11 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Store, Outputs, Topics, Readiness, ground.Listener, () => _system.IsMember,
             CountersOfParts, Actors);
 
+        var copies = new PeerCopies(node, Outputs.Facts, Topics, tracer, Calls);
+        _handover = new(node, Topics, Calls, tracer, copies);
         Removal = new(
             node, Storage, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
-            Actors, Groups, new(node, Outputs.Facts, Topics, tracer, Calls));
+            Actors, Groups, copies);
 
         var parts = new ActorParts
         {
@@ -238,8 +241,9 @@ internal sealed class NodeCore : IAsyncDisposable
     public void JoinCluster() => _system.Begin(Context, PeerAdministration, Outputs);
 
     /// <summary>
-    /// Stops the node within the stop timeout: first answers, then goodbyes, then the resources. A
-    /// quarter of the time is left for the cluster, in case a peer does not answer any more.
+    /// Stops the node within the stop timeout: first answers, then the entries that members lack,
+    /// then goodbyes, then the resources. A quarter of the time is left for the cluster, in case a
+    /// peer does not answer any more.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -316,6 +320,7 @@ internal sealed class NodeCore : IAsyncDisposable
     private async Task StopAsync()
     {
         using var deadline = new CancellationTokenSource(_stopTimeout * 0.75, Time);
+        using var handoverDeadline = new CancellationTokenSource(_stopTimeout * 0.65, Time);
         var workers = Groups.Directory
             .LeaveAllAsync(_stopTimeout / HandlerTimeLimits.StopTimeoutDivisor);
         var hasEnded = await Actors.StopAsync(_stopTimeout / 2).ConfigureAwait(false);
@@ -325,6 +330,8 @@ internal sealed class NodeCore : IAsyncDisposable
         await Outputs.Calls.IdleAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Calls.FlushPushesAsync(_actors.Ended).WaitAsync(deadline.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await HandOverAsync(handoverDeadline.Token).WaitAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _router.TellSessions(new Signal.Stopping());
         await _connectionTable.DrainAsync().WaitAsync(deadline.Token)
@@ -350,6 +357,20 @@ internal sealed class NodeCore : IAsyncDisposable
         Task EndAsync(Task end) => hasEnded
             ? end
             : Task.WhenAny(end, Task.Delay(_stopTimeout / 4, Time));
+    }
+
+    /// <summary>
+    /// A node that never had or sought a peer, as in a test, is meant to hold the only copy. A
+    /// store that the application has passed in outlives the node.
+    /// </summary>
+    private async Task HandOverAsync(CancellationToken deadline)
+    {
+        if (MayHavePeers() || Outputs.Facts.Members.All.Length > 0)
+        {
+            var isInMemory = Store is MemoryStore && _setup.Parts.Store is null;
+            await Task.WhenAny(_handover.RunAsync(isInMemory, deadline), _actors.Ended)
+                .ConfigureAwait(false);
+        }
     }
 
     /// <summary>The counters that parts keep themselves, and not in the read model.</summary>

@@ -25,6 +25,14 @@ internal sealed class PeerCopies(
             log => log.Log, log => new LogState(log, islands[log.Log]).Held);
     }
 
+    /// <summary>The connected peers whose copies of a topic count.</summary>
+    public List<Did> KeepersOf(TopicId topic)
+    {
+        var (writers, now) = (topics.WritersOf(topic), node.Now.UnixMilliseconds);
+        return tracer.Peers
+            .Where(peer => facts.Members.Includes(peer, now) || writers.Allow(peer)).ToList();
+    }
+
     /// <summary>As below, but first gives peers a round in which to fetch what they lack.</summary>
     public async Task<long> CountAfterSyncAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
@@ -42,9 +50,7 @@ internal sealed class PeerCopies(
     public async Task<long> CountUncopiedAsync(
         TopicId topic, Dictionary<LogId, IntervalSet> slots, CancellationToken stop)
     {
-        var (writers, now) = (topics.WritersOf(topic), node.Now.UnixMilliseconds);
-        var peers = tracer.Peers
-            .Where(peer => facts.Members.Includes(peer, now) || writers.Allow(peer)).ToList();
+        var peers = KeepersOf(topic);
         var count = 0L;
         foreach (var (log, held) in slots)
         {

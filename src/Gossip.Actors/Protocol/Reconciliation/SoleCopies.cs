@@ -1,0 +1,44 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The entries of a topic that this node holds, and that some peers have not claimed.
+/// </summary>
+/// <param name="Slots">The slots of each log that has any.</param>
+/// <param name="Peers">Those of the peers that replicate the topic.</param>
+internal sealed record SoleCopies(
+    ImmutableDictionary<LogId, IntervalSet> Slots, ImmutableArray<Did> Peers)
+{
+    public long Entries => Slots.Values.Sum(slots => slots.Slots);
+
+    /// <summary>
+    /// Only claims count, because an author may have lost its store. A peer does not need the slots
+    /// below its floor, and nobody needs those after the end of a closed log.
+    /// </summary>
+    public static SoleCopies Of(TopicVersions? topic, Signal.FindSoleCopies asked)
+    {
+        if (topic is null)
+        {
+            return new([], []);
+        }
+
+        var peers = topic.Peers.Values.Where(peer => asked.Peers.Contains(peer.Did)).ToArray();
+        var found = ImmutableDictionary.CreateBuilder<LogId, IntervalSet>();
+        foreach (var (log, digest) in topic.Rows)
+        {
+            var slots = digest.Holdings.Held.Within(1, digest.End - 1);
+            if (asked.Among is { } among)
+            {
+                slots = slots.Intersect(among.GetValueOrDefault(log, IntervalSet.Empty));
+            }
+
+            slots = peers.Aggregate(slots, (left, peer) => left.Except(peer.ClaimOf(log).Covered));
+            if (!slots.IsEmpty)
+            {
+                found.Add(log, slots);
+            }
+        }
+
+        return new(found.ToImmutable(), [.. peers.Select(peer => peer.Did).Distinct()]);
+    }
+}

@@ -1,0 +1,28 @@
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The log messages of a node that stops with entries that its peers lack.</summary>
+internal static partial class HandoverLog
+{
+    [LoggerMessage(780, LogLevel.Information,
+        "Waiting for connected members to fetch {entries} entries before this node stops.")]
+    public static partial void HandingOver(this ILogger logger, long entries);
+
+    [LoggerMessage(781, LogLevel.Error,
+        "This node has no data directory, and stops with entries that no running peer has "
+        + "confirmed: {topics}. They are lost, with the progress of their consumer groups, unless "
+        + "a node that is offline has stored them. Set data-directory, or keep another member "
+        + "running and allow enough time in times.stop-timeout.")]
+    public static partial void SoleCopiesLost(this ILogger logger, string topics);
+
+    [LoggerMessage(782, LogLevel.Warning,
+        "This node stops before its connected members have fetched all entries: {topics}. They "
+        + "remain in its store and replicate when it returns, so do not delete its data.")]
+    public static partial void HandoverUnfinished(this ILogger logger, string topics);
+
+    [LoggerMessage(783, LogLevel.Information,
+        "No connected peer has confirmed some entries: {topics}. They remain in this node's store "
+        + "and replicate when it returns.")]
+    public static partial void SoleCopiesKept(this ILogger logger, string topics);
+}

@@ -1,0 +1,175 @@
+using Akka.Hosting;
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Gossip.Actors.Protocol;
+using Gossip.Tests.Groups;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Tests.Nodes;
+
+/// <summary>
+/// A node that stops with the only copy of something. These nodes neither push nor begin rounds by
+/// themselves, so only the shutdown can move an entry.
+/// </summary>
+[Row("G27")]
+public sealed class ShutdownHandoverTests : IAsyncLifetime
+{
+    private const string Lost = "They are lost";
+
+    private readonly LoggedWarnings _warnings = new();
+    private readonly Cluster _cluster;
+
+    public ShutdownHandoverTests() => _cluster = new(onDisk: false)
+    {
+        Logs = _warnings,
+        Tune = (_, options) => Passive(options),
+    };
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Own_and_relayed_entries_reach_a_member_before_the_node_stops()
+    {
+        var a = await _cluster.StartAsync("a", null);
+        var b = await ConnectAsync("b", a);
+        var c = await ConnectAsync("c", b);
+        await Cluster.PublishAsync(a, "relayed");
+        await _cluster.StopAsync(a);
+        await Cluster.PublishAsync(b, "own");
+
+        await _cluster.StopAsync(b);
+
+        await Cluster.ConvergeAsync(2, c);
+        Assert.Empty(_warnings.With(Lost));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_hosted_node_hands_over_when_its_host_stops(bool usesAkkaHosting)
+    {
+        var member = await _cluster.StartAsync("member", null);
+        var options = Passive(new()
+        {
+            Network = "test",
+            Listen = "127.0.0.1:0",
+            Bootstrap = [member.Address!],
+            Topics = [Cluster.Topic],
+            Cluster = false,
+        });
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddLogging();
+        if (usesAkkaHosting)
+        {
+            builder.Services.AddGossipNode().AddAkka("shop", akka => akka.WithGossip(options));
+        }
+        else
+        {
+            builder.Services.AddGossip(options);
+        }
+
+        using var host = builder.Build();
+        await host.StartAsync();
+        var node = host.Services.GetRequiredService<GossipNode>();
+        await SettleAsync(node, member);
+        await Cluster.PublishAsync(node, "last");
+
+        await host.StopAsync();
+
+        await Cluster.ConvergeAsync(1, member);
+    }
+
+    [Fact]
+    public async Task A_topic_that_no_member_replicates_is_reported_as_lost_without_a_wait()
+    {
+        var other = new TopicName("private");
+        var a = await _cluster.StartAsync("a", o => o with { Topics = [Cluster.Topic, other] });
+        await ConnectAsync("b", a);
+        await Cluster.PublishAsync(a, "shared");
+        await a.PublishAsync(other, [new Payload("only here"u8.ToArray())], CancellationToken.None);
+
+        await _cluster.StopAsync(a).WaitAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Contains("confirmed: 1 in 'private'. ", Assert.Single(_warnings.With(Lost)));
+    }
+
+    [Fact]
+    public async Task Two_nodes_in_memory_that_stop_together_do_not_count_on_each_other()
+    {
+        var a = await _cluster.StartAsync("a", null);
+        var b = await ConnectAsync("b", a);
+        await Cluster.PublishAsync(a, "both have it");
+        await SettleAsync(a, b);
+
+        await Task.WhenAll(a.DisposeAsync().AsTask(), b.DisposeAsync().AsTask());
+
+        Assert.NotEmpty(_warnings.With("1 in 'news'. " + Lost));
+    }
+
+    [Fact]
+    public async Task A_lone_node_and_a_node_with_a_data_directory_raise_no_alarm()
+    {
+        var lone = await _cluster.StartAsync("lone", null);
+        var a = await _cluster.StartAsync(
+            "a", options => options with { DataDirectory = _cluster.DirectoryOf("a") });
+        await _cluster.StopAsync(await ConnectAsync("b", a));
+        await Cluster.PublishAsync(lone, "in a test");
+        await Cluster.PublishAsync(a, "stored");
+
+        await _cluster.StopAsync(lone);
+        await _cluster.StopAsync(a);
+
+        Assert.Empty(_warnings.With("in 'news'"));
+    }
+
+    [Fact]
+    public async Task The_progress_of_a_group_outlives_its_last_holder()
+    {
+        var rig = new GroupRig();
+        var a = await _cluster.StartAsync("a", null);
+        var worker = await rig.JoinAsync(a, "a");
+        await rig.PublishAsync(a, "old");
+        await rig.FinishedAsync(1, a);
+        await worker.DisposeAsync();
+        var b = await ConnectAsync("b", a);
+
+        await _cluster.StopAsync(a);
+        await rig.JoinAsync(b, "b");
+        await rig.PublishAsync(b, "new");
+        await rig.FinishedAsync(2, b);
+
+        Assert.Equal([("a", "old"), ("b", "new")], rig.Handled);
+    }
+
+    private static GossipOptions Passive(GossipOptions options) => options with
+    {
+        Push = false,
+        Times = new()
+        {
+            RoundInterval = TimeSpan.FromHours(1),
+            StopTimeout = TimeSpan.FromMinutes(10),
+        },
+    };
+
+    /// <summary>Waits until no round that the connection has caused is still running.</summary>
+    private static async Task SettleAsync(GossipNode one, GossipNode other)
+    {
+        foreach (var (node, peer) in new[] { (one, other), (other, one) })
+        {
+            await Cluster.UntilAsync(
+                async () => (await node.SyncAsync(null, default))
+                    .Any(round => round.IsEqual && round.Did == $"{peer.Did}"),
+                () => "the nodes are not equal");
+        }
+    }
+
+    private async Task<GossipNode> ConnectAsync(string name, GossipNode to)
+    {
+        var node = await _cluster.StartAsync(name, null, to);
+        await SettleAsync(node, to);
+        return node;
+    }
+}
