@@ -75,8 +75,8 @@ public sealed class TopicActorTester : IAsyncDisposable
         where T : notnull
     {
         var labels = new PublishOptions { Headers = headers };
-        await _actor.AppendAsync(BatchWriter.Serialize(message, typeof(T), labels, _messages))
-            .ConfigureAwait(false);
+        var payload = BatchWriter.Serialize(message, typeof(T), labels, _messages, now: default);
+        await _actor.AppendAsync(payload).ConfigureAwait(false);
         await SettleAsync(cancellationToken).ConfigureAwait(false);
     }
 

@@ -70,7 +70,7 @@ internal static class BatchPublisher
     public static bool IsAboutMessage(Exception error) =>
         error is ArgumentNullException { ParamName: "message" }
         || (error is GossipException { Code: var code }
-            && (code == GossipErrorCodes.SubjectInvalid
+            && (code is GossipErrorCodes.SubjectInvalid or GossipErrorCodes.TtlInvalid
                 || code.StartsWith("message-", StringComparison.Ordinal)
                 || code.StartsWith("payload", StringComparison.Ordinal)));
 

@@ -125,5 +125,6 @@ public static class GossipErrorCodes
     public const string TopicsTooMany = "topics-too-many";
     public const string TrustNotCarried = "trust-not-carried";
     public const string TrustOff = "trust-off";
+    public const string TtlInvalid = "ttl-invalid";
     public const string WriteRefused = "write-refused";
 }

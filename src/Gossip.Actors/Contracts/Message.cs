@@ -73,6 +73,14 @@ public sealed class Message<T>
         init;
     }
 
+    /// <summary>When the message expires, or null; see <see cref="PublishOptions.TimeToLive"/>.
+    /// </summary>
+    public DateTimeOffset? ExpiresAt
+    {
+        get => field ?? MessageExpiry.Parse(Headers.GetValueOrDefault(MessageExpiry.Header));
+        init;
+    }
+
     /// <summary>The DID of the node that published the message.</summary>
     public string Author
     {

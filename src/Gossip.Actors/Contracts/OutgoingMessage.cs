@@ -37,6 +37,9 @@ public sealed record OutgoingMessage
     /// <summary>The subject of this message; see <see cref="PublishOptions.Subject"/>.</summary>
     public string? Subject { get; init; }
 
+    /// <inheritdoc cref="PublishOptions.TimeToLive"/>
+    public TimeSpan? TimeToLive { get; init; }
+
     /// <summary>The headers of this message; see <see cref="PublishOptions.Headers"/>.</summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
@@ -79,11 +82,12 @@ public sealed record OutgoingMessage
         MessageId = MessageId,
         PartitionKey = PartitionKey ?? UnlessInHeaders(Buckets.KeyHeader, call.PartitionKey),
         Subject = Subject ?? UnlessInHeaders(Payload.SubjectHeader, call.Subject),
+        TimeToLive = TimeToLive ?? UnlessInHeaders(MessageExpiry.Header, call.TimeToLive),
         Headers = HeadersWith(call.Headers),
     };
 
-    private string? UnlessInHeaders(string name, string? value) =>
-        Headers?.ContainsKey(name) == true ? null : value;
+    private T? UnlessInHeaders<T>(string name, T? value) =>
+        Headers?.ContainsKey(name) == true ? default : value;
 
     private IReadOnlyDictionary<string, string>? HeadersWith(
         IReadOnlyDictionary<string, string>? shared)

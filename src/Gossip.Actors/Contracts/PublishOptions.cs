@@ -55,6 +55,14 @@ public sealed record PublishOptions
     /// </summary>
     public string? Subject { get; init; }
 
+    /// <summary>
+    /// How long the messages are worth delivering; null means for ever. After that time,
+    /// subscriptions, consumer groups and HTTP streams pass over them, each by its node's clock.
+    /// Topic actors still get them, and they stay on the disk until retention deletes them. The
+    /// deadline is stored in the header <c>gossip-expires</c>, and a retry does not extend it.
+    /// </summary>
+    public TimeSpan? TimeToLive { get; init; }
+
     internal static PublishOptions Default { get; } = new();
 
     /// <summary>

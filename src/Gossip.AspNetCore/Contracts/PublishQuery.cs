@@ -16,6 +16,7 @@ internal static class PublishQuery
     public const string PartitionKey = "partition-key";
     public const string Subject = "subject";
     public const string MessageId = "message-id";
+    public const string TimeToLive = "ttl";
 
     /// <summary>Longest timeout: the same as for the node's own setting.</summary>
     private const double TimeoutMaxMilliseconds = 3_600_000;
@@ -32,6 +33,7 @@ internal static class PublishQuery
             PartitionKey = One(query, PartitionKey),
             Subject = One(query, Subject),
             MessageId = One(query, MessageId),
+            TimeToLive = ReadDuration(query, TimeToLive),
         };
         return options.AcksTimeout is null || options.Acks.PeerCount > 0
             ? options
@@ -71,6 +73,11 @@ internal static class PublishQuery
                 $"The parameter {AcksTimeout} must be from 1ms to 60m, for example 500ms, 5s or "
                 + $"2m, not '{text}'.");
     }
+
+    private static TimeSpan? ReadDuration(IQueryCollection query, string name) =>
+        One(query, name) is not { } text ? null
+        : DurationText.Parse(text) ?? throw ApiException.Invalid($"{name}-invalid",
+            $"The parameter {name} must be {DurationText.Form}, not '{text}'.");
 
     private static PublishKey ParseKey(string text) => PublishKey.IsValid(text)
         ? new(text)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gossip.Actors.Configuration;
 
 namespace Gossip.AspNetCore.Contracts;
 
@@ -39,17 +38,8 @@ internal static class StartTime
             return time;
         }
 
-        try
-        {
-            // A unit is required: 09:30:00 would otherwise be read as a duration.
-            return text is [.., var last] && char.IsAsciiLetter(last)
-                && Units.Duration(text) is var ago && ago >= TimeSpan.Zero
-                ? (ago < now - DateTimeOffset.UnixEpoch ? now - ago : DateTimeOffset.UnixEpoch)
-                : null;
-        }
-        catch (FormatException)
-        {
-            return null;
-        }
+        return DurationText.Parse(text) is { } ago
+            ? (ago < now - DateTimeOffset.UnixEpoch ? now - ago : DateTimeOffset.UnixEpoch)
+            : null;
     }
 }

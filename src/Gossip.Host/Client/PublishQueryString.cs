@@ -12,6 +12,8 @@ internal sealed record PublishQueryString(
 
     public string? Subject { get; init; }
 
+    public string? TimeToLive { get; init; }
+
     /// <summary>Whether the whole input is one request, so that a retry is the same publish.
     /// </summary>
     public bool IsOneRequest => Key is not null || MessageId is not null;
@@ -29,6 +31,7 @@ internal sealed record PublishQueryString(
             (PublishQuery.PartitionKey, PartitionKey),
             (PublishQuery.MessageId, MessageId),
             (PublishQuery.Subject, Subject),
+            (PublishQuery.TimeToLive, TimeToLive),
         };
         var query = string.Join('&', pairs
             .Where(pair => pair.Value is not null)

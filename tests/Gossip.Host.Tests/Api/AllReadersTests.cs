@@ -78,6 +78,23 @@ public sealed class AllReadersTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [MemberData(nameof(Readers))]
+    public async Task Only_topic_actors_and_pages_get_an_expired_message(Reader reader)
+    {
+        var expired = Text("old", MessageExpiry.Header, "1000");
+        var future = MessageExpiry.Format(DateTimeOffset.MaxValue);
+        await PublishAsync(expired);
+        await PublishAsync(Text("a", MessageExpiry.Header, future), expired);
+        await PublishAsync(Text("b", MessageExpiry.Header, "malformed"), Text("end"));
+
+        Start(reader);
+
+        var getsAll = reader is Reader.Actor or Reader.Page or Reader.CursorPage;
+        Assert.Equal(getsAll ? "old a old b" : "a b", await ReadToEndAsync());
+        Assert.Equal(getsAll ? 0 : 2, Node.Status().Counters["messages-expired"]);
+    }
+
+    [Theory]
     [MemberData(nameof(Selective))]
     public async Task A_filter_selects_single_messages_of_an_entry(Reader reader)
     {

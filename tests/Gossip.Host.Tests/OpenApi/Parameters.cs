@@ -27,6 +27,7 @@ internal static class Parameters
         ["key"] = "An idempotency key. A retry at this node returns the first receipts.",
         ["partition-key"] = "The partition key of messages that have none of their own.",
         ["publish subject"] = "The subject of messages that have none of their own.",
+        ["ttl"] = "The time to live, such as 30s or 2h. After it, readers pass over the message.",
         ["message-id"] = "Makes a retry of one message safe on any member of the cluster.",
         ["subject"] = "Only messages whose subject matches this pattern, such as orders.*.placed. "
             + "Repeat it for several patterns.",

@@ -39,7 +39,7 @@ internal static class PublishKeyMarks
 
     /// <summary>
     /// Returns the hash by which a retry is recognized. It ignores the order of headers, and the
-    /// trace context, which differs for each attempt.
+    /// trace context and the expiry, which differ for each attempt.
     /// </summary>
     public static Hash ContentOf(ReadOnlySpan<Payload> payloads)
     {
@@ -64,7 +64,8 @@ internal static class PublishKeyMarks
         var count = 0;
         for (var i = 0; i < headers.Length; i++)
         {
-            if (headers[i].Key is not (Payload.TraceParent or Payload.TraceState))
+            if (headers[i].Key is not (Payload.TraceParent or Payload.TraceState
+                or MessageExpiry.Header))
             {
                 order[count++] = i;
             }

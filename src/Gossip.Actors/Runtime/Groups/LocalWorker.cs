@@ -81,10 +81,12 @@ internal sealed class LocalWorker(
                         : options.AckTimeout,
                 }).ConfigureAwait(false);
             var count = await CountPresentAsync(fetched).ConfigureAwait(false);
-            if (count > 0 || fetched.IsEmpty)
+            var present = count == fetched.Length ? fetched : fetched[..count];
+            var unexpired = await FinishExpiredAsync(present).ConfigureAwait(false);
+            if (!unexpired.IsEmpty || fetched.IsEmpty)
             {
-                LogIfInterrupted(fetched);
-                return count == fetched.Length ? fetched : fetched[..count];
+                LogIfInterrupted(unexpired);
+                return unexpired;
             }
         }
 
@@ -146,6 +148,32 @@ internal sealed class LocalWorker(
         {
             node.Logger.GroupSkipsUnknownType(id.Name, topic, IdOf(delivery), reason.ReasonForLog);
         }
+    }
+
+    /// <summary>Adds expired messages to the group's progress, and returns the others.</summary>
+    private async ValueTask<ImmutableArray<GroupDelivery>> FinishExpiredAsync(
+        ImmutableArray<GroupDelivery> fetched)
+    {
+        HashSet<long>? expired = null;
+        foreach (var delivery in fetched)
+        {
+            if (groups.Reader.Expiry.PassesOver(delivery.Entry.Payloads[delivery.Index]))
+            {
+                expired ??= [];
+                expired.Add(delivery.Token);
+            }
+        }
+
+        if (expired is null)
+        {
+            return fetched;
+        }
+
+        ImmutableArray<Settlement> finished =
+            [.. expired.Order().Select(token => new Settlement(token, DeliveryOutcome.Handled))];
+        await groups.CallAsync<int>(call => new GroupCall.Settle(id, call, finished))
+            .ConfigureAwait(false);
+        return fetched.RemoveAll(delivery => expired.Contains(delivery.Token));
     }
 
     /// <summary>Such a message is always given out alone.</summary>

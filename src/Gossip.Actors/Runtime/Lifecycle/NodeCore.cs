@@ -80,7 +80,7 @@ internal sealed class NodeCore : IAsyncDisposable
             _router, Outputs.Calls, Outputs.Status, _keyRecovery, options.Sizes.PublishesMax);
         MessageIds = new(node, Storage, Outputs.Watermarks, Outputs.Facts, Topics);
         PeerWait = new(node, Storage, Outputs.ReplicationAcks, Calls);
-        var writer = new BatchWriter(setup.Parts.Messages, options.Sizes);
+        var writer = new BatchWriter(setup.Parts.Messages, options.Sizes, node.Time);
         var repeats = new RepeatFinder(node, MessageIds, _keyRecovery, Publisher.ThrowIfClosed);
         Outgoing = new(writer, new HeaderReview(logger), repeats, Publisher, PeerWait);
         TopicAdministration = new(node, Storage, Topics, Publisher, Signer, StartTopicAsync);
@@ -470,6 +470,7 @@ internal sealed class NodeCore : IAsyncDisposable
     [
         new("facts-replaced", _router.All.Sum(actor => actor.Queue.Replaced)),
         new("messages-dropped", _connections.Dropped),
+        new("messages-expired", Incoming.Expiry.Passed),
         .. Trust.Counters,
         .. Limits.Counters,
         .. _ground.Transport.Counters,

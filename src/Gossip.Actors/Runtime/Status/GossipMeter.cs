@@ -196,6 +196,7 @@ internal sealed class GossipMeter : IDisposable
     {
         "limit-rejected" => "How often a limit was reached.",
         "refused" => "Input that was refused as invalid, by reason.",
+        "messages-expired" => "How often a reader passed over an expired message.",
         "line-refused" => "Frames and messages that Akka.Remote connections refused.",
         "topics-compared" => "Topics that differed from a peer's, by how their logs were compared.",
         "topics-shown-whole" => "How often a method fell back to listing all logs, by reason.",

@@ -28,7 +28,7 @@ internal sealed class StreamRoute(GossipNode node, ServerSentEventWriter pump, T
         var query = new StartQuery(context.Request.Query);
         var follows = !context.Request.Query.ContainsKey("follow")
             || RequestParameters.Flag(context, "follow");
-        var policy = (query.UsesCursors ? ReadPolicy.Messages : ReadPolicy.Entries) with
+        var policy = (query.UsesCursors ? ReadPolicy.Messages : ReadPolicy.PositionStream) with
         {
             Filter = FilterQuery.Read(context.Request.Query)?.ToFilter(),
         };

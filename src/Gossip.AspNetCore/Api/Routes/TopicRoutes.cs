@@ -24,7 +24,8 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             .ReadsBody()
             .ReadsQuery(
                 PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.Key,
-                PublishQuery.PartitionKey, PublishQuery.Subject, PublishQuery.MessageId)
+                PublishQuery.PartitionKey, PublishQuery.Subject, PublishQuery.MessageId,
+                PublishQuery.TimeToLive)
             .Needs(Scope.Publish);
         new EntryPageRoute(node).Map(routes);
         routes.MapPost("/topics/{name}/end", Json(EndAsync)).Needs(Scope.Admin);

@@ -23,6 +23,9 @@ internal static class PublishCommand
         var subject = Option<string?>("--subject", "SUBJECT",
             "The subject of all messages, such as orders.eu.placed. Readers can select by it.")
             .Check(text => SubjectPattern.RefusalOf(text!, isPattern: false));
+        var timeToLive = DurationOption.Create("--ttl",
+            "The time to live of all messages, such as 30s or 2h. After it, subscriptions and "
+            + "consumer groups pass over them.");
         var terms = new AcksOptions();
         var command = new Command("publish",
             CommandHelp.Of(
@@ -36,6 +39,7 @@ internal static class PublishCommand
         inputs.AddTo(command);
         command.Options.Add(subject);
         command.Options.Add(partitionKey);
+        command.Options.Add(timeToLive);
         terms.AddTo(command);
         return command.Asks(async call =>
         {
@@ -49,6 +53,7 @@ internal static class PublishCommand
                 {
                     PartitionKey = result.GetValue(partitionKey),
                     Subject = result.GetValue(subject),
+                    TimeToLive = result.GetValue(timeToLive),
                 },
                 call.Terminal, time);
             return await run.RunAsync(input, call.Stop);

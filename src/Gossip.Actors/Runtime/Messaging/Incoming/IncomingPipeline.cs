@@ -13,6 +13,8 @@ internal sealed class IncomingPipeline(
     NodeContext node, StoreAccess storage, CarriedTopics topics, DeliveryWatermarks watermarks,
     NodeFacts facts, MessageIdIndex ids, ReaderWatch watch, Func<TopicRef, ICursorCatchUp> catchUp)
 {
+    public ExpiryCheck Expiry { get; } = new(node.Time);
+
     /// <summary>The last position of a topic that can be read.</summary>
     public long NewestOf(TopicName topic) => watermarks.Of(topics.IdOf(topic));
 
@@ -25,7 +27,7 @@ internal sealed class IncomingPipeline(
 
     public MessageSelection SelectionOf(
         TopicId topic, ReadPolicy policy, CursorReader? cursor = null) =>
-        new(policy, policy.FindsCopies ? ids.CopiesIn(topic) : null, cursor);
+        new(policy, policy.FindsCopies ? ids.CopiesIn(topic) : null, cursor, Expiry);
 
     /// <inheritdoc cref="StartFinder.FindAsync"/>
     public Task<ReadStart> FindStartAsync(TopicName name, StartAt start, CancellationToken stop)

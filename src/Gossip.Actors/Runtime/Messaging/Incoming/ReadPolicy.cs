@@ -9,22 +9,32 @@ namespace Gossip.Actors.Runtime;
 internal sealed record ReadPolicy
 {
     /// <summary>For readers of messages, which get each message once and with a cursor.</summary>
-    public static readonly ReadPolicy Messages =
-        new() { FindsCopies = true, HidesGroupRetries = true, HasCursors = true };
+    public static readonly ReadPolicy Messages = new()
+    {
+        FindsCopies = true,
+        HidesGroupRetries = true,
+        HidesExpired = true,
+        HasCursors = true,
+    };
 
     /// <summary>For readers of entries and positions, which show what this node stores.</summary>
     public static readonly ReadPolicy Entries = new();
 
+    /// <summary>For HTTP streams by position, which show all copies of unexpired messages.
+    /// </summary>
+    public static readonly ReadPolicy PositionStream = new() { HidesExpired = true };
+
     /// <summary>
     /// A topic actor gets all copies, because the first one may be deleted before a replay, and the
-    /// replay must lead to the same state.
+    /// replay must lead to the same state. For the same reason, it gets expired messages.
     /// </summary>
     public static readonly ReadPolicy TopicActor = new() { HidesGroupRetries = true };
 
     /// <summary>
     /// What a consumer group may pass over depends on the progress and the filters of its other
     /// workers, so <see cref="DeliveryRules"/> decides that from the copies. An unreadable message
-    /// fails like any other, so that it becomes a dead letter and is not lost.
+    /// fails like any other, so that it becomes a dead letter and is not lost. A message can
+    /// expire while it is queued, so the worker checks that when it fetches the message.
     /// </summary>
     public static readonly ReadPolicy Group =
         new() { FindsCopies = true, OnUnreadable = UnreadableAction.Throw };
@@ -37,6 +47,9 @@ internal sealed record ReadPolicy
 
     /// <summary>Whether dead letters that were published again for a group are hidden.</summary>
     public bool HidesGroupRetries { get; private init; }
+
+    /// <summary>Whether expired messages are passed over and counted.</summary>
+    public bool HidesExpired { get; private init; }
 
     /// <summary>Whether each message has a cursor.</summary>
     public bool HasCursors { get; private init; }

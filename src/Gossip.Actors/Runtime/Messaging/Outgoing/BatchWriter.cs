@@ -8,17 +8,18 @@ namespace Gossip.Actors.Runtime;
 /// with their headers and ids, and validates them. It waits for nothing and stores nothing, so a
 /// call with an invalid message publishes none.
 /// </summary>
-internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes)
+internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, TimeProvider time)
 {
     /// <summary>Writes messages that share their options.</summary>
     /// <exception cref="GossipException">A message or an option is invalid.</exception>
     public OutgoingBatch Write<T>(TopicName topic, ReadOnlySpan<T> messages, PublishOptions options)
         where T : notnull
     {
+        var now = time.GetUtcNow();
         var serialized = new OutgoingPayload[messages.Length];
         for (var i = 0; i < serialized.Length; i++)
         {
-            serialized[i] = Serialize(messages[i], typeof(T), options);
+            serialized[i] = Serialize(messages[i], typeof(T), options, now);
         }
 
         // The node stores a key with one entry. A key may also stand for the same message from
@@ -34,12 +35,13 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes)
         TopicName topic, IEnumerable<OutgoingMessage> messages, PublishOptions options,
         HandlerMessageIds? handler)
     {
+        var now = time.GetUtcNow();
         var serialized = messages.Select(message =>
         {
             ArgumentNullException.ThrowIfNull(message);
             var own = message.OptionsIn(options);
             PublishValidator.Check(own);
-            return Serialize(message.Value, message.DeclaredType, own);
+            return Serialize(message.Value, message.DeclaredType, own, now);
         });
         return Complete(topic, new([.. serialized], options, handler));
     }
@@ -49,7 +51,9 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes)
     public OutgoingBatch WriteEntry(
         TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options)
     {
-        var labelled = ImmutableArray.CreateRange(payloads, OutgoingHeaders.Add, options);
+        var now = time.GetUtcNow();
+        var labelled = ImmutableArray.CreateRange(
+            payloads, payload => OutgoingHeaders.Add(payload, options, now));
         return Complete(topic, OutgoingBatch.Of(labelled, options), isOneEntry: true);
     }
 
@@ -58,7 +62,8 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes)
     /// message-type-unknown, message-invalid, payload-header-invalid.
     /// </exception>
     public static Payload Serialize(
-        object message, Type declared, PublishOptions options, MessageTypes types)
+        object message, Type declared, PublishOptions options, MessageTypes types,
+        DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(message);
         Payload payload;
@@ -77,12 +82,13 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes)
         // The content type of a string is only a default.
         var isRelabelled = message is string && payload.Headers[0].Value == ContentTypes.Text
             && options.Headers?.Keys.Any(ContentTypes.IsHeader) == true;
-        return OutgoingHeaders.Add(isRelabelled ? new(payload.Data) : payload, options);
+        return OutgoingHeaders.Add(isRelabelled ? new(payload.Data) : payload, options, now);
     }
 
-    private OutgoingPayload Serialize(object message, Type declared, PublishOptions options)
+    private OutgoingPayload Serialize(
+        object message, Type declared, PublishOptions options, DateTimeOffset now)
     {
-        var payload = Serialize(message, declared, options, types);
+        var payload = Serialize(message, declared, options, types, now);
         var corrected = ContentTypeCorrection.Apply(message, payload, options, types);
         return new(payload, options)
         {

@@ -98,6 +98,12 @@ internal sealed class HeaderReview(ILogger logger)
             return $"The {header.Key} of a message is empty, so it is left out.";
         }
 
+        if (header.Key == MessageExpiry.Header && MessageExpiry.Parse(header.Value) is null)
+        {
+            return $"The header '{MessageExpiry.Header}' of a message is not a time in Unix "
+                + "milliseconds, so the message never expires.";
+        }
+
         // The subject of the call has been checked already.
         if (header.Key == Payload.SubjectHeader && header.Value != options.Subject
             && SubjectPattern.RefusalOf(header.Value, isPattern: false) is not null)

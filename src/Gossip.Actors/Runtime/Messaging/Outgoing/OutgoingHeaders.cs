@@ -5,15 +5,15 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Combines the headers of a payload with its options. The payload's own take precedence, then the
-/// partition key and the subject of the options, and then the other headers of the options.
+/// partition key, the subject and the times of the options, and then their other headers.
 /// </summary>
 internal static class OutgoingHeaders
 {
     /// <exception cref="GossipException">payload-header-invalid.</exception>
-    public static Payload Add(Payload payload, PublishOptions options)
+    public static Payload Add(Payload payload, PublishOptions options, DateTimeOffset now)
     {
         var added = (options.Headers?.Count ?? 0) + (options.PartitionKey is null ? 0 : 1)
-            + (options.Subject is null ? 0 : 1);
+            + (options.Subject is null ? 0 : 1) + (options.TimeToLive is null ? 0 : 1);
         if (added == 0)
         {
             return payload;
@@ -32,6 +32,11 @@ internal static class OutgoingHeaders
 
         AddIfMissing(Buckets.KeyHeader, options.PartitionKey);
         AddIfMissing(Payload.SubjectHeader, options.Subject);
+        if (options.TimeToLive is { } timeToLive)
+        {
+            AddIfMissing(MessageExpiry.Header, MessageExpiry.Format(After(now, timeToLive)));
+        }
+
         return payload with { Headers = all.DrainToImmutable() };
 
         void AddIfMissing(string name, string? value)
@@ -43,11 +48,16 @@ internal static class OutgoingHeaders
         }
     }
 
+    /// <summary>Never overflows. A negative duration is refused later, by the validator.</summary>
+    private static DateTimeOffset After(DateTimeOffset start, TimeSpan duration) =>
+        start.AddTicks(Math.Clamp(duration.Ticks, 0, (DateTimeOffset.MaxValue - start).Ticks));
+
     private static bool Has(Payload payload, string name) =>
         (ContentTypes.IsHeader(name) ? ContentTypes.Of(payload) : payload.HeaderOf(name)) != null;
 
     private static bool IsReplaced(string name, PublishOptions options) =>
         (name == Buckets.KeyHeader && options.PartitionKey is not null)
+        || (name == MessageExpiry.Header && options.TimeToLive is not null)
         || (name == Payload.SubjectHeader && options.Subject is not null);
 
     private static GossipException NullValue(string name) =>

@@ -71,7 +71,7 @@ internal static class PublishValidator
     }
 
     /// <exception cref="GossipException">
-    /// acks-timeout-invalid, message-id-invalid, subject-invalid.
+    /// acks-timeout-invalid, message-id-invalid, subject-invalid, ttl-invalid.
     /// </exception>
     public static void Check(PublishOptions options)
     {
@@ -86,6 +86,14 @@ internal static class PublishValidator
             && SubjectPattern.RefusalOf(subject, isPattern: false) is { } refusal)
         {
             throw new GossipException("subject-invalid", refusal);
+        }
+
+        if (options.TimeToLive <= TimeSpan.Zero)
+        {
+            throw new GossipException(
+                "ttl-invalid",
+                $"The time to live must be positive, not {options.TimeToLive}. Leave it out for a "
+                + "message that never expires.");
         }
 
         if (options.AcksTimeout is { } timeout

@@ -18,6 +18,9 @@ internal static class DeadLetterFormat
     private const string FirstIdHeader = RepublishedMessage.FirstIdHeader;
     private const string MessageIdHeader = Prefix + Payload.MessageIdHeader;
 
+    /// <summary>A dead letter must stay readable after its message has expired.</summary>
+    private const string ExpiresHeader = Prefix + "expires";
+
     /// <summary>Enough for the type and the message of an exception.</summary>
     private const int ErrorLengthMax = 1000;
 
@@ -38,6 +41,7 @@ internal static class DeadLetterFormat
         // copies. In a group, a second letter means a second failure, which must not be hidden.
         var kept = failure.Actor is not null ? CopiedHeadersOf(message) : OwnHeadersOf(message)
             .Concat(Copy(message, Payload.MessageIdHeader, MessageIdHeader));
+        kept = kept.Concat(Copy(message, MessageExpiry.Header, ExpiresHeader));
         var firstId = RepublishedMessage.FirstIdOf(message, failure.Topic.Id);
         var letter =
             message with { Headers = [.. kept, .. IfPresent(FirstIdHeader, firstId), .. origin] };
@@ -51,7 +55,8 @@ internal static class DeadLetterFormat
     /// <summary>Returns the message to publish again; null if the letter has no copy.</summary>
     public static Payload? MessageOf(Payload letter, GroupId group)
     {
-        ImmutableArray<KeyValuePair<string, string>> own = [.. OwnHeadersOf(letter)];
+        ImmutableArray<KeyValuePair<string, string>> own =
+            [.. OwnHeadersOf(letter), .. Copy(letter, ExpiresHeader, MessageExpiry.Header)];
         var firstId = letter.HeaderOf(FirstIdHeader) ?? letter.HeaderOf(IdHeader);
         var original = letter with
         {
@@ -94,7 +99,7 @@ internal static class DeadLetterFormat
     /// </summary>
     private static IEnumerable<KeyValuePair<string, string>> CopiedHeadersOf(Payload payload) =>
         payload.Headers.Where(header => header.Key is not (Payload.EntityHeader
-            or Payload.CheckpointHeader or Payload.CheckpointPartHeader)
+            or Payload.CheckpointHeader or Payload.CheckpointPartHeader or MessageExpiry.Header)
             && !header.Key.StartsWith(Prefix, StringComparison.Ordinal));
 
     private static IEnumerable<KeyValuePair<string, string>> OwnHeadersOf(Payload payload) =>

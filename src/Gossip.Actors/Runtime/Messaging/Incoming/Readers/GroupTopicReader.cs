@@ -10,6 +10,8 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
     /// <summary>A small part of what a bucket reads ahead.</summary>
     private const int PageBytes = 256 * 1024;
 
+    public ExpiryCheck Expiry => incoming.Expiry;
+
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<GroupPage> ReadAsync(TopicId topic, long after, CancellationToken stop)
     {

@@ -12,8 +12,10 @@ namespace Gossip.Actors.Runtime;
 /// <param name="policy">The reader's policy.</param>
 /// <param name="finder">Finds copies, if the policy asks for them.</param>
 /// <param name="cursor">Knows what the reader has seen; null if it keeps its own progress.</param>
+/// <param name="expiry">Recognizes expired messages, if the policy hides them.</param>
 internal sealed class MessageSelection(
-    ReadPolicy policy, CopyFinder? finder = null, CursorReader? cursor = null)
+    ReadPolicy policy, CopyFinder? finder = null, CursorReader? cursor = null,
+    ExpiryCheck? expiry = null)
 {
     private readonly RepeatedHeaders _headers = new();
 
@@ -62,7 +64,8 @@ internal sealed class MessageSelection(
         return policy.Filter?.Matches(payload) != false
             && !(policy.HidesGroupRetries
                 && payload.IsRepublishedIn(entry.Delivered.Entry.SignedHeader.Topic))
-            && (entry.Copies is null || !HasSeenCopyOf(entry, index));
+            && (entry.Copies is null || !HasSeenCopyOf(entry, index))
+            && !(policy.HidesExpired && expiry!.PassesOver(payload));
     }
 
     private bool HasSeenCopyOf(IncomingEntry entry, int index) => entry.Copies![index].Any(copy =>

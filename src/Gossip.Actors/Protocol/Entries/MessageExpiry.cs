@@ -1,0 +1,27 @@
+using System.Globalization;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Reads and writes the time at which a message expires. Only readers look at it, so it never
+/// affects what a node accepts or replicates.
+/// </summary>
+internal static class MessageExpiry
+{
+    /// <summary>Holds the time in Unix milliseconds, by the publisher's clock.</summary>
+    public const string Header = "gossip-expires";
+
+    /// <summary>Returns null if the header is missing or is not a time.</summary>
+    public static DateTimeOffset? Of(Payload payload) => Parse(payload.HeaderOf(Header));
+
+    public static bool IsExpired(Payload payload, DateTimeOffset now) => Of(payload) <= now;
+
+    public static DateTimeOffset? Parse(string? text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
+        && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds)
+            : null;
+
+    public static string Format(DateTimeOffset time) =>
+        time.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture);
+}
