@@ -40,6 +40,9 @@ public sealed record OutgoingMessage
     /// <inheritdoc cref="PublishOptions.TimeToLive"/>
     public TimeSpan? TimeToLive { get; init; }
 
+    /// <inheritdoc cref="PublishOptions.Delay"/>
+    public TimeSpan? Delay { get; init; }
+
     /// <summary>The headers of this message; see <see cref="PublishOptions.Headers"/>.</summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
@@ -83,6 +86,7 @@ public sealed record OutgoingMessage
         PartitionKey = PartitionKey ?? UnlessInHeaders(Buckets.KeyHeader, call.PartitionKey),
         Subject = Subject ?? UnlessInHeaders(Payload.SubjectHeader, call.Subject),
         TimeToLive = TimeToLive ?? UnlessInHeaders(MessageExpiry.Header, call.TimeToLive),
+        Delay = Delay ?? call.Delay,
         Headers = HeadersWith(call.Headers),
     };
 

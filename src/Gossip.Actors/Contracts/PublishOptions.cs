@@ -63,6 +63,13 @@ public sealed record PublishOptions
     /// </summary>
     public TimeSpan? TimeToLive { get; init; }
 
+    /// <summary>
+    /// How long to wait before the messages are published; null, zero or less publishes them now.
+    /// The call completes when their schedule is durable, and <see cref="Acks"/> applies to that.
+    /// A <see cref="TimeToLive"/> counts from the end of the delay.
+    /// </summary>
+    public TimeSpan? Delay { get; init; }
+
     internal static PublishOptions Default { get; } = new();
 
     /// <summary>
