@@ -20,8 +20,14 @@ internal static class OptionKeys
     public static readonly IReadOnlyList<string> OfCommandOnly =
         ["api", "actors", "log-level", "collector", "http"];
 
+    /// <summary>It sets other options, so it has to be applied before them.</summary>
+    public static readonly OptionKey Preset = new("preset", OneOf(
+        "none, hub or site",
+        ("none", GossipPreset.None), ("hub", GossipPreset.Hub), ("site", GossipPreset.Site)));
+
     public static readonly IReadOnlyList<OptionKey> All =
     [
+        Preset,
         new("network", Name(ProtocolLimits.NetworkBytesMax)),
         new("node-name", Name(NodeName.BytesMax).OrNull("none")),
         new("data-directory", Folder.OrNull("nothing is kept on disk")),
@@ -44,6 +50,9 @@ internal static class OptionKeys
         new("members", ListOf<Did>(Identity)),
         new("member-secret-file", FileName.OrNull("there is no secret")),
         new("members-only", Switch),
+        new("admit-invited", Switch),
+        new("join-offers-from", ListOf<Did>(Identity)),
+        new("groups-members-only", Switch),
         new("trust.enabled", TrustSwitch),
         new("trust.known-min", Fraction),
         new("trust.partner-min", Fraction),
@@ -113,7 +122,7 @@ internal static class OptionKeys
         new("anti-entropy.topic-methods", ListOf<TopicMethod>(MethodOfTopic)),
         new("mesh.degree", Count(1, 64)),
         new("mesh.degree-min", Count(1, 64)),
-        new("mesh.degree-max", Count(1, 64)),
+        new("mesh.degree-max", Count(1, GossipMeshOptions.DegreeMaxMost)),
         new("mesh.outbound-min", Count(0, 64)),
         new("mesh.first-links", Count(1, 64)),
         new("mesh.sources", Count(1, 8)),
@@ -129,6 +138,7 @@ internal static class OptionKeys
         new("retention.clock-grace", Duration("1 m", "365 d")),
         new("retention.protected", ListOf<TopicRef>(Topic)),
         new("retention.delete-idle-logs", Switch),
+        new("retention.keep-unsent", Switch),
         new("retention.sweep-interval", Duration("100 ms", "1 h")),
         new("retention.entity-settle", Duration("100 ms", "365 d")),
         new("entities.wait-for-peers", Switch),

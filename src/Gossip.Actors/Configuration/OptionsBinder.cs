@@ -74,7 +74,8 @@ internal sealed class OptionsBinder
             _errors.Add($"{section.Path}: expected a section with settings, found a value.");
         }
 
-        foreach (var child in section.Children)
+        foreach (var child in section.Children
+            .OrderByDescending(child => Normalize(child.Key) == OptionKeys.Preset.Name))
         {
             var name = prefix + Normalize(child.Key);
             if (Keys.TryGetValue(name, out var key))

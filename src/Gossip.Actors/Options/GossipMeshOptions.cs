@@ -7,6 +7,7 @@ namespace Gossip.Actors;
 public sealed record GossipMeshOptions
 {
     internal const int DegreeMost = 64;
+    internal const int DegreeMaxMost = 4096;
     internal const int SourcesMost = 8;
     internal const int HeadsMost = 1000;
     internal static readonly TimeSpan BackoffMost = TimeSpan.FromHours(1);
@@ -60,7 +61,7 @@ public sealed record GossipMeshOptions
         .OutOfRange(
             ("degree", Degree, 1, DegreeMost),
             ("degree-min", DegreeMin, 1, DegreeMost),
-            ("degree-max", DegreeMax, 1, DegreeMost),
+            ("degree-max", DegreeMax, 1, DegreeMaxMost),
             ("outbound-min", OutboundMin, 0, DegreeMost),
             ("first-links", FirstLinks, 1, DegreeMost),
             ("sources", Sources, 1, SourcesMost),

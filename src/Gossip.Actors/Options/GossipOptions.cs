@@ -35,6 +35,50 @@ public sealed record GossipOptions
     /// </summary>
     public static GossipOptions LowResource => GossipPresets.LowResource();
 
+    /// <summary>The options of a fleet's hub. Add your own with a <c>with</c> expression.</summary>
+    public static GossipOptions Hub => new() { Preset = GossipPreset.Hub };
+
+    /// <summary>
+    /// The options of a site. Add <see cref="Bootstrap"/> and <see cref="JoinOffersFrom"/> with a
+    /// <c>with</c> expression.
+    /// </summary>
+    public static GossipOptions Site => new() { Preset = GossipPreset.Site };
+
+    /// <summary>
+    /// The node's role in a fleet. Setting it also sets the options of that role. Options that you
+    /// set after it override them.
+    /// </summary>
+    // It is the first property, because the binder of .NET sets them in this order.
+    public GossipPreset Preset
+    {
+        get;
+        init
+        {
+            if (value != field && value != GossipPreset.None)
+            {
+                MembersOnly = true;
+                AdmitInvited = true;
+                GroupsMembersOnly = true;
+                Cluster = false;
+                Discovery = Discovery with { Exchange = false, Multicast = MulticastMode.Off };
+                Times = Times with { HandshakeTimeout = GossipPresets.FleetHandshakeTimeout };
+            }
+
+            if (value != field && value == GossipPreset.Hub)
+            {
+                Sizes = GossipPresets.ForHub(Sizes);
+                Mesh = Mesh with { DegreeMax = GossipMeshOptions.DegreeMaxMost };
+            }
+            else if (value != field && value == GossipPreset.Site)
+            {
+                Times = Times with { RoundInterval = GossipPresets.SiteRoundInterval };
+                Retention = Retention with { KeepUnsent = true };
+            }
+
+            field = value;
+        }
+    }
+
     /// <summary>
     /// Name of the network. Hellos and entries carry it, so a test entry never enters production.
     /// </summary>
@@ -123,6 +167,25 @@ public sealed record GossipOptions
     /// learn anything about its topics, peers or entries. Set it on every member.
     /// </summary>
     public bool MembersOnly { get; init; }
+
+    /// <summary>
+    /// Whether a node with <see cref="MembersOnly"/> also accepts guests: the keys that the policy
+    /// of one of its owned topics names, and those in <see cref="JoinOffersFrom"/>. Guests are not
+    /// cluster members, and get neither public topics nor the addresses of peers.
+    /// </summary>
+    public bool AdmitInvited { get; init; }
+
+    /// <summary>
+    /// The node joins an owned topic by itself if one of these keys offers it and one of them has
+    /// founded it. It never rejoins a topic that it has left.
+    /// </summary>
+    public IReadOnlyList<Did> JoinOffersFrom { get; init; } = [];
+
+    /// <summary>
+    /// Whether consumer groups and their dead letters are shared only with cluster members.
+    /// Otherwise the writers of an owned topic take part too, and can reset its groups.
+    /// </summary>
+    public bool GroupsMembersOnly { get; init; }
 
     /// <summary>
     /// PostgreSQL connection string of this node's own database, for its entries and its topic
@@ -223,7 +286,10 @@ public sealed record GossipOptions
         CheckEach(
             "retention.protected", Retention.Protected, topic => topic.Name != default, TopicForm);
         CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");
-        Check(!MembersOnly || HasMembers, $"members-only: {NoMembers}");
+        CheckEach(
+            "join-offers-from", JoinOffersFrom, did => did != Did.Invalid, "a DID (did:key:z…)");
+        Check(Enum.IsDefined(Preset), "preset: must be none, hub or site");
+        Check(!MembersOnly || HasMembers || AdmitInvited, $"members-only: {NoMembers}");
         Check(!MembersOnly || !TrustsLoopback || Advertise is null
                 || Address.TryParse(Advertise) is not { IsOnLoopback: false },
             $"members-only: every peer that is forwarded from {Advertise} to loopback would be a "
@@ -270,11 +336,15 @@ public sealed record GossipOptions
 
     /// <summary>
     /// Whether every peer on this machine is a member. Not by WebSocket: a reverse proxy brings the
-    /// whole world to loopback.
+    /// whole world to loopback. Nor with guests, which must stay guests on one machine too.
     /// </summary>
     internal bool TrustsLoopback => Members.Count == 0 && MemberSecretFile is null
-        && Transport != TransportKind.WebSocket
+        && Transport != TransportKind.WebSocket && !AdmitInvited
         && Listen is not null && Address.TryParse(Listen) is { IsOnLoopback: true };
+
+    /// <summary>Whether peers that are not cluster members can connect by invitation only.
+    /// </summary>
+    internal bool HasGuests => MembersOnly && AdmitInvited;
 
     internal bool HasMembers =>
         Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback;

@@ -1,13 +1,32 @@
 namespace Gossip.Actors;
 
 /// <summary>
-/// The values of the presets. hocon/high-throughput.conf and hocon/low-resource.conf explain them,
-/// and a test checks that both say the same.
+/// The values of the presets. hocon/high-throughput.conf and hocon/low-resource.conf explain
+/// theirs, and a test checks that both say the same.
 /// </summary>
 internal static class GossipPresets
 {
     private const int KiB = 1024;
     private const int MiB = 1024 * KiB;
+
+    /// <summary>After a restart of the hub, all sites connect within a few seconds.</summary>
+    public static readonly TimeSpan FleetHandshakeTimeout = TimeSpan.FromSeconds(20);
+
+    /// <summary>The hub pushes to every site, so rounds only repair what a push missed.</summary>
+    public static readonly TimeSpan SiteRoundInterval = TimeSpan.FromSeconds(15);
+
+    /// <summary>
+    /// Makes room for 1,000 sites with two nodes each, which may all reconnect through one proxy
+    /// before their old connections have timed out.
+    /// </summary>
+    public static GossipLimitOptions ForHub(GossipLimitOptions sizes) => sizes with
+    {
+        ConnectionsMax = 8192,
+        ConnectionsPerAddressMax = 4096,
+        HandshakesMax = 2048,
+        MailboxMax = 65_536,
+        MetricSeriesMax = 1900,
+    };
 
     public static GossipOptions HighThroughput() => new()
     {

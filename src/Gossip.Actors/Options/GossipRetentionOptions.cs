@@ -64,6 +64,12 @@ public sealed record GossipRetentionOptions
     public bool DeleteIdleLogs { get; init; }
 
     /// <summary>
+    /// Whether the entries of an owned topic are kept until its owner or a successor has reported
+    /// holding them, whatever their age and size. After a start, the node waits for a new report.
+    /// </summary>
+    public bool KeepUnsent { get; init; }
+
+    /// <summary>
     /// Time between two searches for entries to remove; each reads one row per thousand entries.
     /// </summary>
     public TimeSpan SweepInterval { get; init; } = TimeSpan.FromSeconds(10);

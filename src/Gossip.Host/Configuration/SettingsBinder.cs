@@ -9,6 +9,8 @@ namespace Gossip.Host.Configuration;
 /// </summary>
 internal sealed class SettingsBinder(Action<HoconException> report)
 {
+    private const string ReferenceFile = "reference.conf";
+
     private readonly Dictionary<string, SourceLocation> _set = new(StringComparer.Ordinal);
     private readonly List<string> _notes = [];
     private int _unknown;
@@ -68,6 +70,12 @@ internal sealed class SettingsBinder(Action<HoconException> report)
 
     private void Set(SettingKey key, HoconValue.Field field)
     {
+        if (field.Location.Source.Name == ReferenceFile && IsSetByPreset(key))
+        {
+            _set[key.Path] = _set[$"gossip.{OptionKeys.Preset.Name}"];
+            return;
+        }
+
         try
         {
             Settings = key.Set(Settings, field.Value);
@@ -107,8 +115,12 @@ internal sealed class SettingsBinder(Action<HoconException> report)
                 + $"{(key is null ? refusal : $"{Section(key)}{refusal}")}."));
     }
 
+    /// <summary>The preset is the first key of reference.conf, so it is bound first.</summary>
+    private bool IsSetByPreset(SettingKey key) =>
+        key.Show(new(new() { Preset = Settings.Options.Preset }, "")) != key.Show(new(new(), ""));
+
     private bool IsOwn(SettingKey key) =>
-        _set.TryGetValue(key.Path, out var place) && place.Source.Name != "reference.conf";
+        _set.TryGetValue(key.Path, out var place) && place.Source.Name != ReferenceFile;
 
     private static string Section(SettingKey key) => key.Path[..^key.LastWord.Length];
 }

@@ -106,6 +106,10 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         {
             Ages.AddMember(id, isDialed: dialedAddress is not null);
         }
+        else if (peer != node.Self.Did)
+        {
+            FleetSetupLog.ReportGuest(node.Logger, node.Options, peer);
+        }
 
         var nonce = new Nonce(
             BitConverter.ToUInt128(RandomNumberGenerator.GetBytes(16)));

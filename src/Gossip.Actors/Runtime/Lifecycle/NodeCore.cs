@@ -311,6 +311,7 @@ internal sealed class NodeCore : IAsyncDisposable
     {
         _ground.Report(_logger, Time);
         AccessLog.Report(_logger, Options, _connections.IsSecretNew);
+        FleetSetupLog.ReportOptions(_logger, Options);
         PostgresLog.ReportTls(_logger, Options);
         PassiveConnections.ReportIfOff(System, _connections, _logger);
         Storage.Features.Database?.Damaged = _damaged.Add;
