@@ -336,6 +336,12 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// </summary>
         internal ReadAccess Writers { get; init; } = ReadAccess.Nobody;
 
+        /// <summary>
+        /// The keys that the policy names, even while the topic is shared with nobody. Null while
+        /// the topic's actor starts, which changes no invitation.
+        /// </summary>
+        internal ReadAccess? Invited { get; init; }
+
         /// <summary>The links on which it is shared with them.</summary>
         public TopicScope Scope { get; init; }
 

@@ -118,10 +118,12 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         var received = await ReceiveAsync(connection, Wire.Proto.MembershipProof.Parser, stop)
             .ConfigureAwait(false);
+        var isInvited = members.IsInvited?.Invoke(peer.Did);
         if (received.Refused)
         {
-            var why = ProblemOf(
-                members.HasSecret ? PeerProblemKind.NotAccepted : PeerProblemKind.SecretRequired);
+            var why = ProblemOf(isInvited is not null ? PeerProblemKind.NotInvitedByPeer
+                : members.HasSecret ? PeerProblemKind.NotAccepted
+                : PeerProblemKind.SecretRequired);
             throw new TransportException($"{connection.RemoteAddress} {why.Advice}")
             {
                 Problem = why,
@@ -130,14 +132,18 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
 
         // A connection to the node's own address must get far enough to be recognized as such.
         var isMember = members.Includes(peer, own, connection.RemoteAddress, received.Proof.Span);
-        var isRefused = members.IsRequired && !isMember && !peer.Did.Equals(own.Did);
+        var isKnown = isMember || isInvited == true;
+        var isRefused = members.IsRequired && !isKnown && !peer.Did.Equals(own.Did);
         if (answers)
         {
             var answer = isRefused ? new() { Refused = true } : proof;
             await connection.SendAsync([answer.ToByteArray()], stop).ConfigureAwait(false);
         }
 
-        var problem = !isMember && members.MismatchWith(received.Proof.Span) is { } kind
+        var mismatch = isRefused && isInvited == false
+            ? PeerProblemKind.NotInvited
+            : members.MismatchWith(received.Proof.Span);
+        var problem = !isKnown && mismatch is { } kind
             ? ProblemOf(kind) with { IsRefusal = isRefused }
             : null;
         if (isRefused)

@@ -25,6 +25,9 @@ internal sealed class Membership(IReadOnlyCollection<Did> keys, byte[]? secret, 
     /// <summary>Whether connections with all other peers are refused.</summary>
     public bool IsRequired { get; init; }
 
+    /// <summary>Finds the peers that are accepted as guests; null without admit-invited.</summary>
+    public Func<Did, bool>? IsInvited { get; set; }
+
     public bool HasSecret => secret is not null;
 
     /// <summary>Whether this node has just created the secret, so that no peer has it.</summary>

@@ -103,6 +103,9 @@ internal sealed class PeerConnections(
         association => association is { IsOpen: true, IsMember: true }
             && association.RemoteAddress.WithProtocol(address.Protocol).Equals(address))?.Peer;
 
+    /// <summary>Also accepts the peers for which a function returns true, as guests.</summary>
+    public void AdmitGuests(Func<Did, bool> isInvited) => members.IsInvited = isInvited;
+
     /// <summary>Begins to accept peers.</summary>
     public void Accept() => _accepting.TrySetResult();
 

@@ -14,6 +14,12 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         + "retention.protected. If gossip subscription lists entities/CLASS for a class that you "
         + "do not use, remove that subscription.";
 
+    /// <summary>Until the policy arrives, only the founder is known, from the topic's name.
+    /// </summary>
+    private ReadAccess Invited => topic.Permissions.Owner is not null ? topic.Unconfirmed.Readers
+        : topic.Name.Owner is { } founder ? ReadAccess.Of([founder])
+        : ReadAccess.Nobody;
+
     /// <summary>Stops or resumes sharing the topic.</summary>
     public void FollowQuota(bool isExceeded, Outbox outbox)
     {
@@ -80,6 +86,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
         {
             Readers = topic.IsOverQuota ? ReadAccess.Nobody : topic.Unconfirmed.Readers,
             Writers = topic.Permissions.Writers,
+            Invited = Invited,
             HasUnconfirmed = !topic.Unconfirmed.Keys.IsEmpty,
             Scope = topic.Scope,
 

@@ -43,6 +43,15 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     /// </summary>
     private readonly HashSet<TopicId> _left = [];
 
+    /// <inheritdoc cref="GossipOptions.GroupsMembersOnly"/>
+    public bool IsMembersOnly { get; init; }
+
+    /// <summary>
+    /// A hub has each of its groups once for every site. Four such groups for 1,000 sites, with
+    /// their dead letters, stay below the limit on topics, and no guest can add any.
+    /// </summary>
+    private int Limit => IsMembersOnly ? 4 * GroupsMax : GroupsMax;
+
     private IEnumerable<GroupReplica> All => _groups.Values.SelectMany(topic => topic.Values);
 
     private SuspectTurn Turn => field ??= new(All.Select(group => group.Queue).OfType<WorkQueue>());
@@ -102,7 +111,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
                 break;
             case GroupCall(_, var call):
                 outbox.Add(new Effect.Decline(call, "groups-too-many",
-                    $"This node already knows {GroupsMax} consumer groups, which is the limit."));
+                    $"This node already knows {Limit} consumer groups, which is the limit."));
                 break;
             case Signal.Started or Signal.ResendState or Signal.Stopping or Signal.PeerDown:
                 break;
@@ -125,7 +134,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
             _left.Remove(topic);
             _links.TryAdd(link, (did, []));
             _links[link].Topics[topic] = subscribed.TakesPartInGroups;
-            if (subscribed.ReadsPartialStatuses)
+            if (subscribed is { ReadsPartialStatuses: true, TakesPartInGroups: true })
             {
                 _readPartial.Add(link);
             }
@@ -196,7 +205,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         }
         else
         {
-            outbox.Refuse(RefusalCode.LimitReached, $"more than {GroupsMax} consumer groups");
+            outbox.Refuse(RefusalCode.LimitReached, $"more than {Limit} consumer groups");
         }
     }
 
@@ -227,7 +236,7 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
     {
         var group = Find(id);
         if (group is null or { IsDeleted: true } && !isForDeletion
-            && All.Count(other => !other.IsDeleted) >= GroupsMax)
+            && All.Count(other => !other.IsDeleted) >= Limit)
         {
             return null;
         }
@@ -268,5 +277,6 @@ internal sealed class GroupCoordinator(LocalNode self, ISigner signer, Func<ulon
         _links.Values.Any(link => !link.Topics.GetValueOrDefault(topic, true)))
     {
         ReadPartial = [.. _readPartial],
+        ExcludesOthers = IsMembersOnly,
     };
 }

@@ -493,7 +493,7 @@ internal sealed class GroupReplica(
     }));
 
     private GroupProblems ProblemsOf(GroupWorker worker) =>
-        (_others.Peers is { Members.IsEmpty: true, HasOthers: true } ? GroupProblems.Isolated : 0)
+        (_others.Peers.IsIsolated ? GroupProblems.Isolated : 0)
         | (_others.Workers.Any(w => w.Rules != worker.Rules) ? GroupProblems.RulesDiffer : 0)
         | ((_missing.Unreported(_state).Buckets & worker.Claims.Granted) != 0
             ? GroupProblems.MessagesMissing

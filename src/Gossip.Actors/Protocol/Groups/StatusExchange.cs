@@ -10,6 +10,12 @@ internal sealed record GroupPeers(ImmutableArray<(Link Link, Did Did)> Members, 
 {
     /// <summary>The links of the members that read partial statuses.</summary>
     public ImmutableHashSet<Link> ReadPartial { get; init; } = [];
+
+    /// <summary>Whether the settings keep the others out of groups on purpose.</summary>
+    public bool ExcludesOthers { get; init; }
+
+    /// <summary>Whether no peer takes part in groups, which is probably a mistake.</summary>
+    public bool IsIsolated => Members.IsEmpty && HasOthers && !ExcludesOthers;
 }
 
 /// <summary>

@@ -22,6 +22,12 @@ internal enum PeerProblemKind
 
     /// <summary>The peer accepts only cluster members, and not this node's secret.</summary>
     NotAccepted,
+
+    /// <summary>This node accepts guests, but nothing invites the peer.</summary>
+    NotInvited,
+
+    /// <summary>The peer has refused this node, which is part of a fleet.</summary>
+    NotInvitedByPeer,
 }
 
 /// <summary>A problem that was seen on a connection with a peer.</summary>
@@ -44,7 +50,8 @@ internal sealed record PeerProblem(
 
     public bool IsAboutSecret => Kind is PeerProblemKind.DifferentSecret
         or PeerProblemKind.PeerHasNoSecret or PeerProblemKind.NoOwnSecret
-        or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted;
+        or PeerProblemKind.SecretRequired or PeerProblemKind.NotAccepted
+        or PeerProblemKind.NotInvited or PeerProblemKind.NotInvitedByPeer;
 
     /// <summary>Whether it cannot be intended. An open network has nodes without a secret.
     /// </summary>
@@ -70,12 +77,21 @@ internal sealed record PeerProblem(
             $"has a member secret, but this node has none. To join its cluster, {GetIt}",
         PeerProblemKind.SecretRequired =>
             $"accepts only cluster members, and this node has no member secret. To join, {GetIt}",
+        PeerProblemKind.NotInvited =>
+            "is not invited. If it is a site of this hub, add it with gossip fleet add. If it is "
+            + $"this site's hub, list it in join-offers-from. {ShareIt}",
+        PeerProblemKind.NotInvitedByPeer =>
+            "has not invited this node, or has removed it. If it is this site's hub, run gossip "
+            + $"fleet add there with this node's DID. {ShareIt}",
         _ => $"accepts only cluster members, and refused this node's member secret. {CopyIt}",
     };
 
     private static string CopyIt =>
         "Copy the member-secret-file of a working cluster member to the node that differs, and "
         + "restart that node.";
+
+    private static string ShareIt =>
+        "Only the nodes of one hub, or of one site, share a member secret.";
 
     private static string CheckIt =>
         "Anyone can connect to this node, so first check that this DID is one of yours.";

@@ -31,6 +31,9 @@ public sealed class PeerSession(
     private readonly OutboundEncoder _encoder = new(link, options);
     private readonly PeerClock _clock = new();
     private readonly CatchUpProbe _probe = new();
+    private readonly Guest? _guest =
+        options.HasGuests && !isMember && proven != self.Did ? new(proven, options) : null;
+
     private State _state = new State.Greeting();
     private ulong _pings;
 
@@ -38,6 +41,8 @@ public sealed class PeerSession(
     internal Func<CatchUpStage> OwnStage { get; init; } = () => CatchUpStage.Established;
 
     private LinkMonitor Monitor => field ??= new(link, options, Say);
+
+    private bool SharesGroups => isMember || !options.GroupsMembersOnly;
 
     public void Handle(Signal signal, ClockReading now, Outbox outbox)
     {
@@ -107,7 +112,12 @@ public sealed class PeerSession(
     private void Greet(ClockReading now, Outbox outbox)
     {
         _liveness.Open(now.Elapsed);
-        var hello = Handshake.Own(self, nonce, options) with { Time = _clock.Send(now) };
+        var hello = Handshake.Own(self, nonce, options) with
+        {
+            Time = _clock.Send(now),
+            HasGroups = SharesGroups,
+            ExchangesPeers = options.Discovery.Exchange && _guest is null,
+        };
         _encoder.Say(hello, null, outbox);
         CheckLater(now, outbox);
     }
@@ -156,6 +166,12 @@ public sealed class PeerSession(
     {
         switch (_state, message)
         {
+            case (State.Established, GossipMessage.PeersRequest or GossipMessage.PeersResponse)
+                when _guest is not null:
+                outbox.Refuse(
+                    RefusalCode.AccessRefused,
+                    $"{proven.Tail}: addresses are exchanged only with cluster members");
+                break;
             case (State.Established established, GossipMessage.Announcement
                 or GossipMessage.PullRequest or GossipMessage.PullResponse
                 or GossipMessage.Heads or GossipMessage.AntiEntropy or GossipMessage.MeshControl
@@ -178,8 +194,10 @@ public sealed class PeerSession(
                 // Nobody's fault: the two sides may disagree about who is a member.
                 outbox.Refuse(
                     RefusalCode.AccessRefused,
-                    $"{proven.Tail}: a consumer group's status from a peer that is neither a "
-                    + "cluster member nor a writer of the topic");
+                    $"{proven.Tail}: a consumer group's status from a peer that is "
+                    + (SharesGroups
+                        ? "neither a cluster member nor a writer of the topic"
+                        : "not a cluster member"));
                 break;
             case (State.Established, GossipMessage.PeerRemovals) when isMember:
                 outbox.Tell(new Signal.Received(link, proven, message, bytes));
@@ -209,12 +227,7 @@ public sealed class PeerSession(
                 _topics.HearEnd(token, established.Peer.Did, established.Names, outbox);
                 break;
             case (State.Established, GossipMessage.EntryQuery query):
-                // Where the topic is not shared, silence: as if it did not exist here.
-                if (_topics.AreShared(query.Topic))
-                {
-                    outbox.Add(new Effect.AnswerQuery(link, query));
-                }
-
+                Answer(query, outbox);
                 break;
             case (State.Established, GossipMessage.EntryReport(_, var request, var trace)):
                 outbox.Add(new Effect.TakeTrace(link, request, trace));
@@ -272,9 +285,15 @@ public sealed class PeerSession(
             return;
         }
 
+        if (_guest is { IsAdmitted: false })
+        {
+            DismissGuest(outbox);
+            return;
+        }
+
         var peer = new Peer(hello.From, hello.Instance, hello.ListenAddress, dialedAddress)
         {
-            ExchangesPeers = hello.ExchangesPeers,
+            ExchangesPeers = hello.ExchangesPeers && _guest is null,
             HasFinalRevocations = hello.HasFinalRevocations,
             Region = hello.Region,
             ClockOffset = _clock.Offset,
@@ -291,7 +310,7 @@ public sealed class PeerSession(
         _topics.Locality = new(self.IsInRegion(hello.Region), isMember);
         _topics.TellsAges = hello.TellsAges;
         _topics.TracesEntries = hello.TracesEntries;
-        _topics.HasGroups = hello.HasGroups;
+        _topics.HasGroups = hello.HasGroups && SharesGroups;
         _topics.ReadsPartialStatuses = hello.ReadsPartialStatuses;
         _topics.AsksForHeads = hello.AsksForHeads;
         _topics.ReportsDelivery = hello.ReportsDelivery;
@@ -335,6 +354,19 @@ public sealed class PeerSession(
 
     private void Carry(Signal.TopicCarried carried, Outbox outbox)
     {
+        _guest?.UpdateInvitation(carried);
+        if (_state is State.Established && _guest is { IsAdmitted: false })
+        {
+            DismissGuest(outbox);
+            return;
+        }
+
+        if (_guest?.IsConcernedWith(carried) == false)
+        {
+            _topics.Remove(carried.Topic, proven, (_state as State.Established)?.Names, outbox);
+            return;
+        }
+
         _topics.Carry(carried);
         if (_state is State.Established(var peer, var names))
         {
@@ -342,6 +374,10 @@ public sealed class PeerSession(
             _topics.OfferDeadLetters(carried.Topic, peer.Did, names, outbox);
         }
     }
+
+    /// <summary>The code says that neither side should suspect a partition.</summary>
+    private void DismissGuest(Outbox outbox) =>
+        Part(GoodbyeCode.Leaving, "no topic's policy names the guest any more", outbox);
 
     private void HearSubscribe(
         State.Established established, TopicToken token, ClockReading now, Outbox outbox)
@@ -374,6 +410,24 @@ public sealed class PeerSession(
             _rateLimit.Note(allowed);
             _encoder.Say(allowed, names, outbox);
         }
+    }
+
+    private void Answer(GossipMessage.EntryQuery query, Outbox outbox)
+    {
+        if (!_topics.AreShared(query.Topic))
+        {
+            return; // As if the topic did not exist here.
+        }
+
+        if (_guest is { IsListed: false } && query.Node is { } other && other != self.Did)
+        {
+            // The answer would tell one site whether another is online, and what it has.
+            var trace = new EntryTrace(EntryState.NotConnected);
+            Say(new GossipMessage.EntryReport(query.Topic, query.Request, trace), outbox);
+            return;
+        }
+
+        outbox.Add(new Effect.AnswerQuery(link, query));
     }
 
     /// <summary>Asks about an entry, or says at once why the peer cannot be asked.</summary>

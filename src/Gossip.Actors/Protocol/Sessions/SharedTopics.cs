@@ -103,6 +103,17 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
     }
 
+    /// <summary>Withdraws and forgets a topic. Before the hellos, there are no names.</summary>
+    public void Remove(TopicId topic, Did peer, TopicTokens? names, Outbox outbox)
+    {
+        _unoffered.Remove(topic);
+        if (_carried.Remove(topic) && names is not null)
+        {
+            Withdraw(topic, peer, names, outbox);
+            OfferDeadLetters(topic, peer, names, outbox);
+        }
+    }
+
     /// <summary>
     /// Offers the policy of topics that the peer may read and has not named (see <see
     /// cref="PolicyOffers"/>), and the notices of those that it may not read.

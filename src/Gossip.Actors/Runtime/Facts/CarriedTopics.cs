@@ -86,6 +86,9 @@ internal sealed class CarriedTopics
     public ReadAccess WritersOf(TopicId id) =>
         _topics.GetValueOrDefault(GroupId.SourceOf(NameOf(id)) ?? id)?.Writers ?? ReadAccess.Nobody;
 
+    /// <summary>Whether the policy of any topic names this key.</summary>
+    public bool Invites(Did peer) => _topics.Any(topic => topic.Value.Invited?.Allow(peer) == true);
+
     public int Count => _topics.Count;
 
     public bool Has(TopicId id) => _topics.ContainsKey(id);

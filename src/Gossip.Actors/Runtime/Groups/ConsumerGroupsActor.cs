@@ -32,7 +32,10 @@ internal sealed class ConsumerGroupsActor(
             await groups.Directory.LoadAsync().ConfigureAwait(false);
         }
 
-        return new GroupCoordinator(Node.Self, signer, RandomSource.NextNumber);
+        return new GroupCoordinator(Node.Self, signer, RandomSource.NextNumber)
+        {
+            IsMembersOnly = Node.Options.GroupsMembersOnly,
+        };
     }
 
     protected override void Perform(Effect effect)

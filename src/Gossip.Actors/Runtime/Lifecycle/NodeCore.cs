@@ -69,6 +69,12 @@ internal sealed class NodeCore : IAsyncDisposable
         _connections.RefusedStranger = effects.Reports.RefuseStranger;
         _connections.Greeted = effects.Reports.Greeted;
         _connections.KnownMembers = () => Outputs.Facts.Members.All;
+        if (options.HasGuests)
+        {
+            _connections.AdmitGuests(
+                peer => options.JoinOffersFrom.Contains(peer) || Topics.Invites(peer));
+        }
+
         _knownPeers = new(options.DataDirectory);
         Calls = new(_router, Outputs.Calls, Storage);
         Machines = new(_router);
