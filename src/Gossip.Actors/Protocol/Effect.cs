@@ -234,6 +234,13 @@ public abstract record Effect
     /// <summary>Completes a <see cref="Signal.FindSoleCopies"/>.</summary>
     internal sealed record ShowSoleCopies(CallId Call, SoleCopies Found) : Effect;
 
+    /// <summary>
+    /// Joins the topic of an offer if it is an <see cref="OfferedTopic"/>. The offer is then passed
+    /// to the topic; otherwise its credit is returned.
+    /// </summary>
+    internal sealed record JoinOffered(
+        Link Link, Did From, GossipMessage.PolicyOffer Offer, int Bytes) : Effect;
+
     /// <summary>Answers <see cref="Signal.ProbeAsked"/>.</summary>
     internal sealed record ShowProbeAnswer(ProbeAnswer Answer) : Effect;
 

@@ -39,6 +39,10 @@ internal sealed record ActorParts
     /// <summary>Returns the addresses that were found by other means than the options.</summary>
     public required Func<IEnumerable<string>> Discovered { get; init; }
 
+    /// <inheritdoc cref="TopicAdministration.JoinOfferedAsync"/>
+    public Func<Did, GossipMessage.PolicyOffer, Task<bool>> JoinOffered { get; init; } =
+        (_, _) => Task.FromResult(false);
+
     /// <summary>Is awaited before retention deletes entries of a topic.</summary>
     public required Func<TopicId, Task> BeforeTrim { get; init; }
 

@@ -75,7 +75,7 @@ internal sealed class NodeSupervisor : ReceiveActor
     private Props PeerSession(NewSession session, SessionActor.FirstMessage? first) =>
         ActorProps.OfMachine<SessionActor>(() => new(
             session, first, _parts.Node, _parts.Effects, _parts.Topics, _parts.Connections,
-            _parts.Queries));
+            _parts.Queries, _parts.JoinOffered));
 
     private Child TopicSubscription(SupervisedMachine machine)
     {

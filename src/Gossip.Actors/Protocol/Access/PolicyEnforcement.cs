@@ -89,13 +89,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
             Invited = Invited,
             HasUnconfirmed = !topic.Unconfirmed.Keys.IsEmpty,
             Scope = topic.Scope,
-
-            // Every copy of the policy names the founder, unless a successor has replaced it.
-            Policy = topic.Name.IsPublic ? []
-                : self.Did.Equals(topic.Name.Owner)
-                    && topic.Permissions.ReplacedSeatOf(self.Did) is null
-                    ? Durable(notices?.Revocations ?? [])
-                : Durable(topic.Policy.All),
+            Policy = topic.Name.IsPublic ? [] : Durable(topic.Policy.All),
             Notices = notices?.ForOthersThan(topic.Permissions.Readers)
                 .ToImmutableDictionary(n => n.Key, n => Durable(n.Value))
                 .SetItems(PolicyForUnconfirmed()),

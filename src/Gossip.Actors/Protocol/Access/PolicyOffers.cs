@@ -5,14 +5,15 @@ namespace Gossip.Actors.Protocol;
 /// <summary>
 /// Brings a policy up to date that is too old to name the peer at hand: that of a node which was
 /// restored, or away during an invitation or a key rotation. Such a node must not even admit that
-/// it carries the topic, so the peer offers its policy unasked, and gets no answer.
+/// it carries the topic, so the peer offers its policy unasked, and gets no answer. A node can also
+/// join a topic by such an offer: see <see cref="OfferedTopic"/>.
 /// </summary>
 internal static class PolicyOffers
 {
     /// <summary>The oldest entries that fit one message, several hundred; null for none.</summary>
     public static GossipMessage.PolicyOffer? Of(IEnumerable<Entry> policy) => MessageCodec
         .Split(
-            policy.OrderBy(e => (e.Header.Time, e.Header.Seq, e.Id)),
+            policy.OrderBy(e => (!e.Header.IsFounding, e.Header.Time, e.Header.Seq, e.Id)),
             e => e.Size + WireLimits.ItemOverheadBytes)
         .Select(part => new GossipMessage.PolicyOffer(part)).FirstOrDefault();
 

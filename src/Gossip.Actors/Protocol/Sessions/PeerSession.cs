@@ -37,6 +37,9 @@ public sealed class PeerSession(
     private State _state = new State.Greeting();
     private ulong _pings;
 
+    /// <summary>The ping after whose answer policies are offered.</summary>
+    private ulong? _offerPing;
+
     /// <summary>Reads how far this node is with its first catch-up.</summary>
     internal Func<CatchUpStage> OwnStage { get; init; } = () => CatchUpStage.Established;
 
@@ -186,6 +189,10 @@ public sealed class PeerSession(
             case (State.Established, GossipMessage.PolicyOffer offer) when _topics.Takes(offer):
                 outbox.Tell(new Signal.Received(link, proven, offer, bytes));
                 return;
+            case (State.Established, GossipMessage.PolicyOffer offer)
+                when !_topics.Carries(offer.Topic) && options.JoinOffersFrom.Contains(proven):
+                outbox.Add(new Effect.JoinOffered(link, proven, offer, bytes));
+                return;
             case (State.Established, GossipMessage.GroupReport report)
                 when _topics.TakesPartInGroups(report.Topic, proven):
                 outbox.Tell(new Signal.Received(link, proven, report, bytes));
@@ -240,6 +247,7 @@ public sealed class PeerSession(
             case (State.Established(_, var names), GossipMessage.Pong pong):
                 _clock.Receive(pong, now);
                 ConcludeProbe(pong, names, now.Elapsed, outbox);
+                OfferAfterPing(pong, names, outbox);
                 break;
             case (State.Established, GossipMessage.PolicyOffer) or (_, null):
                 break;
@@ -316,6 +324,29 @@ public sealed class PeerSession(
         _topics.ReportsDelivery = hello.ReportsDelivery;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
+        PingBeforeOffers(established.Names, outbox);
+    }
+
+    /// <summary>
+    /// Spares a new site the wait for the liveness timer. The peer names its topics before it
+    /// answers the ping, so it is not offered those that it has.
+    /// </summary>
+    private void PingBeforeOffers(TopicTokens names, Outbox outbox)
+    {
+        if (options.HasGuests && _offerPing is null && _topics.HasOffers(proven, names))
+        {
+            _offerPing = ++_pings;
+            Say(new GossipMessage.Ping(_pings), outbox);
+        }
+    }
+
+    private void OfferAfterPing(GossipMessage.Pong pong, TopicTokens names, Outbox outbox)
+    {
+        if (pong.Token == _offerPing)
+        {
+            _offerPing = null;
+            _topics.OfferPolicies(proven, names, outbox);
+        }
     }
 
     /// <summary>Reports the ends of a session that an operator has to look into.</summary>
@@ -372,6 +403,7 @@ public sealed class PeerSession(
         {
             _topics.Offer(carried.Topic, peer.Did, names, outbox);
             _topics.OfferDeadLetters(carried.Topic, peer.Did, names, outbox);
+            PingBeforeOffers(names, outbox);
         }
     }
 
@@ -391,6 +423,7 @@ public sealed class PeerSession(
                 $"{proven.Tail}: it announced too many topics that this node has not joined"));
         }
 
+        _topics.ConcludeOffer(token, proven, established.Names, outbox);
         ShareWaiting(established, now, outbox);
     }
 

@@ -25,7 +25,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     /// <summary>Topics whose policy may have entries that the peer was not offered.</summary>
     private readonly SortedSet<TopicId> _unoffered = [];
-    private readonly HashSet<Entry> _offered = [];
+    private readonly Dictionary<TopicId, HashSet<Entry>> _offered = [];
 
     /// <summary>The dead-letter topics that are carried here, by their source.</summary>
     private readonly Dictionary<TopicId, SortedSet<TopicId>> _deadLetters = [];
@@ -107,6 +107,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     public void Remove(TopicId topic, Did peer, TopicTokens? names, Outbox outbox)
     {
         _unoffered.Remove(topic);
+        _offered.Remove(topic);
         if (_carried.Remove(topic) && names is not null)
         {
             Withdraw(topic, peer, names, outbox);
@@ -118,26 +119,30 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// Offers the policy of topics that the peer may read and has not named (see <see
     /// cref="PolicyOffers"/>), and the notices of those that it may not read.
     /// </summary>
-    public void OfferPolicies(Did peer, TopicTokens names, Outbox outbox)
+    public void OfferPolicies(Did peer, TopicTokens names, Outbox outbox, int count = OffersMax)
     {
-        foreach (var topic in _unoffered
-            .Where(topic => names.Knows(topic)
-                ? !_tokens.Contains(names.TokenOf(topic).Hash)
-                : NoticeOf(topic, peer) is not null)
-            .Take(OffersMax).ToArray())
+        foreach (var topic in TopicsToOffer(peer, names).ToArray())
         {
-            var entries = NoticeOf(topic, peer) ?? _carried[topic].Policy;
-            if (PolicyOffers.Of(entries.Except(_offered)) is { } offer)
+            if (TryOfferPolicy(topic, peer, names, outbox) && --count == 0)
             {
-                _offered.UnionWith(offer.Entries);
-                Say(offer, names, outbox);
-            }
-            else
-            {
-                _unoffered.Remove(topic);
+                return;
             }
         }
     }
+
+    public bool HasOffers(Did peer, TopicTokens names) => TopicsToOffer(peer, names).Any();
+
+    /// <summary>Sends the next offer if the peer has just named an offered topic.</summary>
+    public void ConcludeOffer(TopicToken named, Did peer, TopicTokens names, Outbox outbox)
+    {
+        if (names.TryResolve(named, out var topic) && _offered.Remove(topic))
+        {
+            _unoffered.Remove(topic);
+            OfferPolicies(peer, names, outbox, count: 1);
+        }
+    }
+
+    public bool Carries(TopicId topic) => _carried.ContainsKey(topic);
 
     /// <summary>Whether its topic is carried, has an owner, and the link is in its scope.</summary>
     public bool Takes(GossipMessage.PolicyOffer offer) =>
@@ -272,6 +277,28 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             step with { Topics = [.. step.Topics.Where(t => names.Knows(t.Topic))] },
         _ => message,
     };
+
+    private IEnumerable<TopicId> TopicsToOffer(Did peer, TopicTokens names) =>
+        _unoffered.Where(topic => names.Knows(topic)
+            ? !_tokens.Contains(names.TokenOf(topic).Hash)
+            : NoticeOf(topic, peer) is not null);
+
+    /// <summary>Sends the next part of a policy; false if all of it has been offered.</summary>
+    private bool TryOfferPolicy(TopicId topic, Did peer, TopicTokens names, Outbox outbox)
+    {
+        var entries = NoticeOf(topic, peer) ?? _carried[topic].Policy;
+        var offered = _offered.GetValueOrDefault(topic) ?? [];
+        if (PolicyOffers.Of(entries.Except(offered)) is not { } offer)
+        {
+            _unoffered.Remove(topic);
+            return false;
+        }
+
+        offered.UnionWith(offer.Entries);
+        _offered[topic] = offered;
+        Say(offer, names, outbox);
+        return true;
+    }
 
     private bool MayRead(Signal.TopicCarried carried, Did peer) =>
         carried.Readers.Allow(peer) && Locality.IsWithin(carried.Scope);

@@ -17,6 +17,7 @@ internal sealed class SessionActor : MachineActor
     private readonly CarriedTopics _topics;
     private readonly ConnectionTable _connections;
     private readonly IEntryQueries _queries;
+    private readonly Func<Did, GossipMessage.PolicyOffer, Task<bool>> _joinOffered;
     private readonly TimeSpan _writeTimeout;
     private readonly FirstMessage? _first;
     private bool _isEndedByPeer;
@@ -25,11 +26,13 @@ internal sealed class SessionActor : MachineActor
 
     public SessionActor(
         NewSession session, FirstMessage? first, NodeContext node, EffectRunner effects,
-        CarriedTopics topics, ConnectionTable connections, IEntryQueries queries)
+        CarriedTopics topics, ConnectionTable connections, IEntryQueries queries,
+        Func<Did, GossipMessage.PolicyOffer, Task<bool>> joinOffered)
         : base(new MachineId.Session(session.Link.Id), node, effects)
     {
         (_link, StateMachine, _first) = (session.Link, session.StateMachine, first);
         (_topics, _connections, _queries) = (topics, connections, queries);
+        _joinOffered = joinOffered;
         _writeTimeout = node.Options.Times.WriteTimeout;
     }
 
@@ -137,6 +140,9 @@ internal sealed class SessionActor : MachineActor
             case Effect.AnswerQuery(var link, var query):
                 Run(_queries.AnswerAsync(link, query));
                 break;
+            case Effect.JoinOffered offered:
+                Run(JoinAsync(offered));
+                break;
             case Effect.ShowProbeAnswer(var answer):
                 _link.ProbeAnswer = answer;
                 break;
@@ -146,6 +152,19 @@ internal sealed class SessionActor : MachineActor
             default:
                 base.Perform(effect);
                 break;
+        }
+    }
+
+    private async Task JoinAsync(Effect.JoinOffered offered)
+    {
+        var (link, sender, offer, bytes) = offered;
+        if (await _joinOffered(sender, offer).ConfigureAwait(false))
+        {
+            Effects.Router.Tell(new Signal.Received(link, sender, offer, bytes));
+        }
+        else
+        {
+            _connections.GiveBack(link, bytes);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
@@ -30,6 +31,29 @@ internal sealed class TopicAdministration(
         }
 
         return isNew;
+    }
+
+    /// <summary>
+    /// Joins a topic that a key in <c>join-offers-from</c> has offered, unless this node has left
+    /// it. Returns whether the node has the topic now.
+    /// </summary>
+    public async Task<bool> JoinOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
+    {
+        try
+        {
+            return await topics
+                .ChangeAsync(offer.Topic, () => StoreOfferedAsync(sender, offer), node.Stopping)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GossipException or StoreException)
+        {
+            if (!storage.IsStopping)
+            {
+                node.Logger.OfferNotJoined(sender, e.Message);
+            }
+
+            return false;
+        }
     }
 
     /// <summary>Creates a topic that this node owns; its first entry names it.</summary>
@@ -91,6 +115,31 @@ internal sealed class TopicAdministration(
         _labels.Warn(all);
     }
 
+    private async Task<bool> StoreOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
+    {
+        if (topics.Has(offer.Topic))
+        {
+            return true;
+        }
+
+        if (OfferedTopic.Of(offer, node.Options, signer, node.Now.UnixMilliseconds)
+                is not var (topic, first)
+            || await HasLeftAsync(topic.Name).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        await StoreAndCarryAsync(topic, first, node.Stopping).ConfigureAwait(false);
+        node.Logger.OfferJoined(topic.Name, sender);
+        _labels.Warn([topic]);
+        return true;
+    }
+
+    private async Task<bool> HasLeftAsync(TopicName topic) =>
+        storage.Features.TopicRemoval is { } removal
+        && (await storage.AskAsync(_ => removal.LeftAsync(node.Stopping)).ConfigureAwait(false))
+            .Contains(topic);
+
     private async Task<bool> StoreAndCarryAsync(
         TopicRef topic, TopicCommit? first, CancellationToken stop)
     {
@@ -103,7 +152,7 @@ internal sealed class TopicAdministration(
         }
 
         await storage.DoAsync(store => store.JoinAsync(topic, first, stop)).ConfigureAwait(false);
-        var origin = first is null ? TopicOrigin.Joined : TopicOrigin.Created;
+        var origin = first?.OwnIncarnation is null ? TopicOrigin.Joined : TopicOrigin.Created;
         return await CarryAsync(topic, origin).ConfigureAwait(false);
     }
 

@@ -165,6 +165,7 @@ internal sealed class NodeCore : IAsyncDisposable
             Damaged = _damaged,
             Groups = Groups,
             Discovered = () => PeerAdministration.Discovered,
+            JoinOffered = TopicAdministration.JoinOfferedAsync,
             BeforeTrim = Actors.SaveAsync,
             ActorPosition = Actors.LowestPositionIn,
         };
