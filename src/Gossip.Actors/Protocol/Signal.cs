@@ -176,6 +176,23 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
         /// <summary>The position of the slowest topic actor that runs; null if none does.</summary>
         internal long? ActorPosition { get; init; }
+
+        /// <summary>Marks entries as staying.</summary>
+        /// <param name="firstKept">Returns the first such slot of a log; null for none.</param>
+        internal StorageMeasured Keeping(Func<LogId, long?> firstKept) => this with
+        {
+            Segments =
+            [
+                .. Segments.Select(segment => segment.FloorAbove > firstKept(segment.Log)
+                    ? segment with { CanGo = false, IdleFloor = 0 }
+                    : segment),
+            ],
+            Ranges = Ranges?.ToImmutableDictionary(
+                log => log.Key,
+                log => firstKept(log.Key) is { } seq && seq < log.Value.FloorMost
+                    ? log.Value with { FloorMost = seq }
+                    : log.Value),
+        };
     }
 
     /// <summary>A page for each query of an <see cref="Effect.ReadDates"/>.</summary>
@@ -342,6 +359,13 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// </summary>
         internal ReadAccess? Invited { get; init; }
 
+        /// <summary>
+        /// The owner and its successors, for whom <c>retention.keep-unsent</c> keeps entries.
+        /// Everyone if this node is one of them, or if the topic is public.
+        /// </summary>
+        internal ReadAccess Custodians { get; init; } =
+            Name.IsPublic ? ReadAccess.Everyone : ReadAccess.Nobody;
+
         /// <summary>The links on which it is shared with them.</summary>
         public TopicScope Scope { get; init; }
 
@@ -367,6 +391,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// </summary>
     public sealed record RetentionTermsChanged(
         TopicId Topic, TimeSpan Keep, long KeepBytes) : Signal;
+
+    /// <summary>A round found that the owner or a successor holds logs up to these slots.</summary>
+    internal sealed record HeldByCustodian(TopicId Topic, ImmutableArray<Dot> Heads) : Signal;
 
     /// <summary>To a topic: these entries are damaged on disk; ask a peer for them.</summary>
     public sealed record Refetch(TopicId Topic, ImmutableArray<Dot> Damaged) : Signal;

@@ -87,6 +87,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
             Readers = topic.IsOverQuota ? ReadAccess.Nobody : topic.Unconfirmed.Readers,
             Writers = topic.Permissions.Writers,
             Invited = Invited,
+            Custodians = FindCustodians(),
             HasUnconfirmed = !topic.Unconfirmed.Keys.IsEmpty,
             Scope = topic.Scope,
             Policy = topic.Name.IsPublic ? [] : Durable(topic.Policy.All),
@@ -123,6 +124,14 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
             view = topic.IsOverQuota ? view with { IsOverQuota = true, Problem = OverQuota } : view;
             outbox.Add(new Effect.Show(new StatusView.Policy(topic.Id, view)));
         }
+    }
+
+    private ReadAccess FindCustodians()
+    {
+        var custodians = ReadAccess.Of(topic.Permissions.Appointed
+            .Where(appointed => appointed.Role == PolicyRole.Successor)
+            .Select(appointed => appointed.Author).Append(topic.Permissions.Owner).OfType<Did>());
+        return topic.Name.IsPublic || custodians.Allow(self.Did) ? ReadAccess.Everyone : custodians;
     }
 
     private IEnumerable<KeyValuePair<Did, ImmutableArray<Entry>>> PolicyForUnconfirmed()

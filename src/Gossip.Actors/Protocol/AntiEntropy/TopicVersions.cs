@@ -47,6 +47,9 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
     /// <inheritdoc cref="Signal.TopicCarried.HasUnconfirmed"/>
     public bool HasUnconfirmed { get; set; }
 
+    /// <inheritdoc cref="Signal.TopicCarried.Custodians"/>
+    public ReadAccess Custodians { get; set; } = ReadAccess.Nobody;
+
     /// <summary>Links outside the mesh: only rounds, and its own logs, are shown there.</summary>
     public ImmutableHashSet<Link> Outside
     {

@@ -105,6 +105,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
         _topics.TryAdd(id, new(id, name, self.Did));
         _topics[id].Outside = [];
         _topics[id].HasUnconfirmed = carried.HasUnconfirmed;
+        _topics[id].Custodians = carried.Custodians;
         foreach (var (link, _) in Change(id)!.Peers
             .Where(p => !carried.Readers.Allow(p.Value.Did)).ToArray())
         {
@@ -243,6 +244,12 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 peer.Learn(digests, compared.IsEqual ? now.UnixMilliseconds : null);
                 TellHeld(compared.Link, topic, outbox);
                 topic.Queries.AskAboutOwnLogs(compared.Link, outbox);
+                if (compared.IsEqual && KeepsEntriesFor(peer.Did, topic))
+                {
+                    outbox.Tell(new Signal.HeldByCustodian(
+                        id, [.. digests.Select(row => new Dot(row.Log, row.Holdings.Head))]));
+                }
+
                 if (compared.IsEqual && topic.HasUnconfirmed)
                 {
                     outbox.Tell(new Signal.FoundEqual(id, digests));
@@ -259,6 +266,9 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             Change(id)?.Peers.GetValueOrDefault(compared.Link)?.Backlog.NoteFetched(compared.AsOf);
         }
     }
+
+    private bool KeepsEntriesFor(Did peer, TopicVersions topic) => options.Retention.KeepUnsent
+        && topic.Custodians.Allow(peer) && !topic.Custodians.Allow(self.Did);
 
     /// <summary>Reports how far the peer holds our logs, for publishers that wait for it.</summary>
     private static void TellHeld(Link link, TopicVersions topic, Outbox outbox)

@@ -11,7 +11,7 @@ internal sealed record QuotaOverrun(TopicName? Topic, long Bytes, long BytesMax)
             ? $"Topic '{topic}' exceeds its quota of {BytesMax} bytes"
             : $"The node exceeds retention.bytes-max of {BytesMax} bytes")
         + $", because retention cannot delete {Bytes} bytes. It keeps the last entry of each log, "
-        + "undelivered entries, "
+        + "undelivered entries, unsent entries if retention.keep-unsent is on, "
         + (Topic is null ? "protected topics, " : "")
         + "and entries that entities or topic actors need. Raise the quota, publish smaller "
         + "messages, or run 'gossip topics purge'.";

@@ -38,7 +38,7 @@ public sealed class Retention(GossipOptions options) : IStateMachine
                 }
 
                 break;
-            case Signal.TopicCarried(var topic, var name):
+            case Signal.TopicCarried(var topic, var name) carried:
                 if (_shelves.TryAdd(topic, new(options.Retention, new(topic, name), now))
                     && IsLookedAt(_shelves[topic]))
                 {
@@ -46,6 +46,10 @@ public sealed class Retention(GossipOptions options) : IStateMachine
                     outbox.Add(_shelves[topic].MeasureRequest);
                 }
 
+                _shelves[topic].Unsent?.Custodians = carried.Custodians;
+                break;
+            case Signal.HeldByCustodian(var topic, var heads):
+                ShelfOf(topic)?.Unsent?.RecordReport(heads);
                 break;
             case Signal.RetentionTermsChanged(var topic, var keep, var bytes):
                 ShelfOf(topic)?.Follow(keep, bytes);

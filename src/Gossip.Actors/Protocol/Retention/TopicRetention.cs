@@ -41,6 +41,9 @@ internal sealed class TopicRetention(
 
     public TopicRef Topic => topic;
 
+    /// <summary>Null without <c>retention.keep-unsent</c>.</summary>
+    public UnsentEntries? Unsent { get; } = retention.KeepUnsent ? new() : null;
+
     /// <summary>Stored bytes, without the entries that were selected.</summary>
     public long Bytes { get; private set; }
 
@@ -98,6 +101,7 @@ internal sealed class TopicRetention(
     /// <summary>Begins a selection with what the store holds now.</summary>
     public void Fill(Signal.StorageMeasured measured, SweepClock clock)
     {
+        measured = Unsent is null ? measured : measured.Keeping(Unsent.FirstOf);
         _clock = clock with { ActorPosition = measured.ActorPosition };
         _room = EntriesMax;
         _isFirstCopy = measured.IsFirstCopy;

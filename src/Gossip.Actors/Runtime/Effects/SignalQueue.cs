@@ -125,6 +125,7 @@ internal sealed class SignalQueue(int max, EventStream events) : IMessageQueue
         Signal.PeerDown(var link, _) => (nameof(Signal.PeerUp), link),
         Signal.Subscribed(var link, _, var topic, _) => (nameof(Signal.Subscribed), link, topic),
         Signal.ErasuresChanged(var topic, _) => (nameof(Signal.ErasuresChanged), topic),
+        Signal.HeldByCustodian(var topic, _) => (nameof(Signal.HeldByCustodian), topic),
         Signal.MeshChanged(var topic, _) => (nameof(Signal.MeshChanged), topic),
         Signal.Advanced(var topic, var digest) => (nameof(Signal.Advanced), topic, digest.Log),
         // A peer decides how many it sends: on overflow its newest is kept, and a round brings the

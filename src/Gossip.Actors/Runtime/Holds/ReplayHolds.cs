@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using System.Globalization;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
@@ -70,22 +69,12 @@ internal sealed class ReplayHolds(TimeProvider time)
             if (mark.Name.StartsWith(Prefix, StringComparison.Ordinal)
                 && await HeldByAsync(topic, mark, store, stop).ConfigureAwait(false) is { } first)
             {
-                segments =
-                [
-                    .. segments.Select(segment =>
-                        first.TryGetValue(segment.Log, out var seq) && segment.FloorAbove > seq
-                            ? segment with { CanGo = false, IdleFloor = 0 }
-                            : segment),
-                ];
-                ranges = ranges?.ToImmutableDictionary(
-                    log => log.Key,
-                    log => first.TryGetValue(log.Key, out var seq) && seq < log.Value.FloorMost
-                        ? log.Value with { FloorMost = seq }
-                        : log.Value);
+                measured =
+                    measured.Keeping(log => first.TryGetValue(log, out var seq) ? seq : null);
             }
         }
 
-        return measured with { Segments = segments, Ranges = ranges };
+        return measured;
     }
 
     private static long NumberIn(string text) => long.Parse(text, CultureInfo.InvariantCulture);
