@@ -22,6 +22,12 @@ public sealed class ReadAccess
 
     public bool Allow(Did peer) => _some is null || _some.Contains(peer);
 
+    /// <summary>Selects the items of the allowed keys, by visiting the smaller collection.
+    /// </summary>
+    internal IEnumerable<T> SelectFrom<T>(ILookup<Did, T> items) => _some?.Count < items.Count
+        ? _some.SelectMany(key => items[key])
+        : items.Where(group => Allow(group.Key)).SelectMany(group => group);
+
     /// <summary>These readers without some keys; a topic that is open to everyone stays so.
     /// </summary>
     internal ReadAccess Except(ImmutableSortedSet<Did> keys) =>

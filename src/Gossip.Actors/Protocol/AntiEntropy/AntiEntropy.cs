@@ -31,6 +31,11 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
     private readonly PartnerSelection _partners =
         PartnerSelection.Of(options.AntiEntropy.Partners, random);
 
+    /// <summary>Guests have turns of their own, so that members do not wait behind hundreds.
+    /// </summary>
+    private readonly PartnerSelection _guests =
+        PartnerSelection.Of(options.AntiEntropy.Partners, random);
+
     private readonly SortedSet<Link> _fresh = [];
     private readonly List<Call> _calls = [];
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
@@ -119,6 +124,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             _peers.Add(link, peer = new(link, did, random.Next())
             {
                 TakesKeyedRounds = subscribed.TakesKeyedRounds,
+                IsGuest = options.HasGuests && !subscribed.IsMember,
             });
             _partitions.Return(did, outbox);
         }
@@ -132,8 +138,18 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         {
             peer.Topics.Remove(topic);
         }
-        else if (peer.Topics.Add(topic)
-            && peer.Began is null && _fresh.Add(link) && _fresh.Count == 1)
+        else if (peer.Topics.Add(topic))
+        {
+            peer.HasNewTopics = true;
+            ScheduleFresh(peer, outbox);
+        }
+    }
+
+    /// <summary>Rounds are rare in a fleet, so a topic that is joined later gets one too.</summary>
+    private void ScheduleFresh(ComparedPeer peer, Outbox outbox)
+    {
+        if (peer.HasNewTopics && (peer.Began is null || options.HasGuests)
+            && _fresh.Add(peer.Link) && _fresh.Count == 1)
         {
             // A peer names its topics one by one: gather them into one round.
             outbox.After(options.Times.HeadsInterval, new Signal.FreshRoundsDue());
@@ -158,9 +174,9 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         }
 
         _round = round;
-        ComparedPeer[] peers = [.. _peers.Values.Where(IsFree)];
-        var count = PartnerSelection.CountOf(options.AntiEntropy.Fanout, peers.Length);
-        foreach (var peer in _partners.Choose(peers, count))
+        var free = _peers.Values.Where(IsFree).ToLookup(peer => peer.IsGuest);
+        foreach (var peer in Choose(_partners, [.. free[false]])
+            .Concat(Choose(_guests, [.. free[true]])))
         {
             Begin(peer.Link, now, outbox);
         }
@@ -169,6 +185,9 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         outbox.After(
             options.Times.RoundInterval * (0.95 + random.NextDouble() / 10), NextRound());
     }
+
+    private IReadOnlyList<ComparedPeer> Choose(PartnerSelection selection, ComparedPeer[] peers) =>
+        selection.Choose(peers, PartnerSelection.CountOf(options.AntiEntropy.Fanout, peers.Length));
 
     /// <summary>Whether a round may begin; a user may also ask for one in quarantine.</summary>
     private bool IsFree(ComparedPeer peer) => peer.Topics.Count > 0
@@ -187,6 +206,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
 
         (peer.LastRound, peer.Began, peer.Method) = (peer.LastRound + 1, now.Elapsed, method);
         peer.Compared = now.Elapsed;
+        peer.HasNewTopics = false;
         var id = new RoundId(peer.LastRound, IsOurs: true);
         var key = peer.TakesKeyedRounds
             ? new UInt128((ulong)random.NextInt64(), (ulong)random.NextInt64())
@@ -267,6 +287,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             if (id.IsOurs)
             {
                 Report(link, outcome, isAnswered: true, now, outbox);
+                ScheduleFresh(_peers[link], outbox);
             }
             else if (outcome.IsEqual && _peers.TryGetValue(link, out var peer))
             {

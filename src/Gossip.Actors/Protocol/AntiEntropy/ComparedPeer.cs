@@ -35,7 +35,13 @@ internal sealed class ComparedPeer(Link link, Did did, long firstRound)
     /// <summary>Whether it reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; init; }
 
+    /// <summary>Whether it is connected only because of <c>admit-invited</c>.</summary>
+    public bool IsGuest { get; init; }
+
     public SortedSet<TopicId> Topics { get; } = [];
+
+    /// <summary>Whether it has named a topic since this node's last round began.</summary>
+    public bool HasNewTopics { get; set; }
 
     /// <summary>Number of the last round.</summary>
     public long LastRound { get; set; } = firstRound;

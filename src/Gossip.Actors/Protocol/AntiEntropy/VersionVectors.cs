@@ -14,8 +14,16 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
     /// <summary>A publisher may wait for peers outside its mesh, so they report soon.</summary>
     private static readonly TimeSpan ReportsMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>Up to this many peers, a topic's view is cheap enough to follow each round.
+    /// </summary>
+    private const int PromptViewPeersMax = 16;
+
     private readonly SortedDictionary<TopicId, TopicVersions> _topics = [];
     private readonly SortedSet<TopicId> _changed = [];
+    private readonly Dictionary<Link, SortedSet<TopicId>> _shared = [];
+
+    /// <summary>Topics whose view is updated with the next report to authors.</summary>
+    private readonly HashSet<TopicId> _compared = [];
     private bool _headsDue;
     private bool _authorsDue;
 
@@ -48,11 +56,14 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 _authorsDue = false;
                 _topics.Values.ToList()
                     .ForEach(topic => Tell(topic, topic.NewsForAuthors(), outbox));
+                ShowCompared(outbox);
                 break;
             case Signal.HeadsDue:
                 TellHeads(now, outbox);
                 break;
             case Signal.Subscribed(var link, var did, var topic, true) subscribed:
+                _shared.TryAdd(link, []);
+                _shared[link].Add(topic);
                 Change(topic)?.Note(
                     link, did, subscribed.IsOutbound, subscribed.ComparesErasures,
                     subscribed.AsksForHeads, subscribed.ReportsDelivery);
@@ -63,7 +74,8 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 ScheduleHeads(outbox);
                 break;
             case Signal.PeerDown(var link, _):
-                _topics.Keys.ToList().ForEach(topic => Forget(link, topic, outbox));
+                SharedOn(link).ToList().ForEach(topic => Forget(link, topic.Id, outbox));
+                _shared.Remove(link);
                 ScheduleHeads(outbox);
                 break;
             case Signal.Received(var link, _, GossipMessage.Heads heads, var bytes):
@@ -71,7 +83,9 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
             case Signal.TakeSnapshot(var link, var round) asked:
-                var snapshots = _topics.Values
+                // The other topics only let a round report that it left one out. A hub has too
+                // many of them to visit in the rounds of every site.
+                var snapshots = (options.HasGuests ? SharedOn(link) : _topics.Values)
                     .Select(topic => topic.SnapshotFor(link, asked.IsKeyed, now.Elapsed));
                 outbox.Tell(new Signal.SnapshotTaken(link, round, [.. snapshots]));
                 break;
@@ -201,7 +215,15 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             ScheduleHeads(outbox);
         }
 
-        if (authors && options.Push && !_authorsDue)
+        if (authors && options.Push)
+        {
+            ScheduleReports(outbox);
+        }
+    }
+
+    private void ScheduleReports(Outbox outbox)
+    {
+        if (!_authorsDue)
         {
             _authorsDue = true;
             outbox.After(
@@ -239,7 +261,8 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
     {
         foreach (var (id, digests) in compared.Topics)
         {
-            if (Change(id) is { } topic && topic.Peers.TryGetValue(compared.Link, out var peer))
+            if (MarkCompared(id, outbox) is { } topic
+                && topic.Peers.TryGetValue(compared.Link, out var peer))
             {
                 peer.Learn(digests, compared.IsEqual ? now.UnixMilliseconds : null);
                 TellHeld(compared.Link, topic, outbox);
@@ -263,9 +286,41 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
 
         foreach (var id in compared.Fetched)
         {
-            Change(id)?.Peers.GetValueOrDefault(compared.Link)?.Backlog.NoteFetched(compared.AsOf);
+            MarkCompared(id, outbox)?.Peers.GetValueOrDefault(compared.Link)
+                ?.Backlog.NoteFetched(compared.AsOf);
         }
     }
+
+    /// <summary>
+    /// Finds a topic that a round has compared. A view lists all peers, so a new one after the
+    /// round of each site would cost a hub the square of their number.
+    /// </summary>
+    private TopicVersions? MarkCompared(TopicId id, Outbox outbox)
+    {
+        if (!options.HasGuests
+            || _topics.GetValueOrDefault(id) is not { Peers.Count: > PromptViewPeersMax } topic)
+        {
+            return Change(id);
+        }
+
+        _compared.Add(id);
+        ScheduleReports(outbox);
+        return topic;
+    }
+
+    private void ShowCompared(Outbox outbox)
+    {
+        if (_compared.Count > 0)
+        {
+            _changed.UnionWith(_compared.Where(_topics.ContainsKey));
+            _compared.Clear();
+            ScheduleHeads(outbox);
+        }
+    }
+
+    private IEnumerable<TopicVersions> SharedOn(Link link) =>
+        (_shared.GetValueOrDefault(link) ?? []).Select(_topics.GetValueOrDefault)
+            .OfType<TopicVersions>();
 
     private bool KeepsEntriesFor(Did peer, TopicVersions topic) => options.Retention.KeepUnsent
         && topic.Custodians.Allow(peer) && !topic.Custodians.Allow(self.Did);
@@ -282,6 +337,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
 
     private void Forget(Link link, TopicId id, Outbox outbox)
     {
+        _shared.GetValueOrDefault(link)?.Remove(id);
         if (_topics.GetValueOrDefault(id) is { } topic
             && topic.Peers.TryGetValue(link, out var peer))
         {

@@ -343,7 +343,7 @@ internal sealed class TopicConditions(
             PublishStage();
             _log.ReportChanges(_tracked.Values, around.HasMember);
             var open = _tracked.Values.Where(tracked => tracked.Fitness.NeedsAnswers).ToList();
-            observer.Probe([.. open.Select(tracked => tracked.Topic.Id)], around);
+            observer.Probe(open, around);
             return open.Exists(tracked => tracked.Report is { IsSyncing: true, IsProblem: false });
         }
     }

@@ -37,12 +37,11 @@ internal sealed class TopicObserver(
             .Where(peer => !options.HasMembers || options.Bootstrap.Contains(peer.Address))
             .Where(peer => peer.IsDialed).Select(peer => peer.Did).ToHashSet();
         var now = node.Now.UnixMilliseconds;
+        var byTrust = connections.All.ToLookup(link =>
+            facts.Members.Includes(link.Peer, now) || chosen.Contains(link.Peer.ToString()));
         return new(
-            [
-                .. connections.All.Select(link => (link,
-                    facts.Members.Includes(link.Peer, now)
-                    || chosen.Contains(link.Peer.ToString()))),
-            ],
+            [.. byTrust[true]],
+            byTrust[false].ToLookup(link => link.Peer),
             new()
             {
                 MayHaveMembers = SeeksPeers(),
@@ -67,7 +66,7 @@ internal sealed class TopicObserver(
         var isNew = !tracked.Fitness.HasCaughtUp;
         return new()
         {
-            Members = [.. MembersOf(id, around).Select(link => CopyAt(link, id, copies))],
+            Members = [.. MembersOf(tracked, around).Select(link => CopyAt(link, id, copies))],
             Search = isNew && AwaitsMembers
                 ? around.Search with { MayHaveMembers = true }
                 : around.Search,
@@ -83,22 +82,26 @@ internal sealed class TopicObserver(
     }
 
     /// <summary>Asks the members of these topics whether they have them.</summary>
-    public void Probe(ImmutableArray<TopicId> open, Surroundings around)
+    public void Probe(IEnumerable<TrackedTopic> open, Surroundings around)
     {
-        foreach (var link in open.SelectMany(topic => MembersOf(topic, around)).Distinct())
+        var questions =
+            from tracked in open
+            from link in MembersOf(tracked, around)
+            group tracked.Topic.Id by link.Id;
+        foreach (var asked in questions)
         {
-            router.Tell(new Signal.ProbeAsked(link.Id, open));
+            router.Tell(new Signal.ProbeAsked(asked.Key, [.. asked]));
         }
     }
 
-    /// <summary>A stranger must not be able to make this node ready, or keep it from that.
+    /// <summary>
+    /// A stranger must not be able to make this node ready, or keep it from that. Nor may one slow
+    /// site hold up a new hub node that can copy from the other.
     /// </summary>
-    private IEnumerable<PeerLink> MembersOf(TopicId topic, Surroundings around)
-    {
-        var writers = topics.WritersOf(topic);
-        return around.Links.Where(peer => peer.IsTrusted || writers.Allow(peer.Link.Peer))
-            .Select(peer => peer.Link);
-    }
+    private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>
+        node.Options.Preset == GossipPreset.Hub && around.HasMember && !tracked.Fitness.HasCaughtUp
+            ? around.Trusted
+            : around.Trusted.Concat(topics.WritersOf(tracked.Topic.Id).SelectFrom(around.Others));
 
     private static MemberCopy CopyAt(
         PeerLink link, TopicId topic, ImmutableArray<MemberCopy> copies)
@@ -123,9 +126,9 @@ internal sealed class TopicObserver(
 
     /// <summary>The facts that are the same for all topics.</summary>
     public sealed record Surroundings(
-        ImmutableArray<(PeerLink Link, bool IsTrusted)> Links, MemberSearch Search,
+        ImmutableArray<PeerLink> Trusted, ILookup<Did, PeerLink> Others, MemberSearch Search,
         Lazy<ILookup<TopicName, TopicActorStatus>> Actors)
     {
-        public bool HasMember => Links.Any(peer => peer.IsTrusted);
+        public bool HasMember => !Trusted.IsEmpty;
     }
 }
