@@ -9,6 +9,22 @@ public sealed partial class GossipNode
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
     public ImmutableArray<PeerView> Peers() => _node.PeerAdministration.Peers;
 
+    /// <summary>Returns the DIDs of the connected peers that replicate a topic.</summary>
+    /// <exception cref="GossipException">topic-unknown.</exception>
+    public IReadOnlyList<string> ConnectedPeersOf(string topic) =>
+    [
+        .. _node.Outputs.Facts.ComparisonsOf(IdOf(TopicText.Parse(topic).Name))
+            .Select(peer => peer.Did),
+    ];
+
+    /// <summary>
+    /// Returns whether a node on another machine that is neither a member nor invited could
+    /// connect to this one and replicate a topic. The topic need not be joined.
+    /// </summary>
+    /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    public bool IsOpenToStrangers(string topic) =>
+        AccessSettings.IsOpen(Options, TopicText.Parse(topic).Name);
+
     /// <summary>
     /// Adds a peer's address (HOST:PORT) that was found by other means, such as a cluster or a name
     /// service. It is dialled like a bootstrap address until <see cref="Vanish"/> or the node's

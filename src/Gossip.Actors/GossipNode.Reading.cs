@@ -34,6 +34,23 @@ public sealed partial class GossipNode : IGossipSubscriber
     }
 
     /// <summary>
+    /// Finds out what a start means on this node, for example which messages a cursor covers. The
+    /// topic is joined if necessary.
+    /// </summary>
+    /// <exception cref="GossipException">
+    /// cursor-…, position-ahead, topic-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<ResolvedStart> ResolveStartAsync(
+        string topic, StartAt start, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(start);
+        var name = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
+        var found =
+            await Incoming.FindStartAsync(name, start, cancellationToken).ConfigureAwait(false);
+        return new(Incoming, GetTopic(name), found);
+    }
+
+    /// <summary>
     /// Reads a page of a topic after a position, in this node's order of delivery. If retention
     /// removed entries in between, <see cref="DeliveredEntry.Missed"/> says how many.
     /// </summary>

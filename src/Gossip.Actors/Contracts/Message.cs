@@ -152,6 +152,8 @@ public sealed class Message<T>
         init => _origin = _origin with { Acknowledge = value };
     }
 
+    internal MessageOrigin Origin => _origin;
+
     /// <summary>
     /// Starts a span that continues the publisher's trace. Dispose of it when the message is
     /// handled. Topic actors and the handlers of consumer groups already run in such a span.

@@ -11,6 +11,8 @@ internal sealed record MessageOrigin
 
     public EntryId? Entry { get; init; }
 
+    public Dot? Dot { get; init; }
+
     /// <summary>A <see cref="Did"/>, which is formatted only on demand, or its text.</summary>
     public object Author { get; init; } = "";
 

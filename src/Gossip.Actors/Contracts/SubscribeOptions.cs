@@ -16,6 +16,12 @@ public sealed record SubscribeOptions
     public StartAt Start { get; init; } = StartAt.Beginning;
 
     /// <summary>
+    /// Whether the sequence ends after the messages that the node held when reading began, instead
+    /// of waiting for more. It may include some later ones. It cannot be combined with a name.
+    /// </summary>
+    public bool StopAtEnd { get; init; }
+
+    /// <summary>
     /// Selects messages by subject and headers. A durable subscription passes over the others for
     /// good, so a wider filter later does not bring them back. If null, all are selected.
     /// </summary>

@@ -12,14 +12,17 @@ internal static class AccessSettings
         var isRestricted = options.MembersOnly
             || (options.DefaultTopicScope == TopicScope.Cluster
                 && options.TopicScopes.All(topic => topic.Scope == TopicScope.Cluster));
-        var reachable = new[] { options.Listen, options.Advertise }.FirstOrDefault(
-            address => address is not null && Address.TryParse(address) is { IsOnLoopback: false });
-        return isRestricted || options.Listen is null || reachable is null
+        return isRestricted || ReachableAddress(options) is not { } reachable
             ? null
             : $"This node is open: any node that can reach {reachable} and uses the network name "
                 + $"'{options.Network}' can read and write its public topics. To prevent that, set "
                 + "member-secret-file and members-only on every node.";
     }
+
+    /// <summary>Whether strangers can use one topic.</summary>
+    public static bool IsOpen(GossipOptions options, TopicName topic) => topic.IsPublic
+        && !options.MembersOnly && options.ScopeOf(topic) != TopicScope.Cluster
+        && ReachableAddress(options) is not null;
 
     /// <summary>Describes each element of topic-scopes that names no topic.</summary>
     public static IEnumerable<string> InvalidScopes(GossipOptions options) =>
@@ -29,4 +32,9 @@ internal static class AccessSettings
         let shown = string.Concat($"{scoped}".Where(c => !char.IsControl(c)))
         select $"The element '{shown}' of topic-scopes has no effect. {reason} There are no "
             + "wildcards: to restrict all topics, set default-topic-scope.";
+
+    private static string? ReachableAddress(GossipOptions options) => options.Listen is null
+        ? null
+        : new[] { options.Listen, options.Advertise }.FirstOrDefault(
+            address => address is not null && Address.TryParse(address) is { IsOnLoopback: false });
 }

@@ -140,6 +140,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
         {
             Topic = topic.Value,
             Entry = entry.Entry.Id,
+            Dot = entry.Entry.Dot,
             Author = entry.Entry.Header.Log.Author,
             Time = TimeOf(entry.Entry.Header.Time),
             Position = entry.Position,

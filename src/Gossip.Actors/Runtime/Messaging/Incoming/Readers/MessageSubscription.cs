@@ -87,20 +87,20 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         return null;
     }
 
-    /// <summary>Waits for the next message; returns null when the node shuts down.</summary>
+    /// <summary>Waits for the next message; returns null when the sequence ends.</summary>
     private async ValueTask<Message<T>?> ReadMoreAsync()
     {
         try
         {
             while (true)
             {
-                if (_error is null)
-                {
-                    await NextEntryAsync().ConfigureAwait(false);
-                }
-                else
+                if (_error is not null)
                 {
                     await ResolveAsync(_error).ConfigureAwait(false);
+                }
+                else if (!await NextEntryAsync().ConfigureAwait(false))
+                {
+                    return null;
                 }
 
                 if (ReadFromEntry() is { } message)
@@ -115,7 +115,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         }
     }
 
-    private async ValueTask NextEntryAsync()
+    private async ValueTask<bool> NextEntryAsync()
     {
         _entries ??= await OpenAsync().ConfigureAwait(false);
         if (_acknowledgements is not null && _entry?.Position >= _incoming.NewestOf(_topic))
@@ -124,8 +124,11 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
                 .ConfigureAwait(false);
         }
 
-        // The entries never end; they throw when the node shuts down.
-        await _entries.MoveNextAsync().ConfigureAwait(false);
+        // The entries end only with StopAtEnd; they throw when the node shuts down.
+        if (!await _entries.MoveNextAsync().ConfigureAwait(false))
+        {
+            return false;
+        }
 
         // A reader without a name that starts at the beginning has asked for what is left.
         var expectsAll = _entry is not null || !_startsAtOldest;
@@ -137,10 +140,17 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
             _node.Logger.EntriesMissed(
                 MessageLog.NameOf(_options.Name), _topic.Value, missed.Count, missed.Oldest);
         }
+
+        return true;
     }
 
     private async Task<IAsyncEnumerator<IncomingEntry>> OpenAsync()
     {
+        if (_options is { StopAtEnd: true, Name: not null })
+        {
+            throw new ArgumentException("A subscription with a name cannot use StopAtEnd.");
+        }
+
         _reader.ThrowIfSelectsNothing();
         _durable ??= await _join(_stop).ConfigureAwait(false);
         if (_durable is not null)
@@ -157,7 +167,10 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         _options.OnStarted?.Invoke(new StartAt.AtOffset(start.Offset));
         var session = await _incoming.OpenAsync(_topic, start, _policy, _progress, _stop)
             .ConfigureAwait(false);
-        return session.FollowAsync(_progress, _stop).GetAsyncEnumerator(_stop);
+        var entries = _options.StopAtEnd
+            ? session.ReadStoredAsync(_progress, _stop)
+            : session.FollowAsync(_progress, _stop);
+        return entries.GetAsyncEnumerator(_stop);
     }
 
     private async ValueTask ResolveAsync(UnreadableMessageException error)
