@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using Npgsql;
+using Xunit;
 
 namespace Gossip.Tests.Storage;
 
@@ -22,6 +23,9 @@ public sealed class PostgresServer : IAsyncLifetime
         .Concat((Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator))
         .FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
 
+    /// <summary>Only benchmarks need it: tests end the server, and never its machine.</summary>
+    public bool UsesFsync { get; init; }
+
     public async Task InitializeAsync()
     {
         if (Programs is not null)
@@ -40,7 +44,6 @@ public sealed class PostgresServer : IAsyncLifetime
         }
     }
 
-    /// <summary>Without fsync: these tests end the server, and never its machine.</summary>
     public Task StartAsync() => StartWithAsync("");
 
     /// <summary>Restarts the server on a loopback port with TLS, and returns the port.</summary>
@@ -83,7 +86,8 @@ public sealed class PostgresServer : IAsyncLifetime
     }
 
     private Task StartWithAsync(string options) => RunAsync(
-        "pg_ctl", "start", "-l", $"{_folder}/log", "-o", $"-F -h '' -k '{_folder}' {options}");
+        "pg_ctl", "start", "-l", $"{_folder}/log",
+        "-o", $"-c fsync={UsesFsync} -h '' -k '{_folder}' {options}");
 
     private string ConnectionTo(string database) =>
         $"Host={_folder};Database={database};Username=gossip;Timeout=120;Command Timeout=120";
@@ -100,6 +104,9 @@ public sealed class PostgresServer : IAsyncLifetime
         })!;
         var errors = await run.StandardError.ReadToEndAsync();
         await run.WaitForExitAsync();
-        Assert.True(run.ExitCode == 0, $"{program}: {errors}");
+        if (run.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"{program}: {errors}");
+        }
     }
 }
