@@ -1,0 +1,62 @@
+using Gossip.Actors;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>The options of the outbox and the inbox of one class of <c>DbContext</c>.</summary>
+public sealed record DbOutboxOptions
+{
+    /// <summary>
+    /// Where every message must be stored before its row is deleted. A message can ask for more
+    /// peers. The default is this node's disk, which also works without peers.
+    /// </summary>
+    public Acks Acks { get; init; } = Acks.Local;
+
+    /// <summary>
+    /// How often the table is searched for rows that have become due or that another process has
+    /// left. A commit does not wait for this. The default of 1 second costs one query a second.
+    /// </summary>
+    public TimeSpan PollInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The time without progress after which another instance takes over a topic. The default of
+    /// 10 seconds is longer than a normal pause of a process or a database.
+    /// </summary>
+    public TimeSpan LeaseDuration { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How long an instance waits for the last messages that another instance has published to a
+    /// topic. It then continues with a warning, and those messages may arrive out of order. The
+    /// default of 1 minute outlasts a restart. <see cref="Timeout.InfiniteTimeSpan"/> always keeps
+    /// the order.
+    /// </summary>
+    public TimeSpan HandoverTimeout { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// The age of a waiting row at which the health check becomes degraded. The default of 45
+    /// seconds reports a stall within a minute.
+    /// </summary>
+    public TimeSpan StuckAfter { get; init; } = TimeSpan.FromSeconds(45);
+
+    /// <summary>
+    /// How long the inbox remembers a message. The default of 30 days outlasts a long absence of a
+    /// node that holds a copy. <see cref="Timeout.InfiniteTimeSpan"/> keeps all records.
+    /// </summary>
+    public TimeSpan InboxRetention { get; init; } = TimeSpan.FromDays(30);
+
+    internal void Validate()
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(PollInterval, TimeSpan.FromMilliseconds(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(PollInterval, TimeSpan.FromDays(1));
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(LeaseDuration, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(StuckAfter, TimeSpan.Zero);
+        if (HandoverTimeout != Timeout.InfiniteTimeSpan)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(HandoverTimeout, TimeSpan.Zero);
+        }
+
+        if (InboxRetention != Timeout.InfiniteTimeSpan)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(InboxRetention, TimeSpan.Zero);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Update;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>Adds an outbox to an application's services.</summary>
+public static class GossipOutboxServiceExtensions
+{
+    /// <summary>
+    /// Lets a context publish and handle messages in its transactions, and adds the relay and its
+    /// health check. Register the context and the node as usual, before or after this call.
+    /// </summary>
+    /// <typeparam name="TContext">A context whose model has <c>AddGossipTables</c>.</typeparam>
+    /// <exception cref="ArgumentOutOfRangeException">An option is not valid.</exception>
+    /// <exception cref="InvalidOperationException">The context already has an outbox.</exception>
+    public static IServiceCollection AddGossipOutbox<TContext>(
+        this IServiceCollection services, DbOutboxOptions? options = null)
+        where TContext : DbContext
+    {
+        options ??= new();
+        options.Validate();
+        var type = typeof(TContext);
+        var others = services.Where(service => service.ServiceType == typeof(Outbox))
+            .Select(service => (Type)service.ServiceKey!).ToList();
+        if (others.Contains(type))
+        {
+            throw new InvalidOperationException($"AddGossipOutbox<{type.Name}> was called twice.");
+        }
+
+        var name = others.Exists(other => other.Name == type.Name) ? type.ToString() : type.Name;
+        services.AddKeyedSingleton(type, (all, _) => new Outbox(name, type, options, all));
+        services.AddSingleton<IHostedService>(
+            all => ActivatorUtilities.CreateInstance<RelayService>(all, OutboxIn(all)));
+        services.ConfigureDbContext<TContext>((all, context) => context
+            .AddInterceptors(OutboxIn(all).Commits)
+            .ReplaceService<ICommandBatchPreparer, OutboxLastPreparer>());
+        services.AddLogging().AddHealthChecks().Add(new HealthCheckRegistration(
+            $"gossip-outbox-{name}", all => OutboxIn(all).Monitor, null, ["gossip"]));
+        return services;
+
+        Outbox OutboxIn(IServiceProvider all) => all.GetRequiredKeyedService<Outbox>(type);
+    }
+}

@@ -1,0 +1,44 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>Deletes the records that are older than the inbox's retention.</summary>
+internal sealed class InboxCleaner(Outbox outbox)
+{
+    /// <summary>A statement deletes about this many records, so that its locks are brief.</summary>
+    private const int RecordsPerStatement = 5000;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (outbox.Options.InboxRetention != Timeout.InfiniteTimeSpan)
+        {
+            try
+            {
+                if (await outbox.UseContextAsync(db => DeleteAsync(db, stop)).ConfigureAwait(false))
+                {
+                    continue;
+                }
+            }
+            catch (Exception e) when (!stop.IsCancellationRequested)
+            {
+                outbox.Logger.InboxNotCleaned(outbox.Name, e);
+            }
+
+            await Task.Delay(Interval, outbox.Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns whether there may be more to delete.</summary>
+    private async Task<bool> DeleteAsync(DbContext db, CancellationToken stop)
+    {
+        var limit = outbox.Now - (long)outbox.Options.InboxRetention.TotalMilliseconds;
+        var last = await db.Set<InboxRecord>().Where(record => record.HandledAt < limit)
+            .OrderBy(record => record.HandledAt).Take(RecordsPerStatement)
+            .MaxAsync(record => (long?)record.HandledAt, stop).ConfigureAwait(false);
+        return last is not null
+            && await db.Set<InboxRecord>().Where(record => record.HandledAt <= last)
+                .ExecuteDeleteAsync(stop).ConfigureAwait(false) >= RecordsPerStatement;
+    }
+}

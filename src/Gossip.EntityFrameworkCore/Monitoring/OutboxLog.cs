@@ -1,0 +1,53 @@
+using Gossip.Actors;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>The log messages of the outbox and the inbox.</summary>
+internal static partial class OutboxLog
+{
+    public const string Category = "Gossip.EntityFrameworkCore";
+
+    public static string Describe(Exception failure) => failure is GossipException refusal
+        ? $"{refusal.Code}: {refusal.Message}"
+        : failure.GetBaseException().Message;
+
+    [LoggerMessage(900, LogLevel.Warning,
+        "The outbox of {context} deletes a row when the only copy of its message is in memory. "
+        + "Give the node a DataDirectory or a Database, or set DbOutboxOptions.Acks to wait for a "
+        + "peer that has one.")]
+    public static partial void OnlyCopyInMemory(this ILogger logger, string context);
+
+    [LoggerMessage(901, LogLevel.Warning,
+        "The outbox of {context} cannot read its table, and keeps trying. Check that the database "
+        + "is running and that its migrations are applied.")]
+    public static partial void PollFailed(this ILogger logger, string context, Exception failure);
+
+    [LoggerMessage(902, LogLevel.Warning,
+        "The outbox of {context} cannot publish to '{topic}', and keeps trying: {reason}")]
+    public static partial void TopicFailed(
+        this ILogger logger, string context, string topic, string reason, Exception? failure);
+
+    [LoggerMessage(903, LogLevel.Warning,
+        "The outbox of {context} will retry {count} row(s) for '{topic}', beginning with row "
+        + "{row}. Later rows with the same partition keys wait. {reason}")]
+    public static partial void RowsFailed(
+        this ILogger logger, string context, int count, string topic, long row, string reason);
+
+    [LoggerMessage(904, LogLevel.Warning,
+        "The outbox of {context} continues in '{topic}' without the last messages of another "
+        + "instance, after waiting for {timeout} (HandoverTimeout). If they arrive later, they "
+        + "will be out of order.")]
+    public static partial void HandoverTimedOut(
+        this ILogger logger, string context, string topic, TimeSpan timeout);
+
+    [LoggerMessage(905, LogLevel.Information,
+        "The outbox of {context} has taken over '{topic}' from {owner}, which made no progress.")]
+    public static partial void LeaseTakenOver(
+        this ILogger logger, string context, string topic, string owner);
+
+    [LoggerMessage(906, LogLevel.Warning,
+        "The inbox of {context} could not delete its old records, and will try again.")]
+    public static partial void InboxNotCleaned(
+        this ILogger logger, string context, Exception failure);
+}

@@ -1,0 +1,79 @@
+using Gossip.Actors;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>What the contexts of one class share with their relay in one process.</summary>
+internal sealed class Outbox
+{
+    private readonly Type _context;
+    private readonly IServiceProvider _services;
+
+    public Outbox(string name, Type context, DbOutboxOptions options, IServiceProvider services)
+    {
+        _context = context;
+        _services = services;
+        Name = name;
+        Options = options;
+        Time = services.GetService<TimeProvider>() ?? TimeProvider.System;
+        Logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(OutboxLog.Category);
+        Commits = new(this);
+        Monitor = new(this);
+    }
+
+    public string Name { get; }
+
+    public DbOutboxOptions Options { get; }
+
+    public TimeProvider Time { get; }
+
+    public ILogger Logger { get; }
+
+    public CommitInterceptor Commits { get; }
+
+    public OutboxMonitor Monitor { get; }
+
+    /// <summary>The first use starts the node, which a migration must not do.</summary>
+    public GossipNode Node => field ??= _services.GetRequiredService<GossipNode>();
+
+    /// <summary>The time in Unix milliseconds, which every provider can compare.</summary>
+    public long Now => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <exception cref="InvalidOperationException">The context is not set up.</exception>
+    public static Outbox Of(DbContext db)
+    {
+        ArgumentNullException.ThrowIfNull(db);
+        RequireTables(db);
+        var options = db.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>();
+        return options?.Interceptors?.OfType<CommitInterceptor>().FirstOrDefault()?.Outbox
+            ?? throw new InvalidOperationException(
+                $"This context has no outbox. Call services.AddGossipOutbox<{db.GetType().Name}>"
+                + "(), and get the context from those services. Its constructor must pass its "
+                + "DbContextOptions to the base class.");
+    }
+
+    /// <summary>Runs background work with a context of its own.</summary>
+    public async Task<T> UseContextAsync<T>(Func<DbContext, Task<T>> work)
+    {
+        var scope = _services.CreateAsyncScope();
+        await using (scope.ConfigureAwait(false))
+        {
+            var db = (DbContext)scope.ServiceProvider.GetRequiredService(_context);
+            RequireTables(db);
+            return await new SingleAttempt(db).ExecuteAsync(() => work(db)).ConfigureAwait(false);
+        }
+    }
+
+    private static void RequireTables(DbContext db)
+    {
+        if (db.Model.FindEntityType(typeof(OutboxMessage)) is null)
+        {
+            throw new InvalidOperationException(
+                $"The model of {db.GetType().Name} lacks the tables of the outbox. Call "
+                + "AddGossipTables() in OnModelCreating, and add a migration.");
+        }
+    }
+}

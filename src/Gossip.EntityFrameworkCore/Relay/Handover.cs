@@ -1,0 +1,42 @@
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>Waits for the messages that another instance has published to a topic.</summary>
+internal sealed class Handover(Outbox outbox, string topic)
+{
+    /// <summary>After this time, the relay looks whether another instance did the work.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
+
+    private string? _missing;
+    private long _missingSince;
+
+    /// <exception cref="TimeoutException">The relay must not publish yet.</exception>
+    public async Task WaitAsync(string token, CancellationToken stop)
+    {
+        if (token != _missing)
+        {
+            _missingSince = outbox.Time.GetTimestamp();
+        }
+
+        using var deadline = new CancellationTokenSource(WaitMax, outbox.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, deadline.Token);
+        try
+        {
+            await outbox.Node.WaitForOrderTokenAsync(topic, token, either.Token)
+                .ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            _missing = token;
+            var timeout = outbox.Options.HandoverTimeout;
+            if (timeout == Timeout.InfiniteTimeSpan
+                || outbox.Time.GetElapsedTime(_missingSince) < timeout)
+            {
+                throw new TimeoutException(
+                    "This node has not yet received the last messages that another instance has "
+                    + "published. Check that the instances are connected as peers.");
+            }
+
+            outbox.Logger.HandoverTimedOut(outbox.Name, topic, timeout);
+        }
+    }
+}

@@ -1,0 +1,116 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>
+/// One instance's turn to publish to a topic, which it keeps only while there are rows. A lease
+/// expires when an observer has seen no change for long enough, so clocks need not agree.
+/// </summary>
+internal sealed class TopicLease(Outbox outbox, string topic)
+{
+    /// <summary>An unreachable database must not hold up the shutdown.</summary>
+    private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>With the DID as the owner, a node that restarts need not wait for itself.</summary>
+    private readonly string _self = outbox.Node.Did.ToString();
+
+    private long _seenVersion;
+    private long _seenAt;
+
+    public bool IsHeld { get; private set; }
+
+    /// <summary>Returns null while another instance is making progress.</summary>
+    public async Task<OutboxTopic?> ReadIfFreeAsync(DbContext db, CancellationToken stop)
+    {
+        var state = await RowIn(db).AsNoTracking().SingleOrDefaultAsync(stop).ConfigureAwait(false)
+            ?? new() { Topic = topic };
+        if (state.Version != _seenVersion)
+        {
+            _seenVersion = state.Version;
+            _seenAt = outbox.Time.GetTimestamp();
+        }
+
+        IsHeld = state.Owner == _self;
+        var hasExpired = outbox.Time.GetElapsedTime(_seenAt) >= outbox.Options.LeaseDuration;
+        return state.Owner is null || IsHeld || hasExpired ? state : null;
+    }
+
+    /// <summary>Fails if the row has changed since it was read.</summary>
+    public async Task<bool> TryAcquireAsync(DbContext db, OutboxTopic seen, CancellationToken stop)
+    {
+        if (IsHeld)
+        {
+            return true;
+        }
+
+        var unchanged = RowIn(db).Where(row => row.Version == seen.Version);
+        IsHeld = seen.Version == 0
+            ? await TryInsertAsync(db, stop).ConfigureAwait(false)
+            : await SetOwnerAsync(unchanged, _self, stop).ConfigureAwait(false) == 1;
+        if (IsHeld && seen.Owner is { } silent)
+        {
+            outbox.Logger.LeaseTakenOver(outbox.Name, topic, silent);
+        }
+
+        return IsHeld;
+    }
+
+    /// <summary>
+    /// Replaces the order token unless another relay has done so, and renews the lease. It ignores
+    /// the owner, so that batches that take longer than a lease still make progress.
+    /// </summary>
+    public async Task<bool> TryAdvanceAsync(
+        DbContext db, string previous, string token, CancellationToken stop) =>
+        await RowIn(db).Where(row => row.OrderToken == previous).ExecuteUpdateAsync(
+            set => set
+                .SetProperty(row => row.OrderToken, token)
+                .SetProperty(row => row.Version, row => row.Version + 1),
+            stop).ConfigureAwait(false) == 1;
+
+    /// <summary>Returns whether this instance was still the owner.</summary>
+    public async Task<bool> ReleaseAsync(DbContext db, CancellationToken stop)
+    {
+        var own = RowIn(db).Where(row => row.Owner == _self);
+        var wasOwner = IsHeld && await SetOwnerAsync(own, null, stop).ConfigureAwait(false) == 1;
+        IsHeld = false;
+        return wasOwner;
+    }
+
+    /// <summary>Ignores failures, because the lease also expires by itself.</summary>
+    public async Task TryReleaseAsync()
+    {
+        using var deadline = new CancellationTokenSource(ReleaseTimeout, outbox.Time);
+        Task release = outbox.UseContextAsync(db => ReleaseAsync(db, deadline.Token));
+        await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static Task<int> SetOwnerAsync(
+        IQueryable<OutboxTopic> rows, string? owner, CancellationToken stop) =>
+        rows.ExecuteUpdateAsync(
+            set => set
+                .SetProperty(row => row.Owner, owner)
+                .SetProperty(row => row.Version, row => row.Version + 1),
+            stop);
+
+    private async Task<bool> TryInsertAsync(DbContext db, CancellationToken stop)
+    {
+        try
+        {
+            db.Add(new OutboxTopic { Topic = topic, Owner = _self, Version = 1 });
+            await db.SaveChangesAsync(stop).ConfigureAwait(false);
+            return true;
+        }
+        catch (DbUpdateException)
+        {
+            if (await RowIn(db).AnyAsync(stop).ConfigureAwait(false))
+            {
+                return false;
+            }
+
+            throw;
+        }
+    }
+
+    private IQueryable<OutboxTopic> RowIn(DbContext db) =>
+        db.Set<OutboxTopic>().Where(row => row.Topic == topic);
+}

@@ -1,0 +1,81 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>The relay's statements on the rows of one topic.</summary>
+internal sealed class TopicRows(Outbox outbox, string topic)
+{
+    /// <summary>With this many rows, the commits of a batch are a small part of its cost.</summary>
+    private const int BatchRowsMax = 2000;
+
+    /// <summary>Bounds the memory for a batch of large messages.</summary>
+    private const int BatchBytesMax = 4 << 20;
+
+    /// <summary>A row continues at most this long after the cause of its failure is gone.</summary>
+    private const int RetrySecondsMax = 30;
+
+    private int _limit = BatchRowsMax;
+
+    public static Task<int> DeleteAsync(DbContext db, List<long> ids, CancellationToken stop) =>
+        WithIds(db, ids).ExecuteDeleteAsync(stop);
+
+    /// <summary>
+    /// Reads the first rows that are due. It leaves out those behind a failed row of their key, so
+    /// that they cannot fill the batch. It has no offset, which would skip a late commit.
+    /// </summary>
+    public async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadBatchAsync(
+        DbContext db, CancellationToken stop)
+    {
+        var now = outbox.Now;
+        var all = db.Set<OutboxMessage>().AsNoTracking().Where(row => row.Topic == topic);
+        var failedKeys = all.Where(row => row.Failures > 0)
+            .Select(row => row.KeyHash ?? 0);
+        var due = all.Where(row => row.NotBefore <= now)
+            .Where(row => row.Failures > 0 || row.KeyHash == null
+                || !failedKeys.Contains(row.KeyHash ?? 0))
+            .OrderBy(row => row.NotBefore).ThenBy(row => row.Id)
+            .Take(_limit).AsAsyncEnumerable();
+
+        List<OutboxMessage> rows = [];
+        var bytes = 0;
+        await foreach (var row in due.WithCancellation(stop).ConfigureAwait(false))
+        {
+            rows.Add(row);
+            bytes += row.Data.Length + row.Headers.Length;
+            if (bytes >= BatchBytesMax)
+            {
+                // A server also sends the rows that are not read, so the next query asks for fewer.
+                _limit = rows.Count;
+                return (rows, true);
+            }
+        }
+
+        var isFull = rows.Count == _limit;
+        _limit = Math.Min(2 * _limit, BatchRowsMax);
+        return (rows, isFull);
+    }
+
+    /// <summary>Records failures. The pause before a row's next attempt doubles.</summary>
+    public async Task PostponeAsync(
+        DbContext db, List<(OutboxMessage Row, string Error)> failed, CancellationToken stop)
+    {
+        foreach (var alike in failed.GroupBy(f => (f.Row.Failures, f.Error), f => f.Row.Id))
+        {
+            var (failures, error) = alike.Key;
+            var next = outbox.Now + (1000 * (long)Math.Min(Math.Pow(2, failures), RetrySecondsMax));
+            await WithIds(db, [.. alike]).ExecuteUpdateAsync(
+                set => set
+                    .SetProperty(row => row.Failures, failures + 1)
+                    .SetProperty(row => row.NotBefore, next)
+                    .SetProperty(row => row.LastError, error),
+                stop).ConfigureAwait(false);
+            if (failures == 0)
+            {
+                outbox.Logger.RowsFailed(outbox.Name, alike.Count(), topic, alike.First(), error);
+            }
+        }
+    }
+
+    private static IQueryable<OutboxMessage> WithIds(DbContext db, List<long> ids) =>
+        db.Set<OutboxMessage>().Where(row => EF.Parameter(ids).Contains(row.Id));
+}
