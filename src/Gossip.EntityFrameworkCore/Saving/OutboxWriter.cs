@@ -33,12 +33,15 @@ internal static class OutboxWriter
         Outbox outbox, string topic, OutgoingMessage message, PublishOptions options)
     {
         var id = options.MessageId ?? Guid.CreateVersion7(outbox.Time.GetUtcNow()).ToString("N");
+        var delay = options.Delay > TimeSpan.Zero ? options.Delay.Value : TimeSpan.Zero;
+        var dueAt = outbox.Now + (long)Math.Ceiling(delay.TotalMilliseconds);
         var serialized = outbox.Node.Serialize(topic, message with
         {
             MessageId = id,
             PartitionKey = options.PartitionKey,
             Subject = options.Subject,
             Headers = options.Headers,
+            TimeToLive = Extend(options.TimeToLive, delay),
         });
         return new()
         {
@@ -46,12 +49,19 @@ internal static class OutboxWriter
             MessageId = id,
             KeyHash = serialized.PartitionKey is { } key ? HashOf(key) : null,
             Peers = Math.Max(options.Acks.PeerCount, outbox.Options.Acks.PeerCount),
-            DueAt = outbox.Now,
+            DueAt = dueAt,
+            NotBefore = delay > TimeSpan.Zero ? dueAt : 0,
             Headers = JsonSerializer.Serialize(serialized.Headers),
             Data = serialized.Data.ToArray(),
             CallNumber = Interlocked.Increment(ref _calls),
         };
     }
+
+    /// <summary>A time to live counts from the end of the delay. The node validates it.</summary>
+    private static TimeSpan? Extend(TimeSpan? timeToLive, TimeSpan delay) =>
+        timeToLive > TimeSpan.Zero && timeToLive < TimeSpan.MaxValue - delay
+            ? timeToLive + delay
+            : timeToLive;
 
     /// <summary>Lists what is supported, so that a new option is never dropped silently.</summary>
     private static void RefuseUnsupported(PublishOptions options)
@@ -63,6 +73,8 @@ internal static class OutboxWriter
             PartitionKey = options.PartitionKey,
             Subject = options.Subject,
             Headers = options.Headers,
+            TimeToLive = options.TimeToLive,
+            Delay = options.Delay,
         };
         if (options != supported)
         {
