@@ -1,0 +1,133 @@
+using System.Diagnostics.Metrics;
+using Gossip.Actors;
+using Gossip.EntityFrameworkCore.Trials;
+using Gossip.Tests;
+using Gossip.Tests.Nodes;
+using Gossip.Tests.Storage;
+using Microsoft.EntityFrameworkCore;
+
+namespace Gossip.EntityFrameworkCore.Tests;
+
+[Slow]
+public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
+{
+    [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
+    public async Task A_failing_row_holds_up_only_its_key_and_is_reported(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = await shop.StartAsync(FastPolling);
+        await app.Node.PublishAsync("orders", "direct", new() { MessageId = "taken" });
+        string[] behind = [.. Enumerable.Range(0, 2500).Select(i => $"{i}")];
+        await using var db = app.Open();
+        db.Publish("orders", "before", SameKey);
+        db.Publish("orders", "conflict", SameKey with { MessageId = "taken" });
+        Array.ForEach(behind, text => db.Publish("orders", text, SameKey));
+        db.Publish("orders", "other key", new() { PartitionKey = "other" });
+        db.Publish("orders", "no key");
+        await db.SaveChangesAsync();
+
+        await WaitForHealthAsync(app, "^Degraded.* 2501.*Row 2 .*'taken'.*message-id-conflict");
+        Assert.Equal((2501, 1), (ReadMetric(app, "backlog"), ReadMetric(app, "failing")));
+        Assert.InRange(ReadMetric(app, "age.seconds"), 1, 600);
+        Assert.Single(app.Log.With("message-id-conflict"));
+
+        await db.Outbox.Where(row => row.MessageId == "taken").ExecuteDeleteAsync();
+        await AssertPublishedAsync(app, ["direct", "before", "other key", "no key", .. behind]);
+        await WaitForHealthAsync(app, "^Healthy: Waiting rows: 0");
+    }
+
+    [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
+    public async Task A_delayed_row_waits_without_holding_up_its_key(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var clock = new ShiftedClock();
+        var app = await shop.StartAsync(FastPolling, clock.AddTo);
+        var start = clock.GetUtcNow().AddSeconds(-1);
+        var hour = TimeSpan.FromHours(1);
+        await app.SaveAsync("later", SameKey with { Delay = 2 * hour, TimeToLive = hour });
+        await app.SaveAsync("now", SameKey);
+        await AssertPublishedAsync(app, "now");
+        await Cluster.UntilAsync(
+            () => Task.FromResult((ReadMetric(app, "delayed"), ReadMetric(app, "published"))
+                == (1, 1)),
+            () => "The metrics do not count both rows.");
+
+        clock.Shift = 2 * hour;
+        var message = (await app.ReadAsync<string>(3))[2];
+        Assert.Equal("later", message.Value);
+        Assert.InRange(message.ExpiresAt!.Value, start + (3 * hour), clock.GetUtcNow() + hour);
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    public async Task A_row_stays_until_a_peer_has_its_message(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = await shop.StartAsync(FastPolling);
+        await using var db = app.Open();
+        db.Publish("orders", "safe", SameKey with { Acks = Acks.Peers(1) });
+        db.Publish("orders", "local");
+        await db.SaveChangesAsync();
+        await Cluster.UntilAsync(
+            () => db.Outbox.AnyAsync(row => row.Failures > 0), () => "No row has failed.");
+        Assert.Matches("acks-missing", (await db.Outbox.AsNoTracking().SingleAsync()).LastError);
+
+        var peer = shop.Add();
+        await peer.ConnectAsync(app);
+        await shop.WaitForRowsAsync(0);
+        await app.DisposeAsync();
+        await AssertPublishedAsync(peer, "safe", "local");
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    public async Task Rows_wait_until_their_topic_is_writable(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = await shop.StartAsync(FastPolling);
+        var owner = shop.Add();
+        var topic = await owner.Node.Policies.CreateAsync("site", new());
+        await owner.Node.Policies.InviteAsync(topic.Name, app.Node.Did, new());
+        await using var db = app.Open();
+        db.Publish($"{topic}", "offline");
+        db.Publish("orders", "public");
+        await db.SaveChangesAsync();
+        await WaitForHealthAsync(app, "^Degraded.*site@.*policy-missing");
+        await AssertPublishedAsync(app, "public");
+
+        await app.ConnectAsync(owner);
+        Assert.Equal("offline", (await owner.ReadAsync<string>(1, $"{topic}"))[0].Value);
+        await WaitForHealthAsync(app, "^Healthy");
+    }
+
+    [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
+    public async Task The_relay_waits_for_its_migration(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        await using var db = shop.Open();
+        await db.Database.ExecuteSqlRawAsync("ALTER TABLE \"GossipOutbox\" RENAME TO absent");
+        var app = await shop.StartAsync(FastPolling);
+        await WaitForHealthAsync(app, "^Degraded.*cannot be read.*GossipOutbox");
+
+        await db.Database.ExecuteSqlRawAsync("ALTER TABLE absent RENAME TO \"GossipOutbox\"");
+        await shop.Add().SaveAsync("from a process without a relay");
+        await AssertPublishedAsync(app, "from a process without a relay");
+        await WaitForHealthAsync(app, "^Healthy");
+        Assert.Single(app.Log.With("cannot read its table"));
+    }
+
+    private static long ReadMetric(ShopInstance app, string name)
+    {
+        var result = -1L;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Scope == app.Node && instrument.Name == $"gossip.outbox.{name}")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => result = value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return result;
+    }
+}

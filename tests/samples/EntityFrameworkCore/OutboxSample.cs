@@ -1,0 +1,72 @@
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Gossip.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Samples.EntityFrameworkCore;
+
+/// <summary>The code of docs/ef-core.md, which Gossip.EntityFrameworkCore.Tests runs.</summary>
+public static class OutboxSample
+{
+    public static void Register(HostApplicationBuilder builder, string connectionString)
+    {
+        builder.Services.AddDbContext<SalesContext>(db => db.UseSqlite(connectionString));
+        builder.Services.AddGossipOutbox<SalesContext>();
+        var gossip = builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
+            .AddMessage<SaleRecorded>("sale-recorded")
+            .PartitionBy<SaleRecorded>(sale => sale.Customer);
+
+        gossip.WithConsumerGroup<ReceiptWriter, SaleRecorded>("sales", "receipts");
+    }
+
+    public static async Task RecordAsync(SalesContext db)
+    {
+        var sale = new Sale(Guid.CreateVersion7(), "Ada", 12.50m);
+        db.Sales.Add(sale);
+        db.Publish("sales", new SaleRecorded(sale.Id, sale.Customer));
+        await db.SaveChangesAsync();
+    }
+
+    public static void Remind(SalesContext db, Sale sale)
+    {
+        db.Publish("mail", $"How was your purchase, {sale.Customer}?", new PublishOptions
+        {
+            Delay = TimeSpan.FromDays(3),
+            MessageId = $"survey/{sale.Id}",
+        });
+    }
+
+    public static async Task CancelAsync(SalesContext db, Sale sale)
+    {
+        var id = $"survey/{sale.Id}";
+        await db.Set<OutboxMessage>().Where(row => row.MessageId == id).ExecuteDeleteAsync();
+    }
+}
+
+public sealed class SalesContext(DbContextOptions<SalesContext> options) : DbContext(options)
+{
+    public DbSet<Sale> Sales => Set<Sale>();
+
+    public DbSet<Receipt> Receipts => Set<Receipt>();
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+        modelBuilder.AddGossipTables();
+}
+
+public sealed record Sale(Guid Id, string Customer, decimal Total);
+
+public sealed record Receipt(Guid Id, Guid SaleId);
+
+public sealed record SaleRecorded(Guid SaleId, string Customer);
+
+public sealed class ReceiptWriter(SalesContext db) : IMessageHandler<SaleRecorded>
+{
+    public Task HandleAsync(Message<SaleRecorded> message, CancellationToken cancellationToken) =>
+        db.HandleOnceAsync("receipts", message, () =>
+        {
+            db.Receipts.Add(new Receipt(Guid.CreateVersion7(), message.Value.SaleId));
+            db.Publish("mail", $"Here is your receipt, {message.Value.Customer}.");
+        }, cancellationToken);
+}
