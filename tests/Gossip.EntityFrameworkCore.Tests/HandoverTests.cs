@@ -5,6 +5,7 @@ using Gossip.Tests.Storage;
 namespace Gossip.EntityFrameworkCore.Tests;
 
 [Slow]
+[Row("G28")]
 public sealed class HandoverTests(PostgresServer server) : DatabaseTests(server)
 {
     private static readonly DbOutboxOptions Strict =

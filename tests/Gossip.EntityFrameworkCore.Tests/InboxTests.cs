@@ -8,6 +8,7 @@ using Microsoft.EntityFrameworkCore;
 namespace Gossip.EntityFrameworkCore.Tests;
 
 [Slow]
+[Row("G28")]
 public sealed class InboxTests(PostgresServer server) : DatabaseTests(server)
 {
     private static readonly Message<string> Placed = new("placed") { Id = "1" };

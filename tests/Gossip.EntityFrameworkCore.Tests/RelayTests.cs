@@ -9,6 +9,7 @@ using Microsoft.EntityFrameworkCore;
 namespace Gossip.EntityFrameworkCore.Tests;
 
 [Slow]
+[Row("G28")]
 public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
 {
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]

@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.EntityFrameworkCore.Tests;
 
 [Slow]
+[Row("G28")]
 public sealed class SavingTests(PostgresServer server) : DatabaseTests(server)
 {
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]

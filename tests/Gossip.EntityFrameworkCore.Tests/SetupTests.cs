@@ -11,6 +11,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gossip.EntityFrameworkCore.Tests;
 
+[Row("G28")]
 public sealed class SetupTests
 {
     [Fact]

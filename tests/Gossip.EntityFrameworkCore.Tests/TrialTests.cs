@@ -5,6 +5,7 @@ using Gossip.Tests.Storage;
 namespace Gossip.EntityFrameworkCore.Tests;
 
 [Slow]
+[Row("G28")]
 public sealed class TrialTests(PostgresServer server) : DatabaseTests(server)
 {
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
