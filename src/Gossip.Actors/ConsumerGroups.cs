@@ -298,14 +298,14 @@ public sealed class ConsumerGroups
     private static bool IsKnown(GroupView view) => view.State.Exists || !view.Workers.IsEmpty;
 
     private GroupView? ViewOf(string topic, string group) =>
-        _topics.Find(TopicText.Parse(topic).Name) is { } found
+        _topics.Find(_node.Resolve(topic).Name) is { } found
         && _groups.Directory.Find(new(found.Id, group))?.View is { } view && IsKnown(view)
             ? view
             : null;
 
     /// <summary>A worker that has just started makes its group known only a moment later.</summary>
     private GroupId IdOf(string topic, string group) =>
-        _topics.Find(TopicText.Parse(topic).Name) is { } found
+        _topics.Find(_node.Resolve(topic).Name) is { } found
         && new GroupId(found.Id, group) is var id
         && (ViewOf(topic, group) is not null || _groups.Directory.Workers.Any(w => w.Id == id))
             ? id

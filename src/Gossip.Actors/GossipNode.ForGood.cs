@@ -157,7 +157,7 @@ public sealed partial class GossipNode
     /// <summary>Finds a topic by its name or its reference, without joining it.</summary>
     private TopicRef JoinedTopic(string topic)
     {
-        var named = TopicText.Parse(topic);
+        var named = Resolve(topic);
         var joined = GetTopic(named.Name);
         return named.Id is { } id && id != joined.Id
             ? throw new GossipException(

@@ -13,7 +13,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">topic-unknown.</exception>
     public IReadOnlyList<string> ConnectedPeersOf(string topic) =>
     [
-        .. _node.Outputs.Facts.ComparisonsOf(IdOf(TopicText.Parse(topic).Name))
+        .. _node.Outputs.Facts.ComparisonsOf(IdOf(Resolve(topic).Name))
             .Select(peer => peer.Did),
     ];
 
@@ -23,7 +23,7 @@ public sealed partial class GossipNode
     /// </summary>
     /// <exception cref="ArgumentException">The text is not a topic name.</exception>
     public bool IsOpenToStrangers(string topic) =>
-        AccessSettings.IsOpen(Options, TopicText.Parse(topic).Name);
+        FleetTopics.LabelOf(topic) is null && AccessSettings.IsOpen(Options, Resolve(topic).Name);
 
     /// <summary>
     /// Adds a peer's address (HOST:PORT) that was found by other means, such as a cluster or a name

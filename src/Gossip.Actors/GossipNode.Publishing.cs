@@ -20,7 +20,7 @@ public sealed partial class GossipNode : IGossipPublisher
         where T : notnull
     {
         cancellationToken.ThrowIfCancellationRequested();
-        var named = TopicText.Parse(topic);
+        var named = Resolve(topic);
         var batch = Writer.Write(named.Name, [message], options ?? PublishOptions.Default);
         if (!batch.FitsFastPath)
         {
@@ -45,7 +45,7 @@ public sealed partial class GossipNode : IGossipPublisher
     {
         ArgumentNullException.ThrowIfNull(messages);
         cancellationToken.ThrowIfCancellationRequested();
-        var named = TopicText.Parse(topic);
+        var named = Resolve(topic);
         var batch = Writer.Write<T>(named.Name, [.. messages], options ?? PublishOptions.Default);
         return await JoinAndPublishAsync(named, batch, cancellationToken).ConfigureAwait(false);
     }
@@ -59,7 +59,7 @@ public sealed partial class GossipNode : IGossipPublisher
     {
         ArgumentNullException.ThrowIfNull(messages);
         cancellationToken.ThrowIfCancellationRequested();
-        var named = TopicText.Parse(topic);
+        var named = Resolve(topic);
         var batch = Writer.WriteEach(
             named.Name, messages, PublishOptions.ForBatch(options), HandlerMessageIds.Current);
         return await JoinAndPublishAsync(named, batch, cancellationToken).ConfigureAwait(false);
@@ -76,7 +76,7 @@ public sealed partial class GossipNode : IGossipPublisher
     /// <exception cref="ArgumentException">The text is not a topic name.</exception>
     /// <exception cref="GossipException">A publish would refuse the message.</exception>
     public SerializedMessage Serialize(string topic, OutgoingMessage message) =>
-        _node.Outgoing.Serialize(TopicText.Parse(topic).Name, message);
+        _node.Outgoing.Serialize(TopicText.Validate(topic), message);
 
     /// <summary>
     /// Publishes bytes, which are durable on this node when the task completes. In new code, use
@@ -135,12 +135,16 @@ public sealed partial class GossipNode : IGossipPublisher
         return _node.Outgoing.PublishAsync(GetTopic(topic), batch, stop);
     }
 
-    /// <summary>Returns the name of a topic that an application uses, and joins it once.</summary>
+    /// <summary>
+    /// Returns the name of a topic that an application reads, and joins it once. A new site waits
+    /// until the hub has sent the topic.
+    /// </summary>
     /// <exception cref="ArgumentException">The text is not a topic name.</exception>
     /// <exception cref="GossipException">topic-ambiguous, topic-unknown, store-….</exception>
     internal async ValueTask<TopicName> UseAsync(string topic, CancellationToken stop)
     {
-        var named = TopicText.Parse(topic);
+        await WaitForTopicAsync(topic, stop).ConfigureAwait(false);
+        var named = Resolve(topic);
         await UseAsync(named, stop).ConfigureAwait(false);
         return named.Name;
     }
@@ -149,6 +153,8 @@ public sealed partial class GossipNode : IGossipPublisher
         _node.Topics.IsReady(topic.Name) && (topic.Id is not { } id || id == IdOf(topic.Name))
             ? Task.CompletedTask
             : topic.Id is { } given ? JoinAsync(new(given, topic.Name), stop)
+            : HubTopics.CreatesOnUse(topic.Name)
+                ? _node.SiteEnrolment.CreateCommonTopicAsync(topic.Name.Label).WaitAsync(stop)
             : JoinByNameAsync(topic.Name, stop);
 
     private async Task<PublishReceipt[]> JoinAndPublishAsync(

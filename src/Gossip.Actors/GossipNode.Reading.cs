@@ -26,6 +26,11 @@ public sealed partial class GossipNode : IGossipSubscriber
         CancellationToken cancellationToken = default)
         where T : notnull
     {
+        if (FleetTopics.LabelOf(topic) is not null)
+        {
+            return SubscribeWhenReceivedAsync<T>(topic, options, cancellationToken);
+        }
+
         var named = TopicText.Parse(topic);
         options ??= new();
         return MessageSubscription<T>.ReadAsync(

@@ -103,7 +103,7 @@ public sealed class TopicFeed : ReceiveActor
         SubscribeOptions? options = null)
         where T : notnull
     {
-        TopicText.Parse(topic);
+        TopicText.Validate(topic);
         var next = options ?? new();
         if (next.Start is StartAt.Next or StartAt.BeforeEnd)
         {

@@ -96,6 +96,8 @@ public static class GossipErrorCodes
     public const string PolicyTerms = "policy-terms";
     public const string PositionAhead = "position-ahead";
     public const string RemovalRefused = "removal-refused";
+    public const string SiteInvalid = "site-invalid";
+    public const string SiteUnknown = "site-unknown";
     public const string SkipRefused = "skip-refused";
     public const string Stopped = "stopped";
     public const string StoreClosed = "store-closed";

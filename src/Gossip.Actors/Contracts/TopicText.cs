@@ -8,6 +8,14 @@ namespace Gossip.Actors;
 /// </summary>
 internal readonly record struct TopicText(TopicName Name, TopicId? Id)
 {
+    /// <summary>
+    /// Checks a name without a node. For <c>label@hub</c>, whose owner may not be known yet, the
+    /// result is only the label, so use it in messages and never to find the topic.
+    /// </summary>
+    /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    public static TopicName Validate(string topic) =>
+        FleetTopics.LabelOf(topic) ?? Parse(topic).Name;
+
     /// <exception cref="ArgumentException">The text is not a topic name.</exception>
     public static TopicText Parse(string topic)
     {

@@ -41,12 +41,14 @@ public static class ConsumerGroupHosting
 
         // A missing service must stop the host, instead of making every message a dead letter.
         await UseAsync(_ => Task.CompletedTask).ConfigureAwait(false);
-        await node.Groups.JoinAsync<TMessage>(
+        await DeferredStart.RunAsync(node, topic, StartAsync, stop).ConfigureAwait(false);
+
+        Task StartAsync(CancellationToken cancellation) => node.Groups.JoinAsync<TMessage>(
             topic,
             group,
             (message, token) => UseAsync(handler => handler.HandleAsync(message, token)),
             options,
-            stop).ConfigureAwait(false);
+            cancellation);
 
         async Task UseAsync(Func<THandler, Task> use)
         {

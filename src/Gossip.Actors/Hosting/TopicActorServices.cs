@@ -1,5 +1,4 @@
 using System.Reflection;
-using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -15,13 +14,13 @@ internal static class TopicActorServices
     /// <param name="topic">Topic whose entries the actor gets.</param>
     /// <param name="name">Name of the actor; null: that of its type.</param>
     /// <param name="stop">Cancels the wait.</param>
-    public static Task<IActorRef> AttachAsync<T>(
+    public static Task AttachAsync<T>(
         GossipNode node, IServiceProvider services, string topic, string? name,
         CancellationToken stop)
         where T : TopicActor => AttachAsync<T>(node, services, topic, name, new(), stop);
 
     /// <exception cref="InvalidOperationException">A service is not registered.</exception>
-    public static async Task<IActorRef> AttachAsync<T>(
+    public static async Task AttachAsync<T>(
         GossipNode node, IServiceProvider services, string topic, string? name,
         TopicActorOptions options, CancellationToken stop)
         where T : TopicActor
@@ -35,12 +34,17 @@ internal static class TopicActorServices
                 + "which is not registered.");
         }
 
-        var actor = await node.AttachAsync(topic, name, () => Create<T>(services), options, stop)
-            .ConfigureAwait(false);
+        await DeferredStart.RunAsync(node, topic, StartAsync, stop).ConfigureAwait(false);
 
-        // A class that runs several times is found by the first one.
-        ActorRegistry.For(node.System).TryRegister<T>(actor);
-        return actor;
+        async Task StartAsync(CancellationToken cancellation)
+        {
+            var actor = await node
+                .AttachAsync(topic, name, () => Create<T>(services), options, cancellation)
+                .ConfigureAwait(false);
+
+            // A class that runs several times is found by the first one.
+            ActorRegistry.For(node.System).TryRegister<T>(actor);
+        }
     }
 
     private static T Create<T>(IServiceProvider services)

@@ -235,6 +235,9 @@ public sealed record GossipOptions
 
     public GossipEntityOptions Entities { get; init; } = new();
 
+    /// <summary>How a hub sets up and watches its sites.</summary>
+    public GossipFleetOptions Fleet { get; init; } = new();
+
     public GossipAntiEntropyOptions AntiEntropy { get; init; } = new();
 
     public GossipMeshOptions Mesh { get; init; } = new();
@@ -316,6 +319,7 @@ public sealed record GossipOptions
         refusals.AddRange(Rates.Refusals());
         refusals.AddRange(Retention.Refusals());
         refusals.AddRange(Entities.Refusals());
+        refusals.AddRange(Fleet.Refusals());
         refusals.AddRange(AntiEntropy.Refusals());
         refusals.AddRange(Mesh.Refusals());
         refusals.AddRange(Discovery.Refusals());

@@ -19,12 +19,12 @@ internal static class ErrorCodes
                 + "cursor-invalid entry-ambiguous entry-invalid "
                 + "message-invalid message-type-unknown message-unreadable "
                 + "method-unknown options-invalid payload-header-invalid payloads-none "
-                + "message-id-invalid subject-invalid ttl-invalid "
+                + "message-id-invalid site-invalid subject-invalid ttl-invalid "
                 + "policy-terms subscription-name topic-label topic-missing topic-reserved"),
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),
             (StatusCodes.Status404NotFound,
                 "actor-unknown attestation-unknown entity-unknown entry-unknown member-unknown "
-                + "dead-letter-unknown group-unknown peer-unknown topic-unknown"),
+                + "dead-letter-unknown group-unknown peer-unknown site-unknown topic-unknown"),
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "

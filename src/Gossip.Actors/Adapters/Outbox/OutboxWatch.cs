@@ -70,7 +70,7 @@ internal sealed class OutboxWatch
         if (node is not null)
         {
             node.ReaderWatch.Add(
-                progress, TopicText.Parse(topic).Name,
+                progress, TopicText.Validate(topic),
                 () => HasWork || IsQuerying || MayMissEvents);
             await supervisor.WatchAsync(node.Stopping).ConfigureAwait(false);
         }

@@ -37,6 +37,10 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
         PartnerSelection.Of(options.AntiEntropy.Partners, random);
 
     private readonly SortedSet<Link> _fresh = [];
+
+    /// <summary>A hub's links with sites. They may be offline for weeks, which is no partition.
+    /// </summary>
+    private readonly HashSet<Link> _siteLinks = [];
     private readonly List<Call> _calls = [];
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
     private readonly PartitionDetector _partitions = new(options.Times.PartitionThreshold);
@@ -94,6 +98,10 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
             case Signal.ResendState:
                 // It may be the version vectors that were restarted, and lost what they were asked.
                 _awaited.ToList().ForEach(round => AskForSnapshot(round, outbox));
+                break;
+            case Signal.PeerUp(var link, { IsMember: false })
+                when options.Preset == GossipPreset.Hub:
+                _siteLinks.Add(link);
                 break;
             case Signal.PeerUp(var link, var peer):
                 _partitions.Connect(link, peer.Did, now);
@@ -394,6 +402,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
     private void Drop(Signal.PeerDown down, ClockReading now, Outbox outbox)
     {
         var link = down.Link;
+        var isSite = _siteLinks.Remove(link);
         _fresh.Remove(link);
         _rounds.Remove((link, false));
         _awaited.Remove((link, true));
@@ -405,7 +414,7 @@ public sealed class AntiEntropy(GossipOptions options, Random random) : IStateMa
 
         Abandon(link, new(peer.LastRound, true), $"connection ended: {down.Reason}", now, outbox);
         _peers.Remove(link);
-        if (down.IsLeaving)
+        if (down.IsLeaving || isSite)
         {
             _partitions.Leave(peer.Did, outbox);
         }

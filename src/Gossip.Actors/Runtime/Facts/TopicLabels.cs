@@ -48,6 +48,10 @@ internal sealed class TopicLabels
     public TopicName? OnlyTopicWith(TopicName label) =>
         NamesOf(label) is { Count: 1 } names ? new(names[0]) : null;
 
+    /// <summary>The joined owned topics with this label.</summary>
+    public IEnumerable<TopicName> TopicsWith(TopicName label) =>
+        NamesOf(label).Select(name => new TopicName(name));
+
     /// <summary>Whether a name has no owner, and is the label of an owned topic here.</summary>
     public bool IsLabel(TopicName name) => name != default && !NamesOf(name).IsEmpty;
 

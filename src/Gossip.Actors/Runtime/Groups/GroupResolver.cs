@@ -22,7 +22,7 @@ internal sealed class GroupResolver(
                 nameof(group));
         }
 
-        if (GroupId.SourceOf(TopicText.Parse(topic).Name) is not null)
+        if (GroupId.SourceOf(TopicText.Validate(topic)) is not null)
         {
             throw new ArgumentException(
                 "A dead-letter topic cannot have consumer groups. Subscribe to it instead.",

@@ -128,6 +128,13 @@ internal sealed class NodeCore : IAsyncDisposable
             Peers = copies,
         };
 
+        // Fleets.
+        HubTopics = new(node, Topics, Outputs.Facts);
+        var roster = new SiteRoster(node, HubTopics, Outputs.PeerHistory, _connectionTable);
+        SiteEnrolment = new(node, HubTopics, roster, TopicAdministration);
+        SiteFigures = new(HubTopics, roster, Topics, Outputs.Facts, Storage);
+        FleetWatch = new(node, HubTopics, roster);
+
         // Tracing and status.
         Inquiry = new(
             node, new(Storage, Topics, Outputs.Status), tracer, Topics, Outputs.Status, Calls,
@@ -142,7 +149,7 @@ internal sealed class NodeCore : IAsyncDisposable
         Status = new(
             node, Store, Outputs.Foreign, Outputs.PeerProblems, Outputs.ReaderWatch, Outputs.Status,
             Topics, Readiness, ground.Listener, () => _system.IsMember, CountersOfParts, Actors,
-            Groups.Directory);
+            Groups.Directory, FleetWatch);
 
         _handover = new(node, Topics, Calls, tracer, copies);
         Removal = new(
@@ -234,6 +241,14 @@ internal sealed class NodeCore : IAsyncDisposable
         && Outputs.Facts.Members.All.Length == 0 && _knownPeers.Load().IsEmpty;
 
     public PeerAdministration PeerAdministration { get; }
+
+    public HubTopics HubTopics { get; }
+
+    public SiteEnrolment SiteEnrolment { get; }
+
+    public SiteFigures SiteFigures { get; }
+
+    public FleetWatch FleetWatch { get; }
 
     public RemovalParts Removal { get; }
 
@@ -344,6 +359,7 @@ internal sealed class NodeCore : IAsyncDisposable
         await _actors.StartAsync(() => StartTopicsAsync(stop)).ConfigureAwait(false);
 
         _peerHistory.Start();
+        _ = FleetWatch.RunAsync();
 
         // After all actors, so that none misses a peer, and it is known which are barred.
         _connections.Accept();

@@ -10,7 +10,7 @@ internal sealed class NodeStatusReader(
     PeerProblems peerProblems, ReaderWatch readerWatch, NodeReadModel readModel,
     CarriedTopics topics, NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
     Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors,
-    GroupDirectory groups)
+    GroupDirectory groups, FleetWatch fleet)
 {
     /// <summary>Anyone can cause one, and people read the list.</summary>
     private const int PeerWarningsMax = 10;
@@ -46,7 +46,9 @@ internal sealed class NodeStatusReader(
                 .. peerProblems.Current(shown.Peers).Where(problem => problem.IsFault)
                     .Take(PeerWarningsMax).Select(problem => $"{problem}"),
             ],
-            TopicWarnings = readiness.TopicWarnings,
+            TopicWarnings = fleet.Warning is { } warning
+                ? readiness.TopicWarnings.Add(warning)
+                : readiness.TopicWarnings,
             NotListening = (listener as LateListener)?.Fault,
             ConsumerFault = ConsumerFault(),
             AbsentActors = [.. actors.Stored.Absent],

@@ -1,0 +1,86 @@
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Actors;
+
+/// <summary>
+/// Adds, removes and lists the sites of a hub. A change is durable when its task completes, and the
+/// sites need not be connected. <see cref="FleetTopics"/> has the names of their topics.
+/// </summary>
+public sealed class FleetSites
+{
+    private readonly GossipNode _node;
+    private readonly SiteEnrolment _enrolment;
+    private readonly SiteFigures _figures;
+
+    internal FleetSites(GossipNode node, SiteEnrolment enrolment, SiteFigures figures)
+    {
+        _node = node;
+        _enrolment = enrolment;
+        _figures = figures;
+    }
+
+    /// <summary>
+    /// Creates a site's topic, and invites its nodes to that topic and to the common one. An
+    /// existing site keeps its other nodes. Repeat the call to complete one that was interrupted.
+    /// </summary>
+    /// <param name="name">See <see cref="FleetSite.Name"/>.</param>
+    /// <param name="nodes">The DIDs of the site's nodes.</param>
+    /// <param name="cancellationToken">Interrupts the change.</param>
+    /// <returns>Whether anything was changed.</returns>
+    /// <exception cref="GossipException">site-invalid, policy-refused, store-…, stopped.
+    /// </exception>
+    public async Task<bool> AddAsync(
+        string name, IEnumerable<string> nodes, CancellationToken cancellationToken = default) =>
+        await AddAsync([new(name, [.. nodes])], cancellationToken).ConfigureAwait(false) > 0;
+
+    /// <summary>Adds many sites. If one of them is invalid, nothing is changed.</summary>
+    /// <returns>The number of sites that were added or changed.</returns>
+    /// <exception cref="GossipException">site-invalid, policy-refused, store-…, stopped.
+    /// </exception>
+    public Task<int> AddAsync(
+        IEnumerable<FleetSite> sites, CancellationToken cancellationToken = default) =>
+        _enrolment.AddAsync([.. sites], cancellationToken);
+
+    /// <summary>
+    /// Revokes a site's nodes in its topic and in the common one. The messages that this node has
+    /// received stay, and all others are withdrawn.
+    /// </summary>
+    /// <param name="name">The name of the site.</param>
+    /// <param name="nodes">The DIDs of the nodes to revoke; null for all.</param>
+    /// <param name="cancellationToken">Interrupts the change.</param>
+    /// <returns>The number of nodes that were revoked.</returns>
+    /// <exception cref="GossipException">
+    /// site-unknown, site-invalid, member-unknown, policy-refused, store-…, stopped.
+    /// </exception>
+    public Task<int> RemoveAsync(
+        string name, IEnumerable<string>? nodes = null,
+        CancellationToken cancellationToken = default) =>
+        _enrolment.RemoveAsync(name, nodes?.ToArray(), cancellationToken);
+
+    /// <summary>
+    /// Makes the second hub node the owner of all the fleet's topics, after the first one is lost
+    /// for good. See <see cref="TopicPolicies.TakeOverAsync"/>.
+    /// </summary>
+    /// <returns>The number of topics that were taken over.</returns>
+    /// <exception cref="GossipException">policy-refused, store-…, stopped.</exception>
+    public Task<int> TakeOverAsync(CancellationToken cancellationToken = default) =>
+        _enrolment.TakeOverAsync(cancellationToken);
+
+    /// <summary>Lists the sites by name. The list is empty unless this is a node of the hub.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<IReadOnlyList<SiteStatus>> ListAsync(
+        CancellationToken cancellationToken = default)
+    {
+        var sites = await _figures.ListAsync(cancellationToken).ConfigureAwait(false);
+        if (sites.Count == 0)
+        {
+            return sites;
+        }
+
+        var backlogs = (await _node.BacklogsAsync(cancellationToken).ConfigureAwait(false))
+            .ToLookup(consumer => consumer.Topic, consumer => consumer.Backlog);
+        return sites.ConvertAll(
+            site => site with { Backlog = backlogs[site.Topic].MaxBy(b => b.Messages) });
+    }
+}

@@ -1,0 +1,42 @@
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Actors;
+
+/// <summary>The sites of a hub, and the names of a fleet's topics.</summary>
+public sealed partial class GossipNode
+{
+    /// <summary>Adds, removes and lists the sites of this hub.</summary>
+    public FleetSites Fleet => new(this, _node.SiteEnrolment, _node.SiteFigures);
+
+    internal HubTopics HubTopics => _node.HubTopics;
+
+    internal FleetWatch FleetWatch => _node.FleetWatch;
+
+    /// <inheritdoc cref="HubTopics.Resolve"/>
+    internal TopicText Resolve(string topic) => HubTopics.Resolve(topic);
+
+    /// <inheritdoc cref="HubTopics.WaitAsync"/>
+    internal Task WaitForTopicAsync(string topic, CancellationToken stop) =>
+        HubTopics.WaitAsync(topic, stop);
+
+    private async IAsyncEnumerable<Message<T>> SubscribeWhenReceivedAsync<T>(
+        string topic, SubscribeOptions? options, [EnumeratorCancellation] CancellationToken stop)
+        where T : notnull
+    {
+        try
+        {
+            await WaitForTopicAsync(topic, stop).ConfigureAwait(false);
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped)
+        {
+            yield break;
+        }
+
+        await foreach (var message in
+            SubscribeAsync<T>(Resolve(topic).Name.Value, options, stop).ConfigureAwait(false))
+        {
+            yield return message;
+        }
+    }
+}

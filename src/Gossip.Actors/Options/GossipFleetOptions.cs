@@ -1,0 +1,30 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors;
+
+/// <summary>How a hub sets up and watches its sites.</summary>
+public sealed record GossipFleetOptions
+{
+    /// <summary>
+    /// The hub's second node, which becomes a writer and the successor of the topics of every site
+    /// that is added. Null if the hub has one node.
+    /// </summary>
+    public Did? SecondHub { get; init; }
+
+    /// <summary>
+    /// Whether sites are invited to read <c>fleet@hub</c>. The policy of that topic shows each site
+    /// the DIDs of all others, so turn this off if they are secret.
+    /// </summary>
+    public bool CommonTopic { get; init; } = true;
+
+    /// <summary>
+    /// How long a site may be offline before the hub warns and reports itself as degraded. Zero
+    /// means that it never does.
+    /// </summary>
+    public TimeSpan OfflineWarning { get; init; }
+
+    internal IEnumerable<string> Refusals() => GossipLimitOptions
+        .OutOfRange(("offline-warning", OfflineWarning, TimeSpan.Zero, TimeSpan.FromDays(365),
+            "0 to 365 days"))
+        .Concat(SecondHub == Did.Invalid ? ["second-hub: must be a DID (did:key:z…)"] : []);
+}

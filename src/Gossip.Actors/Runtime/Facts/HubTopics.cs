@@ -1,0 +1,127 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Decides which of this node's topics a name of the form <c>label@hub</c> means.
+/// </summary>
+internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFacts facts)
+{
+    private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly string[] _ownerSuffixes =
+        [.. node.Options.JoinOffersFrom.Append(node.Self.Did).Select(key => $"@{key}")];
+
+    public IEnumerable<TopicName> Sites =>
+        Names.Where(topic => FleetTopics.SiteOf(topic.Value) is not null && Contains(topic));
+
+    /// <summary>The topics that all sites read.</summary>
+    public IEnumerable<TopicName> Common =>
+        Names.Where(topic => FleetTopics.IsCommon(topic.Label) && Contains(topic));
+
+    /// <summary>Whether this node begins the fleet, or has taken it over.</summary>
+    public bool IsOwner => IsFirstHubNode || Sites.Concat(Common).Any(Governs);
+
+    /// <summary>What an operator must do for a site that has not received its topics.</summary>
+    public string EnrolmentAdvice =>
+        "A site must connect to the hub once, after this command has run there: gossip fleet add "
+        + $"NAME {node.Self.Did}";
+
+    /// <summary>Both nodes of a hub can have the same settings.</summary>
+    private bool IsFirstHubNode => node.Options.Fleet.SecondHub is { } second
+        ? second != node.Self.Did
+        : node.Options.JoinOffersFrom is not [var first, ..] || first == node.Self.Did;
+
+    private IEnumerable<TopicName> Names => topics.Carried.Select(topic => topic.Name);
+
+    private bool IsSite => node.Options is { Preset: not GossipPreset.Hub, JoinOffersFrom: not [] };
+
+    /// <summary>
+    /// Whether a topic belongs to this node's hub. A topic keeps its name when its owner's key is
+    /// rotated, so the policy counts too.
+    /// </summary>
+    public bool Contains(TopicName topic) =>
+        Array.Exists(_ownerSuffixes, end => topic.Value.EndsWith(end, StringComparison.Ordinal))
+        || PolicyOf(topic)?.Owner == node.Self.Did;
+
+    public PolicyView? PolicyOf(TopicName topic) =>
+        topics.Find(topic) is { } found ? facts.Policies.Of(found.Id) : null;
+
+    public bool Governs(TopicName topic) => PolicyOf(topic) is { MayGovern: true };
+
+    /// <summary>Whether this is a common topic that this node creates on first use.</summary>
+    public bool CreatesOnUse(TopicName topic) =>
+        node.Options is { Preset: GossipPreset.Hub, Fleet.CommonTopic: true }
+        && FleetTopics.IsCommon(topic.Label) && topic.Owner == node.Self.Did && IsOwner;
+
+    /// <summary>Returns the joined topics that <c>label@hub</c> can mean; normally one.</summary>
+    public TopicName[] FindAll(string label) => label == FleetTopics.OwnSiteLabel
+        ? [.. IsSite ? Sites : []]
+        : [.. topics.Labels.TopicsWith(new(label)).Where(Contains)];
+
+    /// <summary>Returns null if this node has no such topic.</summary>
+    /// <exception cref="GossipException">topic-ambiguous.</exception>
+    public TopicName? Find(string label) => FindAll(label) switch
+    {
+        [] => null,
+        [var only] => only,
+        var several => throw new GossipException(
+            "topic-ambiguous",
+            $"'{label}{FleetTopics.HubSuffix}' can mean {string.Join(" or ", several)}. Use the "
+            + "full name, or remove the topic that is out of use with gossip topics leave."),
+    };
+
+    /// <summary>Parses any name of a topic, and replaces <c>hub</c> by the owner.</summary>
+    /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    /// <exception cref="GossipException">policy-missing, topic-ambiguous, topic-unknown.
+    /// </exception>
+    public TopicText Resolve(string topic)
+    {
+        if (FleetTopics.LabelOf(topic) is not { Value: var label })
+        {
+            return TopicText.Parse(topic);
+        }
+
+        if (Find(label) is { } joined)
+        {
+            return new(joined, null);
+        }
+
+        var own = TopicName.Of(label, node.Self.Did);
+        return CreatesOnUse(own) ? new(own, null) : throw Missing(label);
+    }
+
+    /// <summary>Waits until the hub has sent a topic. Other names need no wait.</summary>
+    /// <exception cref="GossipException">stopped.</exception>
+    public async Task WaitAsync(string topic, CancellationToken stop)
+    {
+        while (FleetTopics.LabelOf(topic) is { Value: var label }
+            && !FindAll(label).Any(topics.IsReady) && ExpectsOffer(label))
+        {
+            if (node.Stopping.IsCancellationRequested)
+            {
+                throw CallErrors.Stopped;
+            }
+
+            await Task.Delay(WaitInterval, node.Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    private bool ExpectsOffer(string label) =>
+        IsSite || (FleetTopics.IsCommon(label) && !IsOwner);
+
+    private GossipException Missing(string label)
+    {
+        var name = label + FleetTopics.HubSuffix;
+        return ExpectsOffer(label)
+            ? new GossipException(
+                "policy-missing",
+                $"This node has not received the topic '{name}' yet. " + (IsSite
+                    ? EnrolmentAdvice
+                    : "The first node of the hub must have used that topic, and must name this "
+                        + "node in fleet.second-hub."))
+            : new GossipException(
+                "topic-unknown",
+                $"This node has no topic '{name}'. On a hub, gossip fleet list shows the sites. A "
+                + "site needs the hub's DIDs in join-offers-from.");
+    }
+}

@@ -1,0 +1,245 @@
+using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Adds and removes sites. Each step is skipped if the policy already has its result, so repeating
+/// a call completes one that was interrupted.
+/// </summary>
+internal sealed partial class SiteEnrolment(
+    NodeContext node, HubTopics hub, SiteRoster roster, TopicAdministration topics)
+{
+    /// <summary>Sites that are added at the same time share commits of the store.</summary>
+    private const int SitesAtOnce = 32;
+
+    private Task _lastChange = Task.CompletedTask;
+
+    /// <summary>Checks all sites, adds them, and returns how many were changed.</summary>
+    public Task<int> AddAsync(FleetSite[] sites, CancellationToken stop) => InTurnAsync(async () =>
+    {
+        ThrowIfNotOwner(sites.Select(site => site.Name));
+        ThrowIfInvalid(sites);
+        TopicName[] common = [];
+        if (node.Options.Fleet.CommonTopic)
+        {
+            foreach (var label in hub.Common.Select(t => t.Label).Union([FleetTopics.CommonLabel]))
+            {
+                await PrepareTopicAsync(label, stop).ConfigureAwait(false);
+            }
+
+            common = [.. hub.Common];
+        }
+
+        var changed = 0;
+        foreach (var some in sites.Chunk(SitesAtOnce))
+        {
+            var results = await Task.WhenAll(some.Select(site => AddAsync(site, common, stop)))
+                .ConfigureAwait(false);
+            changed += results.Count(hasChanged => hasChanged);
+        }
+
+        return changed;
+    });
+
+    /// <summary>Revokes some nodes of a site, or all for null, and returns their number.</summary>
+    public Task<int> RemoveAsync(string site, string[]? nodes, CancellationToken stop) =>
+        InTurnAsync(async () =>
+        {
+            var topic = FindTopicOf(site) ?? throw new GossipException(
+                "site-unknown", $"There is no site '{site}'. To see all, run: gossip fleet list");
+            ThrowIfNotOwner([site]);
+            var current = roster.SiteNodesOf(topic);
+            var leaving = nodes?.Select(ParseNode).Distinct().ToArray() ?? current;
+            if (leaving.Except(current).FirstOrDefault() is { } stranger)
+            {
+                throw new GossipException(
+                    "member-unknown", $"{stranger} is not a node of the site '{site}'.");
+            }
+
+            foreach (var did in leaving)
+            {
+                // The site's topic comes last, because a repeated call finds the nodes there.
+                foreach (var shared in hub.Common.Append(topic))
+                {
+                    await RevokeAsync(shared, did, stop).ConfigureAwait(false);
+                }
+
+                NodeRemoved(node.Logger, did, site);
+            }
+
+            return leaving.Length;
+        });
+
+    /// <summary>Takes over the fleet's topics that are not yet this node's; returns their number.
+    /// </summary>
+    public Task<int> TakeOverAsync(CancellationToken stop) => InTurnAsync(async () =>
+    {
+        var foreign = hub.Sites.Concat(hub.Common).Where(topic => !hub.Governs(topic)).ToList();
+        foreach (var topic in foreign)
+        {
+            await topics.GovernAsync(topic, new PolicyCommand.TakeOver(), stop)
+                .ConfigureAwait(false);
+        }
+
+        return foreign.Count;
+    });
+
+    /// <summary>
+    /// Creates a common topic, and invites all present sites. It cannot be cancelled, because the
+    /// next use of the topic would not invite the remaining ones.
+    /// </summary>
+    public Task CreateCommonTopicAsync(string label) => InTurnAsync(async () =>
+    {
+        ThrowIfNotOwner([]);
+        var (topic, _) = await PrepareTopicAsync(label, node.Stopping).ConfigureAwait(false);
+        foreach (var some in hub.Sites.SelectMany(roster.SiteNodesOf).Chunk(SitesAtOnce))
+        {
+            await Task
+                .WhenAll(some.Select(did => InviteAsync(topic, did, writes: false, node.Stopping)))
+                .ConfigureAwait(false);
+        }
+
+        return topic;
+    });
+
+    [LoggerMessage(990, LogLevel.Information, "Added the node {did} to the site '{site}'.")]
+    private static partial void NodeAdded(ILogger logger, Did did, string site);
+
+    [LoggerMessage(991, LogLevel.Information, "Removed the node {did} from the site '{site}'.")]
+    private static partial void NodeRemoved(ILogger logger, Did did, string site);
+
+    private static Did ParseNode(string? text) =>
+        PastedText.TryParseDid(text ?? "", out var did, out var reason)
+            ? did
+            : throw new GossipException("site-invalid", $"A node has an invalid DID. {reason}");
+
+    /// <summary>Concurrent calls could create a topic twice, or give one node to two sites.
+    /// </summary>
+    private async Task<T> InTurnAsync<T>(Func<Task<T>> change)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _lastChange, done.Task).ConfigureAwait(false);
+        try
+        {
+            return await change().ConfigureAwait(false);
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    private TopicName? FindTopicOf(string site) =>
+        FleetSite.RefusalOf(site) is null ? hub.Find(FleetTopics.SitePrefix + site) : null;
+
+    private void ThrowIfNotOwner(IEnumerable<string> sites)
+    {
+        var affected = sites.Select(FindTopicOf).OfType<TopicName>().Concat(hub.Common).ToList();
+        if (affected.FindAll(topic => !hub.Governs(topic)) is [var foreign, ..])
+        {
+            throw new GossipException(
+                "policy-refused",
+                $"Sites are added and removed on the node that owns '{foreign}'. If that node is "
+                + "lost for good, run this on the second hub node: gossip fleet take-over");
+        }
+
+        if (!hub.IsOwner)
+        {
+            throw new GossipException(
+                "policy-refused",
+                "Sites are added on the first node of the hub. According to join-offers-from and "
+                + "fleet.second-hub, this is another node.");
+        }
+    }
+
+    private void ThrowIfInvalid(FleetSite[] sites)
+    {
+        var check = new SiteListCheck();
+        foreach (var topic in hub.Sites)
+        {
+            var site = FleetTopics.SiteOf(topic.Value)!;
+            Array.ForEach(roster.SiteNodesOf(topic), did => check.ReserveForSite(did, site));
+        }
+
+        check.ReserveForHub(node.Self.Did);
+        if (node.Options.Fleet.SecondHub is { } second)
+        {
+            check.ReserveForHub(second);
+        }
+
+        if (sites.Select(check.Add).OfType<string>().FirstOrDefault() is { } refusal)
+        {
+            throw new GossipException("site-invalid", $"{refusal} Nothing was changed.");
+        }
+    }
+
+    private async Task<bool> AddAsync(FleetSite site, TopicName[] common, CancellationToken stop)
+    {
+        var (topic, hasChanged) = await PrepareTopicAsync(FleetTopics.SitePrefix + site.Name, stop)
+            .ConfigureAwait(false);
+        foreach (var did in site.Nodes.Select(ParseNode))
+        {
+            if (await InviteAsync(topic, did, writes: true, stop).ConfigureAwait(false))
+            {
+                hasChanged = true;
+                NodeAdded(node.Logger, did, site.Name);
+            }
+
+            foreach (var shared in common)
+            {
+                hasChanged |=
+                    await InviteAsync(shared, did, writes: false, stop).ConfigureAwait(false);
+            }
+        }
+
+        return hasChanged;
+    }
+
+    /// <summary>Creates a topic if necessary, and gives the second hub node its rights.</summary>
+    private async Task<(TopicName Topic, bool HasChanged)> PrepareTopicAsync(
+        string label, CancellationToken stop)
+    {
+        var existing = hub.Find(label);
+        var topic = existing
+            ?? (await topics.CreateAsync(label, new(), 0, stop).ConfigureAwait(false)).Name;
+        var hasChanged = existing is null;
+        if (node.Options.Fleet.SecondHub is { } second && second != node.Self.Did)
+        {
+            // The appointment comes first, because a writer without one counts as a site's node.
+            if (!RightsOf(topic, second).Contains("successor"))
+            {
+                var appointment = new PolicyCommand.Appoint(second, PolicyRole.Successor);
+                await topics.GovernAsync(topic, appointment, stop).ConfigureAwait(false);
+                hasChanged = true;
+            }
+
+            hasChanged |=
+                await InviteAsync(topic, second, writes: true, stop).ConfigureAwait(false);
+        }
+
+        return (topic, hasChanged);
+    }
+
+    /// <summary>Returns false if the node already has this right.</summary>
+    private async Task<bool> InviteAsync(
+        TopicName topic, Did did, bool writes, CancellationToken stop)
+    {
+        if (RightsOf(topic, did).Any(right => !writes || right is "writer" or "checkpointer"))
+        {
+            return false;
+        }
+
+        await topics.GovernAsync(topic, new PolicyCommand.Invite(did, writes, 0, ""), stop)
+            .ConfigureAwait(false);
+        return true;
+    }
+
+    private Task RevokeAsync(TopicName topic, Did did, CancellationToken stop) =>
+        RightsOf(topic, did).Any()
+            ? topics.GovernAsync(topic, new PolicyCommand.Revoke(did), stop)
+            : Task.CompletedTask;
+
+    private IEnumerable<string> RightsOf(TopicName topic, Did did) =>
+        (hub.PolicyOf(topic)?.Members ?? []).Where(m => m.Did == did).Select(m => m.Right);
+}

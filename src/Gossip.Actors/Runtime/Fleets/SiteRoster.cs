@@ -1,0 +1,70 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Derives the sites and their nodes from the policies of their topics. A fleet has no other
+/// record, so both nodes of a hub know the same sites.
+/// </summary>
+internal sealed class SiteRoster(
+    NodeContext node, HubTopics hub, PeerHistory history, ConnectionTable connections)
+{
+    /// <summary>After a long outage of the hub itself, sites get this long to reconnect.</summary>
+    private static readonly TimeSpan StartGrace = TimeSpan.FromMinutes(1);
+
+    /// <summary>The nodes of the hub are the founder, the owner and the appointed members.
+    /// </summary>
+    public Did[] HubNodesOf(TopicName topic) => hub.PolicyOf(topic) is { Owner: { } owner } policy
+        ?
+        [
+            owner, topic.Owner!,
+            .. policy.Members
+                .Where(member => member.Right is "successor" or "owner-by-succession" or "delegate")
+                .Select(member => member.Did),
+        ]
+        : [];
+
+    public Did[] SiteNodesOf(TopicName topic) =>
+    [
+        .. (hub.PolicyOf(topic)?.Members ?? []).Where(member => member.Right != "reader")
+            .Select(member => member.Did).Except(HubNodesOf(topic)),
+    ];
+
+    /// <summary>Lists the sites by name, without the figures that need the store.</summary>
+    public List<SiteStatus> List()
+    {
+        var connected = connections.All.Select(link => link.Peer).ToHashSet();
+        var lastSeen = history.At(node.Now.UnixMilliseconds)
+            .ToDictionary(peer => peer.Did, peer => peer.LastSeen);
+        return
+        [
+            .. hub.Sites.Where(topic => HubNodesOf(topic).Contains(node.Self.Did))
+                .Select(Describe).OrderBy(site => site.Name, StringComparer.Ordinal),
+        ];
+
+        SiteStatus Describe(TopicName topic)
+        {
+            var nodes = SiteNodesOf(topic);
+            var seen = nodes.Select(did => lastSeen.GetValueOrDefault(did)).DefaultIfEmpty().Max();
+            var state = nodes.Length == 0 ? SiteState.Removed
+                : seen == 0 ? SiteState.New
+                : nodes.Any(connected.Contains) ? SiteState.Connected
+                : IsOverdue(seen) ? SiteState.Overdue
+                : SiteState.Offline;
+            return new(
+                FleetTopics.SiteOf(topic.Value)!, topic.Value, state,
+                Array.ConvertAll(nodes, did => did.ToString()))
+            {
+                LastConnected = seen > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(seen) : null,
+            };
+        }
+    }
+
+    private bool IsOverdue(long lastSeen)
+    {
+        var allowed = node.Options.Fleet.OfflineWarning;
+        var now = node.Now;
+        return allowed > TimeSpan.Zero && (now.Elapsed > allowed || now.Elapsed > StartGrace)
+            && now.UnixMilliseconds - lastSeen > allowed.TotalMilliseconds;
+    }
+}
