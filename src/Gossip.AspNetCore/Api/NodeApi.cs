@@ -56,7 +56,12 @@ internal sealed class NodeApi(
         var app = new ApplicationBuilder(_services);
         app.UseRouting();
         app.Use(new LabelResolver(node).Guard);
-        Guard?[] guards = [authorize, RouteInput.Guard, reserve, new TopicWarning(node).Guard];
+        var hubNames = new HubNameResolver(node);
+        Guard?[] guards =
+        [
+            hubNames.ResolveJoined, authorize, RouteInput.Guard, hubNames.ResolveMissing, reserve,
+            new TopicWarning(node).Guard,
+        ];
         foreach (var guard in guards.OfType<Guard>())
         {
             app.Use(guard);
@@ -67,6 +72,7 @@ internal sealed class NodeApi(
             new TopicRoutes(node, options, IsStopping).Map(routes);
             new RemovalRoutes(node).Map(routes);
             new PolicyRoutes(node).Map(routes);
+            new FleetRoutes(node).Map(routes);
             new CheckpointRoutes(node).Map(routes);
             new StreamRoute(node, pump, time).Map(routes);
             new EventRoute(node, pump, time).Map(routes);

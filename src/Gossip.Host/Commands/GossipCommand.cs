@@ -131,6 +131,7 @@ internal static class GossipCommand
             [
                 ConfigCommand.CreateCheck(),
                 ConfigCommand.Create(),
+                FleetCommand.Create(),
                 StoreCommand.Create(time),
                 KeyCommand.Create(),
                 TokenCommand.Create(),

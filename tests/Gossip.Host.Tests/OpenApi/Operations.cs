@@ -151,6 +151,11 @@ internal static class Operations
         With<AppointShape>(
             $"POST {Topic}/appoint", "appointMember", "Appoints a delegate or a successor."),
         new($"POST {Topic}/take-over", "takeOverTopic", "Takes a topic over as its successor."),
+        new("GET /fleet/sites", "listSites", "Lists the sites of a hub."),
+        With<AddSitesShape>("POST /fleet/sites", "addSites", "Adds sites, or nodes to them."),
+        With<RemoveSiteShape>(
+            "POST /fleet/sites/{site}/remove", "removeSite", "Revokes the nodes of a site."),
+        new("POST /fleet/take-over", "takeOverFleet", "Takes over all topics of a fleet."),
         new("GET /trust", "listTrust", "Lists trusted identities, highest score first."),
         new("GET /trust/{did}", "getTrust", "Explains the trust in an identity."),
         With<AttestShape>("POST /trust", "attest", "Attests trust in an identity."),

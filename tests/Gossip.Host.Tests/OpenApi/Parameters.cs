@@ -15,6 +15,7 @@ internal static class Parameters
         ["{subscription}"] = "The name of the subscription.",
         ["{group}"] = "The name of the consumer group.",
         ["{message}"] = "The message's id, which is in the header dead-letter-id of its letter.",
+        ["{site}"] = "The name of the site.",
         ["{actor}"] = "The name of the topic actor.",
         ["{key}"] = "The key.",
         ["{type}"] = "The entity's type, such as kv.",

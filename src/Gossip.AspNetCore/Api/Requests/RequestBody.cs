@@ -81,13 +81,14 @@ internal static class RequestBody
     /// <param name="context">The request.</param>
     /// <param name="type">Type of the object.</param>
     /// <param name="expected">Example of the expected JSON, for error messages.</param>
+    /// <param name="bytesMax">The size of the largest body that is accepted.</param>
     public static async Task<T?> ReadJsonAsync<T>(
-        HttpContext context, JsonTypeInfo<T> type, string expected)
+        HttpContext context, JsonTypeInfo<T> type, string expected, int bytesMax = JsonBytesMax)
         where T : class
     {
-        var body = await ReadAsync(context.Request, JsonBytesMax, context.RequestAborted)
+        var body = await ReadAsync(context.Request, bytesMax, context.RequestAborted)
             ?? throw ApiException.TooLarge("body-too-large",
-                $"The request body is larger than the limit of {JsonBytesMax} bytes. Expected "
+                $"The request body is larger than the limit of {bytesMax} bytes. Expected "
                 + $"{expected}.");
         var bytes = AsUtf8(body).Span;
         if (bytes.Trim(" \r\n\t"u8).IsEmpty)

@@ -1,0 +1,116 @@
+using System.CommandLine;
+using Gossip.Actors;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using static Gossip.Host.Commands.Inputs;
+
+namespace Gossip.Host.Commands;
+
+/// <summary><c>gossip fleet</c>: adds, removes and lists the sites of a hub.</summary>
+internal static class FleetCommand
+{
+    public static Command Create() => new("fleet",
+        CommandHelp.Of(
+            "Manages the sites of a hub.",
+            "Each site shares the topic site/NAME@hub with the hub, and can read fleet@hub.",
+            "gossip fleet list"))
+    {
+        Add(), Remove(), List(), TakeOver(),
+    };
+
+    private static Command Add()
+    {
+        var name = OptionalArgument("NAME", "The name of the site.");
+        var nodes = Nodes("The site's nodes, as gossip key new prints them there.");
+        var path = Option<string?>("--file", "FILE",
+            "Add all sites of a text or CSV file, in which each line has a name and its DIDs.");
+        var command = new Command("add", CommandHelp.Of(
+            "Adds a site, or adds nodes to one.",
+            "Run it on the first node of the hub. It is safe to repeat, and then completes an "
+            + "interrupted run. If any site is invalid, nothing is changed.",
+            "gossip fleet add oslo did:key:zDnaerDaTF5BXEavCrfRZEk316dpbLsfPDZ3WJ5hRTPFU2169"))
+        {
+            name, nodes, path,
+        };
+        return command.Asks(call => (call.Result.GetValue(name), call.Result.GetValue(path)) switch
+        {
+            ({ } site, null) => AddAsync([new(site, call.Result.GetValue(nodes) ?? [])], call),
+            (null, { Length: > 0 } file) => AddFileAsync(SiteFile.Read(file), call),
+            _ => throw CommandException.Usage("Specify either a name and its DIDs, or --file."),
+        });
+    }
+
+    private static async Task<int> AddFileAsync(SiteFile file, ClientCall call)
+    {
+        try
+        {
+            return await AddAsync(file.Sites, call);
+        }
+        catch (CommandException e) when (e.Code == GossipErrorCodes.SiteInvalid)
+        {
+            throw new CommandException(e.ExitCode, e.Code, file.Locate(e.Message), e);
+        }
+    }
+
+    private static async Task<int> AddAsync(IEnumerable<FleetSite> sites, ClientCall call)
+    {
+        var body = new AddSitesShape(
+            [.. sites.Select(site => new NewSiteShape(site.Name, [.. site.Nodes]))]);
+        await call.ShowAsync<SitesAddedShape>(
+            new(HttpMethod.Post, "/fleet/sites") { Content = ApiJson.Content(body) },
+            added => call.Terminal.Print(
+                $"{Plural.Of(added.Changed, "site")} added or changed, "
+                + $"{added.Unchanged} unchanged"));
+        return ExitCode.Done;
+    }
+
+    private static Command Remove()
+    {
+        var name = Argument("NAME", "The name of the site.").Check(FleetSite.RefusalOf);
+        var nodes = Nodes("Revoke only these nodes, for example one that was replaced.");
+        return new Command("remove", CommandHelp.Of(
+            "Revokes a site's nodes, and keeps its messages.",
+            "Messages that these nodes have not yet sent to the hub are withdrawn.",
+            "gossip fleet remove oslo"))
+        {
+            name, nodes,
+        }.Asks<SiteRemovedShape>(
+            result => new(HttpMethod.Post, $"/fleet/sites/{result.GetValue(name)}/remove")
+            {
+                Content = ApiJson.Content(
+                    new RemoveSiteShape(result.GetValue(nodes) is [_, ..] some ? some : null)),
+            },
+            site => $"revoked {Plural.Of(site.Revoked, "node")} of site '{site.Name}'");
+    }
+
+    private static Command List() => new Command("list", CommandHelp.Of(
+        "Lists the sites, as this node of the hub sees them.",
+        "LAG counts the entries that a connected site has not received. BACKLOG counts the "
+        + "messages of its topic that wait for the hub's slowest consumer.",
+        "gossip fleet list"))
+        .Asks<SitesShape>(
+            _ => new(HttpMethod.Get, "/fleet/sites"),
+            (fleet, call) => call.Terminal.Table(
+                fleet.Sites,
+                ("SITE", site => site.Name),
+                ("STATE", site => site.State),
+                ("LAST CONNECTED",
+                    site => site.Nodes.Length > 0 ? Terminal.Time(site.LastConnected) : "-"),
+                ("LAST MESSAGE", site => Terminal.Time(site.LastMessage)),
+                ("LAG", site => (object?)site.Lag ?? "-"),
+                ("BACKLOG", site => (object?)site.Backlog ?? "-"),
+                ("NODES", site => string.Join(' ', site.Nodes))));
+
+    private static Command TakeOver() => new Command("take-over", CommandHelp.Of(
+        "Makes the second hub node the owner of the fleet.",
+        "Run it on that node, and only if the first one is lost for good. The first node loses "
+        + "its access to the fleet's topics.",
+        "gossip fleet take-over"))
+        .Asks<FleetTakenOverShape>(
+            _ => new(HttpMethod.Post, "/fleet/take-over"),
+            fleet => $"took over {Plural.Of(fleet.Topics, "topic")}");
+
+    private static Argument<string[]> Nodes(string description) =>
+        new("DID") { Arity = ArgumentArity.ZeroOrMore, Description = description };
+}
