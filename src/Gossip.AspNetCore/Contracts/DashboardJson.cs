@@ -12,6 +12,8 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(CarriedTopicShape))]
 [JsonSerializable(typeof(RecentEntryShape))]
 [JsonSerializable(typeof(PeerShape))]
+[JsonSerializable(typeof(SiteShape))]
+[JsonSerializable(typeof(string))]
 [JsonSerializable(typeof(ActorShape))]
 [JsonSerializable(typeof(GroupShape))]
 [JsonSerializable(typeof(SubscriptionShape))]

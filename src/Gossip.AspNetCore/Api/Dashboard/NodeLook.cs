@@ -11,6 +11,7 @@ internal sealed class NodeLook(
 {
     private ImmutableArray<TopicStatus> _topics = [];
     private ImmutableArray<SubscriptionStatus> _subscriptions = [];
+    private IReadOnlyList<SiteStatus> _sites = [];
 
     public async Task<DashboardView> TakeAsync(CancellationToken stop)
     {
@@ -63,9 +64,25 @@ internal sealed class NodeLook(
             view.Set($"limits/{limit.Limit}", LimitShape.Of(limit));
         }
 
+        AddFleetTo(view);
         events.AddTo(view);
         entries.AddTo(view);
         return view;
+    }
+
+    private void AddFleetTo(DashboardView view)
+    {
+        foreach (var site in _sites)
+        {
+            // The time of a connected site would change, and be sent again, every second.
+            var steady = site.State == SiteState.Connected ? null : site.LastConnected;
+            view.Set($"sites/{site.Topic}", SiteShape.Of(site with { LastConnected = steady }));
+        }
+
+        if (node.FleetWatch.Warning is { } warning)
+        {
+            view.Set("fleet-warning", warning);
+        }
     }
 
     /// <summary>
@@ -79,6 +96,7 @@ internal sealed class NodeLook(
             _topics = await node.TopicsAsync(stop);
             await entries.ReadAsync(_topics, stop);
             _subscriptions = await node.AllSubscriptionsAsync(stop);
+            _sites = await node.Fleet.ListAsync(stop);
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.TopicUnknown
             || e.Code.StartsWith("store-", StringComparison.Ordinal))

@@ -14,16 +14,19 @@ import { mark, remark } from './mark.js';
 import { Model } from './model.js';
 import { Nodes } from './nodes.js';
 import { Picture } from './picture.js';
+import { Sites } from './sites.js';
 import { Topics } from './topics.js';
 import { clock, compact, span } from './words.js';
 
 const model = new Model();
 const picture = new Picture($('#network'));
 const browse = new Browse($('#browse'));
-const topics = new Topics($('#topics'), (name) => {
-  browse.open(name, 'messages');
+const showMessages = (topic) => {
+  browse.open(topic, 'messages');
   $('#browse').scrollIntoView();
-});
+};
+const topics = new Topics($('#topics'), showMessages);
+const sites = new Sites($('#sites'), showMessages);
 const consumers = new Consumers($('#consumers'));
 const entries = new Entries($('#entries'));
 const nodes = new Nodes($('#nodes'), (id) => {
@@ -44,6 +47,7 @@ function draw() {
   drawTopics();
   events($('#events'), model);
   entries.draw(model);
+  sites.draw(model);
   nodes.draw(model);
   consumers.draw(model);
   deadLetters.draw(model);
@@ -81,7 +85,8 @@ function numbers() {
   const rate = last.reduce((sum, { entries }) => sum + entries, 0) / Math.max(1, seconds);
   say($('#here'), model.name(model.node.did));
   say($('#rate'), rate < 10 ? rate.toFixed(1) : compact(rate));
-  say($('#connected'), `${model.peers.filter(model.isConnected).length} of ${model.peers.length}`);
+  const { allPeers } = model;
+  say($('#connected'), `${allPeers.filter(model.isConnected).length} of ${allPeers.length}`);
   say($('#held'), compact(model.topics.reduce((sum, topic) => sum + topic.entries, 0)));
   say($('#uptime'), span(model.values.get('now').uptime));
 }

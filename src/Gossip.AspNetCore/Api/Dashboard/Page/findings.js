@@ -10,7 +10,7 @@ const MANY = 20;
 export function findings(model) {
   const rank = ({ key, level }) => (key === 'silent' ? 0 : level === 'needs' ? 1 : 2);
   const others = [
-    ...unfit(model),
+    ...unfit(model), ...fleet(model),
     ...twins(model), ...consumers(model), ...judged(model),
     ...apart(model), ...behind(model), ...blocked(model), ...clock(model),
   ];
@@ -94,6 +94,16 @@ const groups = (model) => model.all('groups/')
     target: { topic, name, deadLetterTopic },
   }));
 
+function fleet(model) {
+  const detail = model.values.get('fleet-warning');
+  if (!detail) return [];
+  const overdue = model.sites.filter(({ state }) => state === 'overdue').length;
+  const title = overdue
+    ? `${plural(overdue, 'site has', 'sites have')} been offline for too long.`
+    : 'This node has not fully joined its fleet.';
+  return [{ level: 'needs', key: 'fleet', title, detail }];
+}
+
 const twins = ({ node }) => node.twins === 0 ? [] : [{
   level: 'needs',
   key: 'twins',
@@ -149,7 +159,7 @@ function behind(model) {
   if (model.isLimited) return [];
   const known = new Set(model.node.partitions.map((p) => p.did));
   return [...model.lateBy]
-    .filter(([did, entries]) => entries > MANY && !known.has(did))
+    .filter(([did, entries]) => entries > MANY && !known.has(did) && !model.siteNodes.has(did))
     .map(([did, entries]) => {
       const before = model.topics.reduce((sum, topic) =>
         sum + (model.lagsOf(topic).get(did)?.at(-12) ?? 0), 0);
@@ -196,6 +206,14 @@ function calm(model) {
     return {
       title: `This token shows ${plural(model.topics.length, 'topic')}.`,
       detail: 'To see the state of the nodes, use a token for all topics.',
+    };
+  const sites = model.sites.filter(({ state }) => state !== 'removed');
+  const online = sites.filter(({ state }) => state === 'connected').length;
+  if (sites.length)
+    return {
+      title: `${count(online)} of ${plural(sites.length, 'site')} ${
+        online === 1 ? 'is' : 'are'} connected.`,
+      detail: 'A site that is offline keeps its messages, and sends them when it reconnects.',
     };
   const connected = model.peers.filter(model.isConnected);
   const gone = model.peers.filter((peer) => !model.isConnected(peer));

@@ -38,13 +38,19 @@ export class Model {
     // A token that is limited to some topics is told nothing about the node and its peers.
     this.isLimited = !this.values.has('node');
     this.node = this.values.get('node') ?? UNKNOWN_NODE;
-    this.peers = this.#peers().sort((a, b) => a.address.localeCompare(b.address)
+    this.allPeers = this.#peers().sort((a, b) => a.address.localeCompare(b.address)
       || (a.name ?? a.did ?? '').localeCompare(b.name ?? b.did ?? ''));
+    this.sites = this.all('sites/');
+    this.siteNodes = new Map(this.sites.flatMap(({ name, nodes }) =>
+      nodes.map((did) => [did, { did, name }])));
+    // Sites have their own table. One is also shown among the peers if it has misbehaved.
+    this.peers = this.allPeers
+      .filter(({ did, reputation }) => !this.siteNodes.has(did) || reputation.standing !== 'good');
     this.topics = this.all('topics/')
       .sort((a, b) => isDeadLetters(a) - isDeadLetters(b) || a.name.localeCompare(b.name));
     this.topicsById = new Map(this.topics.map((topic) => [topic.id, topic]));
     const met = [...this.met].map(([did, known]) => ({ did, ...known }));
-    this.names = names([...met, ...this.peers, this.node]);
+    this.names = names([...met, ...this.peers, ...this.siteNodes.values(), this.node]);
     this.down = this.#down();
     this.#count(before);
     this.#sample();
@@ -172,7 +178,7 @@ export class Model {
   /** Keeps a row only for peers that were late: what is flat costs nothing. */
   #sample() {
     this.lateBy = new Map();
-    const connected = new Set(this.peers.filter(this.isConnected).map((peer) => peer.did));
+    const connected = new Set(this.allPeers.filter(this.isConnected).map((peer) => peer.did));
     for (const { name, lags } of this.topics) {
       if (!lags.length && !this.lags.has(name)) continue;
       const [rows, runs] = [this.#of(this.lags, name), this.#of(this.runs, name)];
