@@ -17,7 +17,8 @@ internal static class MembershipCheck
         AccessSettings.Exposure(options) is { } exposure
             ? new(Name, FindingLevel.Warning, exposure)
             : new(Name, FindingLevel.Ok, options.MembersOnly
-                ? "Only cluster members can connect."
+                ? $"Only cluster members{(options.AdmitInvited ? " and invited nodes" : "")} can "
+                    + "connect."
                 : "Unknown nodes on other machines cannot connect and use public topics."),
         .. AccessSettings.InvalidScopes(options)
             .Select(warning => new Finding(Name, FindingLevel.Warning, warning)),
@@ -39,13 +40,13 @@ internal static class MembershipCheck
     }
 
     /// <summary>
-    /// Returns the node's own key if the cluster lists its members by key; null if it does not, or
-    /// if the key cannot be read.
+    /// Returns the node's own key if peers admit it by that key; null if they do not, or if the key
+    /// cannot be read.
     /// </summary>
     public static P256Signer? ListedKey(GossipOptions options)
     {
         var path = Path.Combine(options.DataDirectory ?? "", KeyFile.Name);
-        if (options.Members.Count == 0 || options.DataDirectory is null || !File.Exists(path))
+        if (!IsAdmittedByKey(options) || options.DataDirectory is null || !File.Exists(path))
         {
             return null;
         }
@@ -62,6 +63,9 @@ internal static class MembershipCheck
             return null;
         }
     }
+
+    public static bool IsAdmittedByKey(GossipOptions options) =>
+        options.Members.Count > 0 || options.Preset == GossipPreset.Site;
 
     private static Finding CheckSecret(string path)
     {

@@ -21,6 +21,7 @@ internal static class PeerCheck
         using var own = MembershipCheck.ListedKey(options);
         using var temporary = P256Signer.Generate();
         var keys = own ?? temporary;
+        var isSite = options.Preset == GossipPreset.Site;
         var times = options.Times with { IdleTimeout = options.Times.HandshakeTimeout };
         var transport = BuiltInTransport.Create(options, keys, times, time);
         var self = new LocalGreeting(keys.Self, "", 1)
@@ -37,12 +38,20 @@ internal static class PeerCheck
             await using var connection = await transport.DialAsync(address, stop);
             var greeting = await Greeting.ExchangeAsync(
                 connection, self, members, readsFirst: true, isAccepted: false, stop);
-            return Judge(address, greeting, options);
+            return isSite && greeting.Problem?.Kind != PeerProblemKind.WrongNetwork
+                ? JudgeAsSite(address, connection.Peer, greeting, options)
+                : Judge(address, greeting, options);
+        }
+        catch (TransportException e) when (e.Problem is not null && isSite && own is not null)
+        {
+            return new(Name, FindingLevel.Failure,
+                $"{address} does not admit this site. On the hub, run: gossip fleet add NAME "
+                + own.Self);
         }
         catch (TransportException e) when (e.Problem is not null)
         {
             // The peer may list this node's key, which could not be used here.
-            return options.Members.Count > 0 && own is null
+            return MembershipCheck.IsAdmittedByKey(options) && own is null
                 ? new(Name, FindingLevel.Warning,
                     $"{e.Message} This check used a temporary key, because it cannot read the "
                     + "node key.")
@@ -53,6 +62,21 @@ internal static class PeerCheck
             return new(Name, FindingLevel.Warning, e.Message);
         }
     }
+
+    /// <summary>A site's peers are its own other nodes, which are members, and the hub.</summary>
+    private static Finding JudgeAsSite(
+        string address, Did peer, Greeting greeting, GossipOptions options) =>
+        (greeting.IsMember, IsHub: options.JoinOffersFrom.Contains(peer)) switch
+        {
+            (IsMember: false, IsHub: false) => new(Name, FindingLevel.Failure,
+                $"{address} has the key {peer}, which is not in join-offers-from."),
+            (IsMember: true, IsHub: true) => new(Name, FindingLevel.Failure,
+                $"This site is in one cluster with the hub at {address}. A site must not have the "
+                + "hub's member secret."),
+            _ when ClockOffsets.Warning(address, greeting.ClockOffset) is { } warning =>
+                new(Name, FindingLevel.Warning, warning),
+            _ => new(Name, FindingLevel.Ok, $"{address} is reachable, and admits this site."),
+        };
 
     private static Finding Judge(string address, Greeting greeting, GossipOptions options) =>
         greeting switch

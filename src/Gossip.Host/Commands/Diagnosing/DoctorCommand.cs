@@ -57,6 +57,7 @@ internal static class DoctorCommand
                 .DefaultIfEmpty(new("configuration", FindingLevel.Ok,
                     "The configuration is valid.")),
             .. MembershipCheck.Run(settings.Options),
+            .. FleetCheck.Run(settings.Options),
             .. StorageCheck.Run(settings.Options.DataDirectory),
             .. ClockCheck.Run(time),
             .. await RunningPeersCheck.RunAsync(settings.Options.DataDirectory, stop),
