@@ -38,6 +38,7 @@ public sealed partial class SamplesTests
             actor-unknown:
             """ },
         { "events", "Received an entry of the seed" },
+        { "fleets", "oslo sold 42" },
         { "hosting", "2 words in the host" },
         { "manual", """
             2 lines in the cart

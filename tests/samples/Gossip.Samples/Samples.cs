@@ -25,6 +25,7 @@ public static class Samples
         ["end-log"] = EndLogSample.RunAsync,
         ["errors"] = ErrorsSample.RunAsync,
         ["events"] = EventsSample.RunAsync,
+        ["fleets"] = Manual.FleetsPage.RunAsync,
         ["hosting"] = HostingSample.RunAsync,
         ["manual"] = Manual.ManualSample.RunAsync,
         ["mediator"] = MediatorSample.RunAsync,
