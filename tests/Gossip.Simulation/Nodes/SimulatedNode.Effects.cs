@@ -105,6 +105,9 @@ public sealed partial class SimulatedNode
             case Effect.Dial(var address):
                 _cluster.Network.Dial(this, address);
                 break;
+            case Effect.JoinOffered offered:
+                JoinOffered(offered);
+                break;
             case Effect.Persist(var commit):
                 Persist(inbox, commit);
                 break;
@@ -145,6 +148,20 @@ public sealed partial class SimulatedNode
                 GiveBack(link, bytes);
                 break;
         }
+    }
+
+    private void JoinOffered(Effect.JoinOffered offered)
+    {
+        var (link, sender, offer, bytes) = offered;
+        if (Topics.All(joined => joined.Id != offer.Topic)
+            && OfferedTopic.Of(offer, Options, _signer, Clock.UnixMilliseconds)
+                is var (topic, first))
+        {
+            _cluster.Watch.Committed(Number, first);
+            Join(topic, first);
+        }
+
+        _inboxes.Tell(new Signal.Received(link, sender, offer, bytes));
     }
 
     private void Transmit(Link link, byte[] frame, SendPriority priority, bool isGossip)

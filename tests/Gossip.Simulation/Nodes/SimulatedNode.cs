@@ -222,7 +222,9 @@ public sealed partial class SimulatedNode
         var proven = end.Other.Node.Did;
         IStateMachine session = _restrictions?.Barred.GetValueOrDefault(proven) is { } reason
             ? new RejectedSession(end.Link, proven, dialed, reason)
-            : new PeerSession(end.Link, proven, dialed, nonce, _self!, Options);
+            : new PeerSession(
+                end.Link, proven, dialed, nonce, _self!, Options,
+                isMember: Options.Members.Contains(proven));
         Begin(new MachineId.Session(end.Link), session);
         Drain();
     }

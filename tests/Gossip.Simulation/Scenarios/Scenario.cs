@@ -71,6 +71,7 @@ public abstract class Scenario
             ["eclipse-authors"] = AttackPlans.Eclipse(8),
             ["fork"] = new Fork(),
             ["stale"] = new Stale(),
+            ["fleet"] = new FleetScenario(),
             ["policy"] = new PolicyChanges(),
             ["entities"] = new EntityPartitions(),
             ["agreement"] = new Agreement(),

@@ -23,6 +23,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     [InlineData("two-faced", 25, 1, 2)]
     [InlineData("stale-restore", 5, 1, 20)]
     [InlineData("policy", 5, 1, 20)]
+    [InlineData("fleet", 7, 1, 12)]
     [InlineData("entities", 4, 1, 6)]
     [InlineData("forgetting", 5, 1, 2)]
     [InlineData("groups", 5, 1, 42)]
