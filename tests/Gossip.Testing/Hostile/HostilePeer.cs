@@ -35,6 +35,10 @@ internal sealed class HostilePeer : IAsyncDisposable
     /// <summary>The topics as this link names them; null before the node's hello.</summary>
     public TopicTokens? Names { get; private set; }
 
+    /// <summary>The topics whose messages it can decode. Set them before the node's hello.
+    /// </summary>
+    public TopicId[] KnownTopics { get; set; } = [Topic];
+
     /// <summary>The node ended the connection.</summary>
     public bool IsEnded => _reading.IsCompleted;
 
@@ -206,7 +210,7 @@ internal sealed class HostilePeer : IAsyncDisposable
         {
             // Seen by others only when it is whole: they read it from other threads.
             var names = new TopicTokens(_nonce, hello.Nonce);
-            names.Learn(Topic);
+            Array.ForEach(KnownTopics, names.Learn);
             Names = names;
         }
 

@@ -35,6 +35,26 @@ public sealed class ConfigurationSectionTests
     }
 
     [Fact]
+    public void A_preset_sets_its_options_and_settings_before_or_after_it_override_them()
+    {
+        var configuration = new ConfigurationBuilder().AddInMemoryCollection(
+        [
+            new("Cluster", "true"), new("Preset", "Site"), new("Retention:Keep", "1.00:00:00"),
+        ]).Build();
+        GossipOptions[] all =
+        [
+            OptionsBinder.Bind(SettingNode.Of(configuration), isHocon: false, null).Options,
+            configuration.Get<GossipOptions>()!,
+        ];
+
+        Assert.All(all, options => Assert.True(options is
+        {
+            Preset: GossipPreset.Site, Cluster: true, MembersOnly: true, AdmitInvited: true,
+            Retention: { KeepUnsent: true, Keep.TotalDays: 1 }, Discovery.Exchange: false,
+        }));
+    }
+
+    [Fact]
     public void Environment_variables_override_the_file()
     {
         var (options, warnings) = Bind(

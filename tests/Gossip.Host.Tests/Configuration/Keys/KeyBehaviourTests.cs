@@ -33,7 +33,7 @@ public sealed class KeyBehaviourTests : IDisposable
     private static readonly KeyRow[] Rows =
     [
         .. MachineRows.All, .. NodeRows.All, .. ActorRows.All, .. EntityRows.All, .. TrustRows.All,
-        .. ReputationRows.All, .. LimitRows.All, .. RetentionRows.All,
+        .. GuestRows.All, .. ReputationRows.All, .. LimitRows.All, .. RetentionRows.All,
         .. MeshRows.All,
         .. DiscoveryRows.All,
     ];

@@ -1,0 +1,46 @@
+using Gossip.Actors.Protocol;
+using Gossip.Host.Configuration;
+
+namespace Gossip.Host.Tests.Configuration.Keys;
+
+/// <summary>The keys that decide what a node does for peers that are not cluster members.</summary>
+internal static class GuestRows
+{
+    public static readonly KeyRow[] All =
+    [
+        new("preset", "hub", "ends", SessionWithUninvitedPeer),
+        new("admit-invited", "on", "ends", s =>
+            SessionWithUninvitedPeer(s with { Options = s.Options with { MembersOnly = true } })),
+        new("join-offers-from", $"[\"{Bench.Theirs.Self}\"]", "joins", AnswerToOffer),
+        new("groups-members-only", "on", "no groups", s =>
+            new PeerSession(Bench.Link, Bench.Theirs.Self, null, new(1), Bench.Self, s.Options)
+                .Ask(TimeSpan.Zero, new Signal.Started()).Messages()
+                .Any(message => message is GossipMessage.Hello { HasGroups: true })
+                ? "groups"
+                : "no groups"),
+        new("retention.keep-unsent", "on", "0 logs can shrink", DeletableLogs),
+    ];
+
+    private static (TopicRef Topic, TopicCommit First) Found() => TopicCreation.Of(
+        new(Bench.Theirs.Self, 1, "test", ""), Bench.Theirs, 1, new("plans", new(), 0), 1);
+
+    private static string SessionWithUninvitedPeer(Settings s) => MachineRows.Greeting(s)
+        .Ask(TimeSpan.Zero, Bench.Frame(Bench.Hello()))
+        .OfType<Effect.Hangup>().Any() ? "ends" : "goes on";
+
+    private static string AnswerToOffer(Settings s)
+    {
+        var offer = new GossipMessage.PolicyOffer(Found().First.Entries);
+        return MachineRows.Greeting(s)
+            .Ask(TimeSpan.Zero, Bench.Frame(Bench.Hello()), Bench.Frame(offer))
+            .OfType<Effect.JoinOffered>().Any() ? "joins" : "ignores";
+    }
+
+    private static string DeletableLogs(Settings s)
+    {
+        var retention = new TopicRetention(s.Options.Retention, Found().Topic, default);
+        var segment = new Segment(Bench.Digest.Log, 0, 9, 10, 1) { CanGo = true };
+        retention.Fill(new(retention.Topic.Id, [segment]), default);
+        return $"{retention.DeletableLogs.Count()} logs can shrink";
+    }
+}

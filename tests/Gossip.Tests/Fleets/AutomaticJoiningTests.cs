@@ -1,0 +1,128 @@
+using Gossip.Actors;
+using Gossip.Actors.Keys;
+using Gossip.Actors.Protocol;
+using Gossip.Tests.Nodes;
+using static Gossip.Tests.Nodes.HubAndSites;
+
+namespace Gossip.Tests.Fleets;
+
+/// <summary>The setting join-offers-from, on real nodes.</summary>
+public sealed class AutomaticJoiningTests
+{
+    [Fact]
+    public async Task A_site_joins_its_topics_and_gets_their_earlier_messages()
+    {
+        await using var fleet = new HubAndSites(onDisk: true);
+        var hub = await fleet.StartHubAsync();
+        var site = await fleet.StartSiteAsync("site");
+        var own = await fleet.CreateAsync("site/a", site.Did);
+        await JoinedAsync(site, own);
+        await PublishAsync(site, own, "sale");
+        await ExpectAsync(hub, own, "sale");
+
+        // The stored offer includes a revocation.
+        var common = await fleet.CreateAsync("fleet");
+        var former = NewKey();
+        await fleet.InviteReaderAsync(common, former);
+        await hub.Policies.RevokeAsync(common.Name, former);
+        await PublishAsync(hub, common, "prices");
+        await fleet.InviteReaderAsync(common, site.Did);
+
+        await ExpectAsync(site, common, "prices");
+        await Cluster.CompareAsync(site, 1);
+        await site.WaitForCatchUpAsync();
+        Assert.Empty(site.Status().PeerWarnings);
+        Assert.Empty(hub.Status().PeerWarnings);
+        Assert.Equal(0, site.Status().Counters["restarts"]);
+    }
+
+    [Fact]
+    public async Task Each_join_brings_the_next_offer()
+    {
+        await using var fleet = new HubAndSites();
+        var hub = await fleet.StartHubAsync();
+        var site = await fleet.StartSiteAsync("site", o => o with { Bootstrap = [] });
+        var topics = await Task.WhenAll(
+            Enumerable.Range(0, 20).Select(n => fleet.CreateAsync($"t{n}", site.Did)));
+
+        site.Discover(hub.Address!);
+
+        await Task.WhenAll(topics.Select(topic => JoinedAsync(site, topic)));
+        Assert.All(topics, topic => Assert.Equal(topic, site.Find(topic.Name)));
+    }
+
+    [Fact]
+    public async Task A_topic_that_was_left_is_not_joined_again_after_a_restart()
+    {
+        await using var fleet = new HubAndSites(onDisk: true);
+        await fleet.StartHubAsync();
+        var site = await fleet.StartSiteAsync("site");
+        var left = await fleet.CreateAsync("left", site.Did);
+        await JoinedAsync(site, left);
+        await site.LeaveTopicAsync(left.Name.Value, force: true);
+        await fleet.Cluster.StopAsync(site);
+
+        site = await fleet.StartSiteAsync("site");
+        await JoinedAsync(site, await fleet.CreateAsync("second", site.Did));
+        await JoinedAsync(site, await fleet.CreateAsync("third", site.Did));
+
+        Assert.Null(site.Find(left.Name));
+        await site.JoinAsync(left);
+        await PublishAsync(fleet.Hub, left, "welcome back");
+        await ExpectAsync(site, left, "welcome back");
+    }
+
+    /// <summary>The site is connected only to the second hub node, which founded nothing.</summary>
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task Both_the_founder_and_the_sender_must_be_listed(bool founder, bool sender)
+    {
+        await using var fleet = new HubAndSites();
+        var first = await fleet.StartHubAsync();
+        var second = await fleet.StartHubAsync();
+        Did?[] listed = [founder ? first.Did : null, sender ? second.Did : null];
+        var site = await fleet.StartSiteAsync("site", o => o with
+        {
+            Bootstrap = [second.Address!],
+            JoinOffersFrom = [.. listed.OfType<Did>()],
+            MembersOnly = false,
+        });
+        var offered = await fleet.CreateAsync("offered", site.Did);
+        await UntilAsync(() => site.Status().PeersConnected == 1, "the site is connected");
+
+        // This takes more round trips than the offer, and so ends after it.
+        var explicitly = await fleet.CreateAsync("explicit", site.Did);
+        await PublishAsync(first, explicitly, "hello");
+        await site.JoinAsync(explicitly);
+        await ExpectAsync(site, explicitly, "hello");
+
+        await (founder && sender ? JoinedAsync(site, offered) : Task.CompletedTask);
+        Assert.Equal(founder && sender, site.Find(offered.Name) is not null);
+    }
+
+    [Fact]
+    public async Task A_site_joins_a_topic_whose_policy_does_not_fit_one_offer()
+    {
+        await using var fleet = new HubAndSites();
+        var hub = await fleet.StartHubAsync();
+        var common = await fleet.CreateAsync("fleet");
+        var terms = new TopicInvitation { Writes = false };
+        await Task.WhenAll(Enumerable.Range(0, 1200)
+            .Select(_ => hub.Policies.InviteAsync(common.Name, NewKey(), terms)));
+        await PublishAsync(hub, common, "prices");
+        var site = await fleet.StartSiteAsync("site");
+
+        await fleet.InviteReaderAsync(common, site.Did);
+
+        await ExpectAsync(site, common, "prices");
+        Assert.Equal(1201, (await site.TopicsAsync()).Max(topic => topic.Policy?.Members.Length));
+    }
+
+    private static Did NewKey()
+    {
+        using var key = P256Signer.Generate();
+        return key.Self;
+    }
+}
