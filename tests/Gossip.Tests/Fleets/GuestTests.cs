@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Nodes.HubAndSites;
 
@@ -123,6 +124,25 @@ public sealed class GuestTests
 
         Assert.Empty(hub.Groups.List());
         Assert.Empty(one.Status().PeerWarnings);
+    }
+
+    [Fact]
+    public async Task Neither_a_hub_nor_an_offline_site_waits_for_the_other_in_a_public_topic()
+    {
+        await using var fleet = new HubAndSites();
+        var hub = await fleet.StartHubAsync();
+        var site = await fleet.StartSiteAsync("site");
+        await JoinedAsync(site, await fleet.CreateAsync("site/a", site.Did));
+        var local = new TopicRef("local");
+
+        foreach (var node in new[] { hub, site })
+        {
+            await node.JoinAsync(local);
+
+            var status = (await node.TopicsAsync()).Single(topic => topic.Id == local.Id);
+            Assert.Equal(TopicCondition.Current, status.Condition);
+            await fleet.Cluster.StopAsync(node);
+        }
     }
 
     [Fact]

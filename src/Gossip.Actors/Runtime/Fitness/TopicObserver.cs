@@ -10,11 +10,17 @@ internal sealed class TopicObserver(
     NodeContext node, IEntryStore store, NodeFacts facts, TopicFaults faults, CarriedTopics topics,
     ConnectionTable connections, SignalRouter router)
 {
+    private readonly bool _isKnownToMembers = node.Options.IsKnownToMembers;
+
     /// <summary>Whether the node knows a peer, or has a way to find one.</summary>
     public required Func<bool> SeeksPeers { get; init; }
 
+    /// <summary>Whether another node can have been a cluster member before this one started.
+    /// </summary>
+    public required bool CanHaveMembers { get; init; }
+
     /// <summary>Whether a member can connect without having heard from this node.</summary>
-    public required bool AwaitsMembers { get; init; }
+    public bool AwaitsMembers => CanHaveMembers && _isKnownToMembers;
 
     /// <summary>The addresses that were found by other means than the options.</summary>
     public required Func<IEnumerable<string>> Discovered { get; init; }
@@ -67,8 +73,8 @@ internal sealed class TopicObserver(
         return new()
         {
             Members = [.. MembersOf(tracked, around).Select(link => CopyAt(link, id, copies))],
-            Search = isNew && AwaitsMembers
-                ? around.Search with { MayHaveMembers = true }
+            Search = IsKeptFromGuests(name) && !CanHaveMembers ? new()
+                : isNew && AwaitsMembers ? around.Search with { MayHaveMembers = true }
                 : around.Search,
             CannotStore = store.Fault is not null || faults.Of(id) is not null,
             IsOwned = !name.IsPublic,
@@ -98,10 +104,23 @@ internal sealed class TopicObserver(
     /// A stranger must not be able to make this node ready, or keep it from that. Nor may one slow
     /// site hold up a new hub node that can copy from the other.
     /// </summary>
-    private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around) =>
-        node.Options.Preset == GossipPreset.Hub && around.HasMember && !tracked.Fitness.HasCaughtUp
+    private IEnumerable<PeerLink> MembersOf(TrackedTopic tracked, Surroundings around)
+    {
+        if (IsKeptFromGuests(tracked.Topic.Name))
+        {
+            var now = node.Now.UnixMilliseconds;
+            return around.Trusted.Where(link => facts.Members.Includes(link.Peer, now));
+        }
+
+        var isNewOnHub = node.Options.Preset == GossipPreset.Hub && !tracked.Fitness.HasCaughtUp;
+        return isNewOnHub && around.HasMember
             ? around.Trusted
             : around.Trusted.Concat(topics.WritersOf(tracked.Topic.Id).SelectFrom(around.Others));
+    }
+
+    /// <summary>Neither a hub nor a site waits for the other to bring such a topic.</summary>
+    private bool IsKeptFromGuests(TopicName topic) =>
+        topic.IsPublic && node.Options is { HasGuests: true, GroupsMembersOnly: true };
 
     private static MemberCopy CopyAt(
         PeerLink link, TopicId topic, ImmutableArray<MemberCopy> copies)

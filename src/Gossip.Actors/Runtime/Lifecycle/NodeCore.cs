@@ -323,7 +323,7 @@ internal sealed class NodeCore : IAsyncDisposable
             SeeksPeers = MayHavePeers,
 
             // No other node can have a secret that this one has just created.
-            AwaitsMembers = Options.IsKnownToMembers
+            CanHaveMembers = Options.HasMembers
                 && (!_connections.IsSecretNew || Options.Members.Count > 0),
             Discovered = () => PeerAdministration.Discovered,
             Actors = () => Actors.All,
