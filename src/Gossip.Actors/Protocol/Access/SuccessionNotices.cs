@@ -17,7 +17,7 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
     private const int RotatedKeysMax = 16;
 
     /// <summary>The counted revocations of successors, and the entries that they need.</summary>
-    public IEnumerable<Entry> Revocations => delegations.All.SelectMany(RevocationsOf).Distinct();
+    private IEnumerable<Entry> Revocations => delegations.All.SelectMany(RevocationsOf).Distinct();
 
     /// <summary>The entries to offer to each key that is not among the readers.</summary>
     public ImmutableDictionary<Did, ImmutableArray<Entry>> ForOthersThan(ReadAccess readers) =>

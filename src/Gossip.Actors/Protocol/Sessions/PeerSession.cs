@@ -452,7 +452,8 @@ public sealed class PeerSession(
             return; // As if the topic did not exist here.
         }
 
-        if (_guest is { IsListed: false } && query.Node is { } other && other != self.Did)
+        if (_guest is { IsListed: false } && query.Node is { } other && other != self.Did
+            && !_topics.IsWriter(query.Topic, other))
         {
             // The answer would tell one site whether another is online, and what it has.
             var trace = new EntryTrace(EntryState.NotConnected);

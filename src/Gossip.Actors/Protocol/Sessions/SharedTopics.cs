@@ -142,6 +142,8 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
     }
 
+    public bool IsWriter(TopicId topic, Did key) => _carried[topic].Writers.Allow(key);
+
     public bool Carries(TopicId topic) => _carried.ContainsKey(topic);
 
     /// <summary>Whether its topic is carried, has an owner, and the link is in its scope.</summary>
