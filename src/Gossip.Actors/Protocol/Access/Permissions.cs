@@ -128,6 +128,9 @@ internal sealed class Permissions
         from holder in _keySuccession.Holders(i.Key, i.Value.Author)
         select (i.Key, i.Value with { Author = holder });
 
+    public IEnumerable<InvitationId> RevokedInvitations =>
+        _delegations is null ? [] : _invitations.Keys.Append(OwnersAdmission).Where(IsRevoked);
+
     /// <summary>Invitations, also revoked ones, in whose logs checkpoints of entities count.
     /// </summary>
     public IEnumerable<InvitationId> CheckpointGrants =>

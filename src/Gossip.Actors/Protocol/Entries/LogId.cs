@@ -53,6 +53,20 @@ public sealed record LogId(
         Invitation.Id.Hash.Write(bytes[(Did.KeyBytes + 16)..]);
     }
 
+    /// <summary>Reads the canonical form; returns null if the bytes are not one.</summary>
+    internal static LogId? Read(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length != Bytes || !Did.TryFromKey(bytes[..Did.KeyBytes], out var author))
+        {
+            return null;
+        }
+
+        var rest = bytes[Did.KeyBytes..];
+        var invitation = new InvitationId(
+            BinaryPrimitives.ReadInt64BigEndian(rest[8..]), new(Hash.Read(rest[16..])));
+        return new(author, BinaryPrimitives.ReadUInt64BigEndian(rest), invitation);
+    }
+
     /// <summary>Full name: author, incarnation, and invitation if there is one.</summary>
     public string Name => $"{Author}/{Incarnation:x16}"
         + (Invitation == InvitationId.None ? "" : $"/{Invitation.Seq}-{Invitation.Id}");

@@ -1,0 +1,14 @@
+namespace Gossip.Actors;
+
+/// <summary>The headers that make a message a write to a key of a latest-value topic.</summary>
+public static class LatestHeaders
+{
+    /// <summary>Holds the key, which has 1 to 1,024 bytes of UTF-8.</summary>
+    public const string Key = "gossip-key";
+
+    /// <summary>Holds the version, a decimal number of microseconds since 1970.</summary>
+    public const string Version = "gossip-version";
+
+    /// <summary>Is present, with the value <c>true</c>, if the write deletes its key.</summary>
+    public const string Deleted = "gossip-deleted";
+}

@@ -1,0 +1,37 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>What a snapshot says.</summary>
+/// <param name="Cover">The last slot of each log whose writes it replaces.</param>
+/// <param name="Writes">The winning write of each key, without old deletions.</param>
+internal sealed record SnapshotContent(VectorClock Cover, IReadOnlyList<KeyedWrite> Writes);
+
+/// <summary>The slots that hold the parts of a snapshot, among other messages.</summary>
+internal sealed record SnapshotPlace(LogId Log, long First, long Last);
+
+/// <summary>A snapshot of which this node has all parts.</summary>
+internal sealed class LatestSnapshot(SnapshotPlace place, SnapshotContent content)
+{
+    private Dictionary<string, KeyedWrite>? _byKey;
+
+    public SnapshotPlace Place => place;
+
+    public VectorClock Cover => content.Cover;
+
+    public IReadOnlyList<KeyedWrite> Writes => content.Writes;
+
+    public bool CoversFirstPartOf(LatestSnapshot other) =>
+        Cover.Get(other.Place.Log) >= other.Place.First;
+
+    /// <summary>
+    /// Whether its author had seen the write and left it out. This keeps a deleted value away after
+    /// the deletion itself is forgotten.
+    /// </summary>
+    public bool Voids(KeyedWrite write) =>
+        Cover.Get(write.Dot.Log) >= write.Dot.Seq && !Lists(write);
+
+    private bool Lists(KeyedWrite write)
+    {
+        _byKey ??= Writes.ToDictionary(listed => listed.Key);
+        return _byKey.TryGetValue(write.Key, out var found) && found.IsSame(write);
+    }
+}

@@ -1,0 +1,64 @@
+using System.Runtime.InteropServices;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// The part of one log that no snapshot covers: its size, and the writes that could still win.
+/// </summary>
+/// <remarks>
+/// A write that has lost wins after all if a snapshot voids the winner. But snapshots cover a log
+/// from its beginning, so that cannot happen if the winner comes later in the same log. Usually
+/// one write remains for each key, however often it is overwritten.
+/// </remarks>
+internal sealed class UncoveredLog
+{
+    private readonly List<(long Seq, int Bytes)> _entries = [];
+    private Dictionary<string, Candidate?> _candidates = [];
+
+    public long Bytes { get; private set; }
+
+    public IEnumerable<KeyedWrite> Writes
+    {
+        get
+        {
+            foreach (var newest in _candidates.Values)
+            {
+                for (var candidate = newest; candidate is not null; candidate = candidate.Earlier)
+                {
+                    yield return candidate.Write;
+                }
+            }
+        }
+    }
+
+    public void AddEntry(long seq, int bytes)
+    {
+        _entries.Add((seq, bytes));
+        Bytes += bytes;
+    }
+
+    public void Add(KeyedWrite write)
+    {
+        ref var last =
+            ref CollectionsMarshal.GetValueRefOrAddDefault(_candidates, write.Key, out _);
+        while (last is not null && last.Write.Dot.Seq <= write.Dot.Seq && write.Beats(last.Write))
+        {
+            last = last.Earlier;
+        }
+
+        last = new(write, last);
+    }
+
+    /// <summary>Forgets all up to a slot. A snapshot either lists these writes or voids them.
+    /// </summary>
+    public void DropUpTo(long seq)
+    {
+        var kept = Writes.Where(write => write.Dot.Seq > seq).Reverse().ToList();
+        _candidates = [];
+        kept.ForEach(Add);
+        _entries.RemoveAll(entry => entry.Seq <= seq);
+        Bytes = _entries.Sum(entry => (long)entry.Bytes);
+    }
+
+    private sealed record Candidate(KeyedWrite Write, Candidate? Earlier);
+}
