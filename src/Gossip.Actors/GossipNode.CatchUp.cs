@@ -43,7 +43,7 @@ public sealed partial class GossipNode
         return hasCaughtUp;
     }
 
-    private async Task<bool> WaitForFirstCatchUpAsync(TopicId topic, CancellationToken stop)
+    internal async Task<bool> WaitForFirstCatchUpAsync(TopicId topic, CancellationToken stop)
     {
         var report = await Conditions.WaitWhileAsync(topic, report => report.IsFirstWait, stop)
             .ConfigureAwait(false);

@@ -99,6 +99,17 @@ public sealed partial class GossipNode
                 $"This node has left the topic of {id}. Join the topic, and then erase the entry.");
         }
 
+        // In another topic, a key may only have been copied with the headers of a message.
+        var keepsLatest = Latest.Find(topic) is not null;
+        if (entry.Payloads.Any(payload => SnapshotPart.IsPart(payload)
+            || (keepsLatest && payload.HeaderOf(LatestHeaders.Key) is not null)))
+        {
+            throw new GossipException(
+                "erase-refused",
+                $"{entry.Dot} contains keys or a snapshot of a latest-value topic. To remove a "
+                + "value, delete its key and force a snapshot.");
+        }
+
         var policy = _node.Outputs.Facts.Policies.Of(topic);
         if (await _node.Storage
             .AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))

@@ -99,8 +99,8 @@ public sealed partial class GossipNode
                 await StoredSubscriptionsAsync(topic, cancellationToken).ConfigureAwait(false));
         }
 
-        // The holds of entity classes are stored like subscriptions, but nobody reads them.
-        all.RemoveAll(s => s.Name.StartsWith(RetentionHolds.Prefix, StringComparison.Ordinal));
+        // Retention holds are stored like subscriptions, but nobody reads them.
+        all.RemoveAll(s => RetentionHolds.IsHold(s.Name) || s.Name == LatestHolds.Name);
         return _meter.Consumers.Update(
             await WithBacklogsAsync(all, cancellationToken).ConfigureAwait(false));
     }
@@ -110,7 +110,9 @@ public sealed partial class GossipNode
     public Task UnsubscribeAsync(TopicName topic, string name, CancellationToken stop = default)
     {
         var id = IdOf(topic);
-        return _node.Storage.DoAsync(
-            store => _node.Outputs.Holds.RemoveAsync(id, name, store, stop));
+        return name == LatestHolds.Name
+            ? Latest.OptOutAsync(id, stop)
+            : _node.Storage.DoAsync(
+                store => _node.Outputs.Holds.RemoveAsync(id, name, store, stop));
     }
 }

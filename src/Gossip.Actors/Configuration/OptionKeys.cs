@@ -38,6 +38,7 @@ internal static class OptionKeys
         new("tls-version", TlsVersions),
         new("bootstrap", ListOf<string>(Address)),
         new("topics", ListOf<TopicRef>(Topic)),
+        new("latest-topics", ListOf<TopicRef>(Topic)),
         new("region", Name(ProtocolLimits.RegionBytesMax).OrNull("none")),
         new("topic-scopes", ListOf<ScopedTopic>(ScopeOfTopic)),
         new("default-topic-scope", OneOf(
@@ -131,6 +132,7 @@ internal static class OptionKeys
         new("mesh.backoff", Duration("1 s", "1 h")),
         new("retention.keep", Duration("0", "36500 d")),
         new("retention.keep-keys", Duration("0", "36500 d")),
+        new("retention.keep-deletions", Duration("0", "36500 d")),
         new("retention.message-id-window", Duration("1 s", "36500 d")),
         new("retention.topic-bytes-max", Bytes(0, PiB)),
         new("retention.bytes-max", Bytes(0, PiB)),

@@ -69,6 +69,11 @@ public static class GossipErrorCodes
     public const string KeyUncertified = "key-uncertified";
     public const string KeyUnreadable = "key-unreadable";
     public const string KeyUnwritable = "key-unwritable";
+    public const string LatestFull = "latest-full";
+    public const string LatestIncomplete = "latest-incomplete";
+    public const string LatestKeyInvalid = "latest-key-invalid";
+    public const string LatestTopicConflict = "latest-topic-conflict";
+    public const string LatestVersionInvalid = "latest-version-invalid";
     public const string LogFull = "log-full";
     public const string MemberSecret = "member-secret";
     public const string MemberUnknown = "member-unknown";

@@ -120,8 +120,7 @@ public sealed class Message<T>
     /// </summary>
     public IReadOnlyDictionary<string, string> Headers
     {
-        get => field ??= _headers.DistinctBy(header => header.Key).ToDictionary(
-            Value is string or byte[] or ReadOnlyMemory<byte> ? null : TypedMessageHeaders.Mark);
+        get => field ??= TypedMessageHeaders.Of(_headers, Value);
         init;
     }
 

@@ -17,6 +17,9 @@ public sealed class GossipBuilder
     {
     }
 
+    /// <summary>Null under Akka.Hosting, which has already built its services.</summary>
+    internal IServiceCollection? Services { get; init; }
+
     internal GossipOptions? Defaults { get; private set; }
 
     internal IEnumerable<HostedOutbox> Outboxes => _outboxes;
@@ -31,6 +34,21 @@ public sealed class GossipBuilder
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         _messages.Add(messages => messages.Add<T>(name));
+        return this;
+    }
+
+    /// <summary>
+    /// Opens a latest-value topic when the node starts, and lets services inject
+    /// <see cref="ILatestValues{T}"/>. Inside <c>WithGossip</c>, injection also needs
+    /// <see cref="GossipServiceCollectionExtensions.AddGossipLatest{T}"/>.
+    /// </summary>
+    public GossipBuilder AddLatest<T>(string topic, LatestOptions? options = null)
+        where T : notnull
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        Services?.AddGossipLatest<T>(topic, options);
+        _actors.Add((node, _, stop) => DeferredStart.RunAsync(
+            node, topic, later => node.OpenLatestAsync<T>(topic, options, later), stop));
         return this;
     }
 

@@ -56,6 +56,21 @@ public static class GossipServiceCollectionExtensions
         .AddSingleton(provider => new HostedSystem(() => SystemOf(provider)))
         .AddSingleton(typeof(IReplicatedEntities<>), typeof(HostedEntities<>));
 
+    /// <summary>
+    /// Lets services inject <see cref="ILatestValues{T}"/>, which opens its topic at the first
+    /// call. If several topics have the same type, inject it with the topic as the service key.
+    /// </summary>
+    public static IServiceCollection AddGossipLatest<T>(
+        this IServiceCollection services, string topic, LatestOptions? options = null)
+        where T : notnull
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        services.TryAddKeyedSingleton<ILatestValues<T>>(topic, (p, _) =>
+            new HostedLatestValues<T>(p.GetRequiredService<HostedMessaging>(), topic, options));
+        services.TryAddSingleton(p => p.GetRequiredKeyedService<ILatestValues<T>>(topic));
+        return services;
+    }
+
     private static ActorSystem SystemOf(IServiceProvider provider) =>
         provider.GetService<ActorSystem>() ?? throw new GossipException(
             "system-unfit",
@@ -66,7 +81,7 @@ public static class GossipServiceCollectionExtensions
         this IServiceCollection services,
         Func<IServiceProvider, GossipBuilder, OptionsSource> source)
     {
-        var builder = new GossipBuilder();
+        var builder = new GossipBuilder { Services = services };
         services.AddSingleton(p => new GossipService(p, builder, _ => source(p, builder)));
         services.AddSingleton<IHostedService>(p => p.GetRequiredService<GossipService>());
         services.AddNode(p => new(

@@ -13,6 +13,8 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
 {
     private readonly SubscriberDrain _drain = new();
 
+    public bool IsShuttingDown => host is { ApplicationStopping.IsCancellationRequested: true };
+
     public Task<GossipNode> WaitForNodeAsync() => hosted.NodeAsync(CancellationToken.None);
 
     public Task<PublishReceipt> PublishAsync<T>(
@@ -52,7 +54,7 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
         }
     }
 
-    private async Task<T> CallAsync<T>(Func<GossipNode, Task<T>> call, CancellationToken stop)
+    public async Task<T> CallAsync<T>(Func<GossipNode, Task<T>> call, CancellationToken stop)
     {
         try
         {
@@ -78,8 +80,7 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
     }
 
     private bool IsShutdown(GossipException e) =>
-        e.Code == GossipErrorCodes.Stopped
-        && host is { ApplicationStopping.IsCancellationRequested: true };
+        e.Code == GossipErrorCodes.Stopped && IsShuttingDown;
 
     private OperationCanceledException Canceled(GossipException e) => new(
         "The application is shutting down, and its node has stopped.",

@@ -207,6 +207,12 @@ public sealed record GossipOptions
     public IReadOnlyList<TopicRef> Topics { get; init; } = [];
 
     /// <summary>
+    /// Topics to join, and of which this node keeps only the newest value of each key. The node
+    /// remembers that even if a topic is later removed from this list.
+    /// </summary>
+    public IReadOnlyList<TopicRef> LatestTopics { get; init; } = [];
+
+    /// <summary>
     /// Name of the region that the node is in, and tells its peers. Topics of the scope region are
     /// shared only between nodes of one region. Null: none.
     /// </summary>
@@ -286,6 +292,7 @@ public sealed record GossipOptions
 
         const string TopicForm = "a topic name or label@owner/id";
         CheckEach("topics", Topics, topic => topic.Name != default, TopicForm);
+        CheckEach("latest-topics", LatestTopics, topic => topic.Name != default, TopicForm);
         CheckEach(
             "retention.protected", Retention.Protected, topic => topic.Name != default, TopicForm);
         CheckEach("members", Members, did => did != Did.Invalid, "a DID (did:key:z…)");

@@ -25,6 +25,12 @@ public sealed record GossipRetentionOptions
     public TimeSpan KeepKeys { get; init; }
 
     /// <summary>
+    /// Time for which a latest-value topic remembers a deleted or expired key, so that an older
+    /// write which arrives late loses to it. The default of one day outlasts most partitions.
+    /// </summary>
+    public TimeSpan KeepDeletions { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>
     /// Time after a publish in which its message id is recognized. The default of one day outlasts
     /// the retries of clients and of consumer groups. Use the same value on all nodes.
     /// </summary>
@@ -98,6 +104,7 @@ public sealed record GossipRetentionOptions
             .OutOfRange(
                 ("keep", Keep, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
                 ("keep-keys", KeepKeys, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
+                ("keep-deletions", KeepDeletions, TimeSpan.Zero, 100 * year, "0 to 36500 days"),
                 ("message-id-window", MessageIdWindow, TimeSpan.FromSeconds(1), 100 * year,
                     "1 s to 36500 days"),
                 ("grace", Grace, TimeSpan.Zero, year, "0 to 365 days"),

@@ -58,7 +58,7 @@ public static class Routing
         Signal.TopicCarried => (
             [new MachineId.VersionVectors(), new MachineId.Retention()], Everyone.Sessions),
         Signal.RetentionTermsChanged or Signal.StorageMeasured or Signal.ClockFollowed
-            or Signal.DatesRead or Signal.HeldByCustodian
+            or Signal.DatesRead or Signal.CompactionWanted or Signal.HeldByCustodian
             or Signal.SweepDue => To(new MachineId.Retention()),
 
         Signal.PeerUp => To(

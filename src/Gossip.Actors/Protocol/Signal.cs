@@ -177,6 +177,10 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <summary>The position of the slowest topic actor that runs; null if none does.</summary>
         internal long? ActorPosition { get; init; }
 
+        /// <summary>Set if all that may be deleted is covered by a snapshot of latest values.
+        /// </summary>
+        internal CompactionTerms? Compaction { get; init; }
+
         /// <summary>Marks entries as staying.</summary>
         /// <param name="firstKept">Returns the first such slot of a log; null for none.</param>
         internal StorageMeasured Keeping(Func<LogId, long?> firstKept) => this with
@@ -394,6 +398,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     /// <summary>A round found that the owner or a successor holds logs up to these slots.</summary>
     internal sealed record HeldByCustodian(TopicId Topic, ImmutableArray<Dot> Heads) : Signal;
+
+    /// <summary>To retention: measure this latest-value topic even if it has no limits.</summary>
+    internal sealed record CompactionWanted(TopicId Topic) : Signal;
 
     /// <summary>To a topic: these entries are damaged on disk; ask a peer for them.</summary>
     public sealed record Refetch(TopicId Topic, ImmutableArray<Dot> Damaged) : Signal;

@@ -155,6 +155,8 @@ public sealed record PolicyView(
     /// <summary>Those that are in force.</summary>
     internal ImmutableArray<InvitationId> Invitations { get; init; } = [];
 
+    internal ImmutableArray<InvitationId> RevokedInvitations { get; init; } = [];
+
     internal static PolicyView Of(Permissions permissions, Did self) =>
         Of(permissions, self, permissions.SeatOf(self)) with
         {
@@ -165,6 +167,7 @@ public sealed record PolicyView(
             CheckpointGrants = [.. permissions.CheckpointGrants],
             MayCheckpoint = permissions.WritesUnder(self) is { } under
                 && permissions.CheckpointGrants.Contains(under),
+            RevokedInvitations = [.. permissions.RevokedInvitations],
             Invitations = [.. permissions.Admitted.Select(invitation => invitation.Under)],
         };
 

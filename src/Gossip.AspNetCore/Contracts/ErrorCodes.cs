@@ -20,6 +20,7 @@ internal static class ErrorCodes
                 + "message-invalid message-type-unknown message-unreadable "
                 + "method-unknown options-invalid payload-header-invalid payloads-none "
                 + "message-id-invalid site-invalid subject-invalid ttl-invalid "
+                + "latest-key-invalid latest-version-invalid "
                 + "policy-terms subscription-name topic-label topic-missing topic-reserved"),
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),
             (StatusCodes.Status404NotFound,
@@ -31,6 +32,7 @@ internal static class ErrorCodes
                 + "command-conflict cursor-other-node "
                 + "message-id-conflict "
                 + "dead-letter-unavailable group-in-use "
+                + "latest-full latest-incomplete latest-topic-conflict "
                 + "force-required removal-refused topic-in-use "
                 + "entity-newer entity-topic group-joined groups-too-many "
                 + "erase-refused key-conflict key-given log-full peer-alive peer-self "

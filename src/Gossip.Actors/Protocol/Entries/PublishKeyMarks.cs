@@ -65,7 +65,7 @@ internal static class PublishKeyMarks
         for (var i = 0; i < headers.Length; i++)
         {
             if (headers[i].Key is not (Payload.TraceParent or Payload.TraceState
-                or MessageExpiry.Header))
+                or MessageExpiry.Header or LatestHeaders.Version))
             {
                 order[count++] = i;
             }

@@ -113,6 +113,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest)
             {
                 var (number, slot) = (entry.BucketOf(index), entry.SlotOf(index));
                 if (byNumber[number] is { } bucket && entry.Payloads[index].IsFor(group)
+                    && !SnapshotPart.IsPart(entry.Payloads[index])
                     && !progress.Contains(entry.Log, slot, Buckets.Bit(number)))
                 {
                     run.Add(bucket, slot.Next(entry.Payloads.Length), entry, index);

@@ -54,6 +54,9 @@ public sealed class Retention(GossipOptions options) : IStateMachine
             case Signal.RetentionTermsChanged(var topic, var keep, var bytes):
                 ShelfOf(topic)?.Follow(keep, bytes);
                 break;
+            case Signal.CompactionWanted(var topic):
+                ShelfOf(topic)?.IsCompacted = true;
+                break;
             case Signal.SweepDue:
                 Follow(now, outbox);
                 ExpireKeys(now, outbox);

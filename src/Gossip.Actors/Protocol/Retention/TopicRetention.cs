@@ -31,13 +31,17 @@ internal sealed class TopicRetention(
     private long _room;
     private TimeSpan _keep;
     private long _keepBytes;
+    private CompactionTerms? _compaction;
 
     /// <summary>True when no entry of the topic is ever forgotten here.</summary>
     private bool IsProtected { get; } =
         topic.Name == SystemTopic.Trust || retention.Protects(topic.Name);
 
     /// <summary>True when the topic has a maximum age or size.</summary>
-    public bool IsBounded => !IsProtected && (Keep > TimeSpan.Zero || BytesMax > 0);
+    public bool IsBounded => !IsProtected && (Keep > TimeSpan.Zero || BytesMax > 0 || IsCompacted);
+
+    /// <summary>Whether this node keeps only the topic's latest values.</summary>
+    public bool IsCompacted { get; set; }
 
     public TopicRef Topic => topic;
 
@@ -87,13 +91,11 @@ internal sealed class TopicRetention(
 
     private bool IsLimitedByQuota => !IsProtected && !topic.Name.IsPublic;
 
-    private TimeSpan Keep => _keep == TimeSpan.Zero ? retention.Keep
-        : retention.Keep == TimeSpan.Zero || _keep < retention.Keep ? _keep
-        : retention.Keep;
+    private TimeSpan Keep =>
+        new(Stricter(Stricter(_keep.Ticks, retention.Keep.Ticks), _compaction?.Keep.Ticks ?? 0));
 
-    public long BytesMax => _keepBytes == 0 ? retention.TopicBytesMax
-        : retention.TopicBytesMax == 0 ? _keepBytes
-        : Math.Min(_keepBytes, retention.TopicBytesMax);
+    public long BytesMax =>
+        Stricter(Stricter(_keepBytes, retention.TopicBytesMax), _compaction?.KeepBytes ?? 0);
 
     /// <summary>Sets the limits of the topic's policy; zero means no limit.</summary>
     public void Follow(TimeSpan keep, long bytes) => (_keep, _keepBytes) = (keep, bytes);
@@ -105,6 +107,8 @@ internal sealed class TopicRetention(
         _clock = clock with { ActorPosition = measured.ActorPosition };
         _room = EntriesMax;
         _isFirstCopy = measured.IsFirstCopy;
+        _compaction = measured.Compaction;
+        IsCompacted = _compaction is not null;
         _logs.Clear();
         HeldBytes = measured.HeldBytes;
         Bytes = measured.FinishedBytes + measured.Segments.Sum(s => s.Bytes);
@@ -140,10 +144,12 @@ internal sealed class TopicRetention(
     /// <summary>Selects what is too old. Call it again when requested pages have arrived.</summary>
     public void Expire()
     {
-        foreach (var log in Keep > TimeSpan.Zero ? DeletableLogs : [])
+        var keepsNothing = _compaction?.KeepsNothing == true;
+        foreach (var log in Keep > TimeSpan.Zero || keepsNothing ? DeletableLogs : [])
         {
             var canSelect = true;
-            while (canSelect && log.HasMore && log.NextAge.ForExpiry > Keep.TotalMilliseconds)
+            while (canSelect && log.HasMore
+                && (keepsNothing || log.NextAge.ForExpiry > Keep.TotalMilliseconds))
             {
                 canSelect = TrySelect(log) is not null;
             }
@@ -223,6 +229,10 @@ internal sealed class TopicRetention(
         HasMore = false;
         return floors;
     }
+
+    /// <summary>Returns the lower of two limits, where zero means none.</summary>
+    private static long Stricter(long one, long other) =>
+        one == 0 || other == 0 ? one + other : Math.Min(one, other);
 
     private static HashSet<LogId> FindIdleLogs(Signal.StorageMeasured measured) =>
     [

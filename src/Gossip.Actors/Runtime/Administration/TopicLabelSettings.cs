@@ -14,13 +14,14 @@ internal sealed class TopicLabelSettings(
     /// </summary>
     public IEnumerable<TopicRef> ToJoin(IEnumerable<TopicRef> stored)
     {
+        var listed = options.Topics.Concat(options.LatestTopics).ToArray();
         var unlisted = new TopicLabels();
-        foreach (var topic in stored.Except(options.Topics))
+        foreach (var topic in stored.Except(listed))
         {
             unlisted.Add(topic.Name);
         }
 
-        return options.Topics.Where(topic => !unlisted.IsLabel(topic.Name));
+        return listed.Where(topic => !unlisted.IsLabel(topic.Name));
     }
 
     /// <summary>Logs the warnings about the labels of these topics, which are joined.</summary>
@@ -44,6 +45,7 @@ internal sealed class TopicLabelSettings(
         new (string Key, bool Has)[]
         {
             ("topics", options.Topics.Any(topic => topic.Name == label)),
+            ("latest-topics", options.LatestTopics.Any(topic => topic.Name == label)),
             ("topic-scopes", options.TopicScopes.Any(scoped => scoped.Topic == label.Value)),
         }.Where(setting => setting.Has).Select(setting => $"gossip.{setting.Key}"));
 }

@@ -27,6 +27,12 @@ internal sealed class RetentionHolds
     /// <summary>The holds of each topic in which the last sweep found held segments.</summary>
     private readonly ConcurrentDictionary<TopicId, string[]> _blocking = new();
 
+    /// <summary>The holds of latest-value topics, which apply first.</summary>
+    public LatestHolds Latest { get; } = new();
+
+    /// <summary>Whether a subscription is the hold of an entity class.</summary>
+    public static bool IsHold(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
+
     /// <summary>Creates the holds that a commit needs. Call it before the commit.</summary>
     public async Task NoteAsync(TopicCommit commit, IEntryStore store, CancellationToken stop)
     {
@@ -83,6 +89,7 @@ internal sealed class RetentionHolds
     public async Task<Signal> ApplyAsync(
         Signal.StorageMeasured measured, IEntryStore store, CancellationToken stop)
     {
+        measured = await Latest.ApplyAsync(measured, store, stop).ConfigureAwait(false);
         var (topic, segments) = measured;
         (string Name, Func<LogId, long> HeadOf)[] holds = [];
         var hadEntities = false;
@@ -131,8 +138,6 @@ internal sealed class RetentionHolds
             && (await HoldsAsync(topic, store, stop).ConfigureAwait(false))
                 .Any(hold => hold.HeadOf(log) < seq);
     }
-
-    private static bool IsHold(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
     private static bool MayGoWhenIdle(Segment segment) =>
         segment.IdleFloor > 0 && !IsOwned(segment.Log);

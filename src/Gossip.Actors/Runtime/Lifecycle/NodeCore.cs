@@ -109,6 +109,10 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Storage, Outputs.Watermarks, Outputs.Facts, Outputs.ReaderWatch,
             Outputs.ReplayHolds, Outputs.Events, host, Messages, new(node, Store),
             new(options, system, Files)));
+        var latestParts = new LatestParts(
+            node, Storage, Outputs.Facts, Outputs.Watermarks, Outputs.Holds.Latest, Conditions,
+            Publisher, _router);
+        Latest = new(latestParts, Topics, Actors.AreIn);
         Trust = new(
             node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
             Topics, Publisher, TopicAdministration, setup.Parts.Trust);
@@ -149,12 +153,12 @@ internal sealed class NodeCore : IAsyncDisposable
         Status = new(
             node, Store, Outputs.Foreign, Outputs.PeerProblems, Outputs.ReaderWatch, Outputs.Status,
             Topics, Readiness, ground.Listener, () => _system.IsMember, CountersOfParts, Actors,
-            Groups.Directory, FleetWatch);
+            Groups.Directory, FleetWatch, Latest);
 
         _handover = new(node, Topics, Calls, tracer, copies);
         Removal = new(
             node, Storage, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
-            Actors, Groups, copies);
+            Actors, Groups, copies, Latest);
 
         var parts = new ActorParts
         {
@@ -226,6 +230,8 @@ internal sealed class NodeCore : IAsyncDisposable
     public MessageTypes Messages { get; }
 
     public TopicActors Actors { get; }
+
+    public LatestTopics Latest { get; }
 
     public TrustService Trust { get; }
 
@@ -357,6 +363,7 @@ internal sealed class NodeCore : IAsyncDisposable
 
         await _connectionTable.Ages.StartAsync().ConfigureAwait(false);
         await _actors.StartAsync(() => StartTopicsAsync(stop)).ConfigureAwait(false);
+        await Latest.BeginAsync(stop).ConfigureAwait(false);
 
         _peerHistory.Start();
         _ = FleetWatch.RunAsync();

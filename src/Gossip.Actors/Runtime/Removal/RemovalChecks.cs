@@ -31,6 +31,12 @@ internal sealed class RemovalChecks(
                     + "or --topic, and restart the node first");
             }
 
+            if (node.Options.LatestTopics.Contains(topic))
+            {
+                throw Refused(topic.Name, "left",
+                    "gossip.latest-topics names it. Remove it there, and restart the node first");
+            }
+
             ThrowIfInUse(topic);
         }
 
@@ -57,6 +63,14 @@ internal sealed class RemovalChecks(
     public async Task CheckPurgeAsync(TopicRef topic, bool force, CancellationToken stop)
     {
         ThrowIfKept(topic.Name, "purged");
+        if (await storage.AskAsync(store => LatestHolds.ExistsAsync(topic.Id, store, stop))
+            .ConfigureAwait(false))
+        {
+            throw Refused(topic.Name, "purged",
+                "its latest values are computed from its entries. Delete keys and force a "
+                + "snapshot, or leave the topic");
+        }
+
         if ((await ReadersAsync(topic.Id, stop).ConfigureAwait(false)).Any(IsHold)
             || await EntityClasses.AreRecentAsync(storage, watermarks, topic.Id, stop)
                 .ConfigureAwait(false))
@@ -100,7 +114,7 @@ internal sealed class RemovalChecks(
     }
 
     private static bool IsHold(ConsumerOffset reader) =>
-        reader.Name.StartsWith(RetentionHolds.Prefix, StringComparison.Ordinal);
+        RetentionHolds.IsHold(reader.Name) || reader.Name == LatestHolds.Name;
 
     private static GossipException Refused(TopicName topic, string verb, string reason) =>
         new("removal-refused", $"Topic '{topic}' cannot be {verb}, because {reason}.");

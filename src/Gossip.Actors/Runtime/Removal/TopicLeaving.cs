@@ -13,7 +13,7 @@ internal sealed class TopicLeaving(
     DuplicateIdentityWrites foreignWrites, RetentionHolds holds, DeliveryWatermarks watermarks,
     CarriedTopics topics, SignalRouter router, SupervisedMachines machines,
     TopicAdministration administration, GroupParts groups, StoredActorNames actorNames,
-    OnDemandActors onDemand, RemovalChecks checks)
+    OnDemandActors onDemand, RemovalChecks checks, LatestTopics latest)
 {
     /// <summary>Leaves a topic and the dead-letter topics of its consumer groups.</summary>
     /// <exception cref="GossipException">
@@ -147,6 +147,7 @@ internal sealed class TopicLeaving(
         watermarks.Leave(id);
         foreignWrites.NoteLeft(id, node.Now.UnixMilliseconds);
         actorNames.Forget(name);
+        await latest.CloseAsync(id).ConfigureAwait(false);
 
         // If the actor of the groups is restarting, it starts from the directory.
         await ((Task)groups.CallAsync<int>(call => new GroupCall.ForgetTopic(id, call)))

@@ -72,6 +72,7 @@ internal sealed class GossipMeter : IDisposable
         Backlogs = new(_meter, node, Series, time);
         Consumers = new(_meter, node, _status.Reader(), Series, time);
         Topics = new(_meter, node, Series, time);
+        LatestMeter.AddTo(_meter, node.Latest, Series, time);
         Gauge("ready", "Whether the node is ready: 1 or 0.",
             status => status.NotReady.IsEmpty ? 1 : 0);
         Gauge("topic.warnings", "Causes for which topics need attention.",

@@ -10,7 +10,7 @@ internal sealed class NodeStatusReader(
     PeerProblems peerProblems, ReaderWatch readerWatch, NodeReadModel readModel,
     CarriedTopics topics, NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
     Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors,
-    GroupDirectory groups, FleetWatch fleet)
+    GroupDirectory groups, FleetWatch fleet, LatestTopics latest)
 {
     /// <summary>Anyone can cause one, and people read the list.</summary>
     private const int PeerWarningsMax = 10;
@@ -46,9 +46,8 @@ internal sealed class NodeStatusReader(
                 .. peerProblems.Current(shown.Peers).Where(problem => problem.IsFault)
                     .Take(PeerWarningsMax).Select(problem => $"{problem}"),
             ],
-            TopicWarnings = fleet.Warning is { } warning
-                ? readiness.TopicWarnings.Add(warning)
-                : readiness.TopicWarnings,
+            TopicWarnings = readiness.TopicWarnings.AddRange(latest.Statuses
+                .Select(topic => topic.Problem).Prepend(fleet.Warning).OfType<string>()),
             NotListening = (listener as LateListener)?.Fault,
             ConsumerFault = ConsumerFault(),
             AbsentActors = [.. actors.Stored.Absent],

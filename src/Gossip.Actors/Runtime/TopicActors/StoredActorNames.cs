@@ -60,12 +60,14 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
         }
     }
 
+    public bool AreIn(TopicName topic) => _recorded.Keys.Any(name => IsIn(topic, name));
+
     /// <summary>Forgets the actors of a topic that was left; the store already has.</summary>
     public void Forget(TopicName topic)
     {
         foreach (var names in new[] { _recorded, _absent, _reported })
         {
-            names.Keys.Where(name => name[..name.LastIndexOf('/')] == topic.Value).ToList()
+            names.Keys.Where(name => IsIn(topic, name)).ToList()
                 .ForEach(name => names.TryRemove(name, out _));
         }
     }
@@ -84,6 +86,9 @@ internal sealed class StoredActorNames(NodeContext node, IEntryStore entries)
             }
         }
     }
+
+    private static bool IsIn(TopicName topic, string name) =>
+        name[..name.LastIndexOf('/')] == topic.Value;
 
     private static string NameOf(TopicActorRegistration actor) => $"{actor.Topic}/{actor.Name}";
 

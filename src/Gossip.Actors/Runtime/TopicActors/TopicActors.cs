@@ -35,6 +35,10 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
     public static GossipException ParkedError(TopicActorProgress actor) => new(
         "actor-parked", FaultOf(actor) ?? $"Topic actor '{actor.Registration.Name}' was parked.");
 
+    /// <summary>Whether a topic has an actor, or had one in the last run.</summary>
+    public bool AreIn(TopicName topic) =>
+        _attached.Keys.Any(actor => actor.Item1 == topic) || Stored.AreIn(topic);
+
     /// <exception cref="GossipException">
     /// actor-name, actor-exists, options-invalid, store-…, stopped.
     /// </exception>
@@ -44,6 +48,15 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         var (topicName, name, _) = registration;
         TopicActorNames.Check(name);
         var topic = parts.Host.IdOf(topicName);
+        if (await parts.Storage.AskAsync(store => LatestHolds.ExistsAsync(topic, store, stop))
+            .ConfigureAwait(false))
+        {
+            throw new GossipException(
+                "latest-topic-conflict",
+                $"Topic '{topicName}' keeps only its latest values, but topic actors and entities "
+                + "must be able to read all messages again. Use another topic.");
+        }
+
         if (registration.Options.OnFailure.DeadLetterTopic is { } target)
         {
             await new DeadLetters(registration, target, parts.Host, parts.Node.Options.Sizes)

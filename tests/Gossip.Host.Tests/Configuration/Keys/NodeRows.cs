@@ -51,6 +51,16 @@ internal static class NodeRows
             Task.FromResult(node.Address is null ? "nowhere" : "somewhere"))),
         new("topics", "[sports, a/b]", "a/b sports", s => NodeAsync(s, async node =>
             string.Join(' ', (await node.TopicsAsync(default)).Select(t => t.Name.Value).Order()))),
+        new("latest-topics", "[prices]", "prices", s => NodeAsync(s, node =>
+            Task.FromResult(string.Join(' ', node.LatestTopics.Select(t => t.Topic))))),
+        new("retention.keep-deletions", "100 s", "0 deletions", s => NodeAsync(s, async node =>
+        {
+            var values = await node.OpenLatestAsync("prices");
+            var hourAgo = LatestWrite.VersionAt(TimeProvider.System.GetUtcNow().AddHours(-1));
+            await values.WriteAsync([LatestWrite.Delete("tea") with { Version = hourAgo }]);
+            await values.SnapshotAsync();
+            return $"{(await values.GetStatusAsync()).Deletions} deletions";
+        })),
         new("key-passphrase-file", $"\"{Secret}\"", "encrypted", async s =>
         {
             var folder = Directory.CreateTempSubdirectory("gossip-keys-").FullName;

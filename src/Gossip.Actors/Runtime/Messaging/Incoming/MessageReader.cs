@@ -82,10 +82,7 @@ internal sealed class MessageReader<T>(MessageTypes types)
         }
 
         var payload = _payloads[index];
-        GossipException? reason;
-        var value = _isRaw
-            ? ReadRaw(payload, typeof(T), out reason)
-            : ReadTyped(payload, out reason);
+        var value = ReadValue(payload, out var reason);
         error = reason is null ? null : new(
             reason,
             MessageTypes.NameOf(payload),
@@ -102,6 +99,11 @@ internal sealed class MessageReader<T>(MessageTypes types)
         // Computed now, because a message that an application keeps must not keep its entry.
         string? SharedKey() => IdempotencyKeys.SharedBy(entry.Entry.SignedHeader.Topic, payload);
     }
+
+    /// <summary>Decodes a body. The result is selected if it is a <typeparamref name="T"/>.
+    /// </summary>
+    public object? ReadValue(Payload payload, out GossipException? reason) =>
+        _isRaw ? ReadRaw(payload, typeof(T), out reason) : ReadTyped(payload, out reason);
 
     private static object? ReadRaw(Payload payload, Type type, out GossipException? reason)
     {
@@ -186,7 +188,9 @@ internal sealed class MessageReader<T>(MessageTypes types)
             return ReadRaw(payload, isText ? typeof(string) : typeof(byte[]), out reason);
         }
 
-        reason = MessageTypes.Unknown(contentType);
+        // The deletion of a key usually has no body, and so no type.
+        var isBareDeletion = payload.Data.IsEmpty && KeyedWrite.IsDeletionIn(payload);
+        reason = isBareDeletion ? null : MessageTypes.Unknown(contentType);
         return null;
     }
 }

@@ -13,6 +13,7 @@ internal sealed record ReadPolicy
     {
         FindsCopies = true,
         HidesGroupRetries = true,
+        HidesSnapshots = true,
         HidesExpired = true,
         HasCursors = true,
     };
@@ -28,7 +29,8 @@ internal sealed record ReadPolicy
     /// A topic actor gets all copies, because the first one may be deleted before a replay, and the
     /// replay must lead to the same state. For the same reason, it gets expired messages.
     /// </summary>
-    public static readonly ReadPolicy TopicActor = new() { HidesGroupRetries = true };
+    public static readonly ReadPolicy TopicActor =
+        new() { HidesGroupRetries = true, HidesSnapshots = true };
 
     /// <summary>
     /// What a consumer group may pass over depends on the progress and the filters of its other
@@ -47,6 +49,9 @@ internal sealed record ReadPolicy
 
     /// <summary>Whether dead letters that were published again for a group are hidden.</summary>
     public bool HidesGroupRetries { get; private init; }
+
+    /// <summary>Whether the snapshots of a latest-value topic are hidden.</summary>
+    public bool HidesSnapshots { get; private init; }
 
     /// <summary>Whether expired messages are passed over and counted.</summary>
     public bool HidesExpired { get; private init; }

@@ -13,6 +13,13 @@ internal static class TypedMessageHeaders
     public static IEqualityComparer<string> Mark { get; } = EqualityComparer<string>.Create(
         string.Equals, StringComparer.Ordinal.GetHashCode);
 
+    /// <summary>Returns the first value of each header, marked if the body was deserialized.
+    /// </summary>
+    public static Dictionary<string, string> Of<T>(
+        IEnumerable<KeyValuePair<string, string>> headers, T value) =>
+        headers.DistinctBy(header => header.Key)
+            .ToDictionary(value is string or byte[] or ReadOnlyMemory<byte> ? null : Mark);
+
     public static bool AreMarked(IReadOnlyDictionary<string, string>? headers) =>
         headers is Dictionary<string, string> dictionary && dictionary.Comparer == Mark;
 }

@@ -62,6 +62,7 @@ internal sealed class MessageSelection(
     {
         var payload = entry.Payloads[index];
         return policy.Filter?.Matches(payload) != false
+            && !(policy.HidesSnapshots && SnapshotPart.IsPart(payload))
             && !(policy.HidesGroupRetries
                 && payload.IsRepublishedIn(entry.Delivered.Entry.SignedHeader.Topic))
             && (entry.Copies is null || !HasSeenCopyOf(entry, index))

@@ -1,0 +1,45 @@
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Actors;
+
+/// <summary>Topics that keep the newest value of each key.</summary>
+public sealed partial class GossipNode
+{
+    /// <summary>The latest-value topics of this node, by name.</summary>
+    public IReadOnlyList<LatestStatus> LatestTopics => _node.Latest.Statuses;
+
+    internal LatestTopics Latest => _node.Latest;
+
+    /// <summary>
+    /// Returns the newest value of each key in a topic. From now on, also after a restart, this
+    /// node deletes the topic's older messages, including those without a key. Further calls share
+    /// the same values, and nothing needs to be disposed of.
+    /// </summary>
+    /// <typeparam name="T">A registered type, <see cref="string"/> or bytes.</typeparam>
+    /// <param name="topic">The name or reference of the topic. It is joined if necessary.</param>
+    /// <param name="options">How long old messages stay, and whether reads wait.</param>
+    /// <param name="cancellationToken">Cancels the wait for the stored values.</param>
+    /// <exception cref="GossipException">
+    /// latest-topic-conflict: the topic has entities or topic actors; message-type-unknown,
+    /// options-invalid, topic-unknown, store-…, stopped.
+    /// </exception>
+    public async Task<ILatestValues<T>> OpenLatestAsync<T>(
+        string topic, LatestOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        options ??= new();
+        options.Check();
+        new MessageReader<T>(Messages).ThrowIfSelectsNothing();
+        var name = await UseAsync(topic, cancellationToken).ConfigureAwait(false);
+        var open = await Latest.OpenAsync(GetTopic(name), options, cancellationToken)
+            .ConfigureAwait(false);
+        await open.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        return new LatestValues<T>(this, open, options.WaitForCatchUp);
+    }
+
+    /// <summary>As <see cref="OpenLatestAsync{T}"/>, with all values as bytes.</summary>
+    public Task<ILatestValues<ReadOnlyMemory<byte>>> OpenLatestAsync(
+        string topic, LatestOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        OpenLatestAsync<ReadOnlyMemory<byte>>(topic, options, cancellationToken);
+}

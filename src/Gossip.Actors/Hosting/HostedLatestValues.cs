@@ -1,0 +1,86 @@
+using System.Runtime.CompilerServices;
+
+namespace Gossip.Actors.Hosting;
+
+/// <summary>The latest values that services get. Calls wait until the node has started.</summary>
+internal sealed class HostedLatestValues<T>(
+    HostedMessaging messaging, string topic, LatestOptions? latestOptions) : ILatestValues<T>
+    where T : notnull
+{
+    private volatile ILatestValues<T>? _open;
+
+    public string Topic => _open?.Topic ?? topic;
+
+    public Task<PublishReceipt> PutAsync(
+        string key, T value, PublishOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        CallAsync((open, stop) => open.PutAsync(key, value, options, stop), cancellationToken);
+
+    public Task<PublishReceipt> DeleteAsync(
+        string key, PublishOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        CallAsync((open, stop) => open.DeleteAsync(key, options, stop), cancellationToken);
+
+    public Task<IReadOnlyList<PublishReceipt>> WriteAsync(
+        IEnumerable<LatestWrite> writes, PublishOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        CallAsync((open, stop) => open.WriteAsync(writes, options, stop), cancellationToken);
+
+    public ValueTask<LatestValue<T>?> GetAsync(
+        string key, CancellationToken cancellationToken = default) =>
+        _open is { } values && !messaging.IsShuttingDown
+            ? values.GetAsync(key, cancellationToken)
+            : new(CallAsync((open, stop) => open.GetAsync(key, stop).AsTask(), cancellationToken));
+
+    public ValueTask<long?> GetVersionAsync(
+        string key, CancellationToken cancellationToken = default) =>
+        new(CallAsync((open, stop) => open.GetVersionAsync(key, stop).AsTask(), cancellationToken));
+
+    public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
+        string prefix = "", string? after = null, int limit = int.MaxValue,
+        CancellationToken cancellationToken = default) =>
+        CallAsync((open, stop) => open.ListAsync(prefix, after, limit, stop), cancellationToken);
+
+    public async IAsyncEnumerable<LatestChange<T>> WatchAsync(
+        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var values = await CallAsync((open, _) => Task.FromResult(open), cancellationToken)
+            .ConfigureAwait(false);
+        await foreach (var change in
+            values.WatchAsync(prefix, cancellationToken).ConfigureAwait(false))
+        {
+            yield return change;
+        }
+    }
+
+    public ValueTask<bool> IsCurrentAsync<TMessage>(
+        Message<TMessage> message, CancellationToken cancellationToken = default)
+        where TMessage : notnull => new(
+        CallAsync((open, stop) => open.IsCurrentAsync(message, stop).AsTask(), cancellationToken));
+
+    public Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default) =>
+        CallAsync((open, stop) => open.WaitForCatchUpAsync(stop), cancellationToken);
+
+    public Task<LatestStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+        CallAsync((open, stop) => open.GetStatusAsync(stop), cancellationToken);
+
+    public Task SnapshotAsync(
+        bool acceptGap = false, CancellationToken cancellationToken = default) => CallAsync(
+        async (open, stop) =>
+        {
+            await open.SnapshotAsync(acceptGap, stop).ConfigureAwait(false);
+            return true;
+        },
+        cancellationToken);
+
+    private Task<TResult> CallAsync<TResult>(
+        Func<ILatestValues<T>, CancellationToken, Task<TResult>> call, CancellationToken stop) =>
+        messaging.CallAsync(
+            async node =>
+            {
+                var open = _open ??=
+                    await node.OpenLatestAsync<T>(topic, latestOptions, stop).ConfigureAwait(false);
+                return await call(open, stop).ConfigureAwait(false);
+            },
+            stop);
+}

@@ -1,0 +1,170 @@
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+
+namespace Gossip.Actors;
+
+/// <summary>A latest-value topic as one caller uses it, with values of one type.</summary>
+internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool waitsForCatchUp)
+    : ILatestValues<T>
+    where T : notnull
+{
+    private volatile bool _mustWait = waitsForCatchUp;
+    private volatile bool _hasLoggedUnreadable;
+
+    public string Topic { get; } = topic.Topic.Name.Value;
+
+    public Task<PublishReceipt> PutAsync(
+        string key, T value, PublishOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        PublishAsync(key, value, isDeletion: false, options, cancellationToken);
+
+    public Task<PublishReceipt> DeleteAsync(
+        string key, PublishOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        PublishAsync(key, Array.Empty<byte>(), isDeletion: true, options, cancellationToken);
+
+    public async Task<IReadOnlyList<PublishReceipt>> WriteAsync(
+        IEnumerable<LatestWrite> writes, PublishOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(writes);
+        await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        if (options?.Headers is { } shared)
+        {
+            options = options with { Headers = LatestStamper.WithoutStamp(shared) };
+        }
+
+        return await node
+            .PublishBatchAsync(Topic, topic.Stamper.Stamp(writes), options, cancellationToken)
+            .ConfigureAwait(false);
+    }
+
+    public async ValueTask<LatestValue<T>?> GetAsync(
+        string key, CancellationToken cancellationToken = default)
+    {
+        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
+        if (topic.View.FindValue(key) is not { } write)
+        {
+            return null;
+        }
+
+        var value = Decode(write, out var error);
+        return error is null ? value : throw error;
+    }
+
+    public async ValueTask<long?> GetVersionAsync(
+        string key, CancellationToken cancellationToken = default)
+    {
+        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
+        return topic.View.FindWinner(key)?.Version;
+    }
+
+    public async Task<IReadOnlyList<LatestValue<T>>> ListAsync(
+        string prefix = "", string? after = null, int limit = int.MaxValue,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        ArgumentOutOfRangeException.ThrowIfNegative(limit);
+        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
+
+        // Values of other types leave room on the page, so it may take several rounds to fill it.
+        var values = new List<LatestValue<T>>();
+        while (true)
+        {
+            var room = limit - values.Count;
+            var writes = topic.View.List(prefix, after, room);
+            values.AddRange(writes.Select(DecodeOrSkip).OfType<LatestValue<T>>());
+            if (writes.Length < room || values.Count == limit)
+            {
+                return values;
+            }
+
+            after = writes[^1].Key;
+        }
+    }
+
+    public async IAsyncEnumerable<LatestChange<T>> WatchAsync(
+        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
+        await foreach (var (key, write, isInitial) in
+            topic.View.WatchAsync(prefix, cancellationToken).ConfigureAwait(false))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var value = write is null ? null : DecodeOrSkip(write);
+            if (value is not null || !isInitial)
+            {
+                yield return new(key, value) { IsInitial = isInitial };
+            }
+        }
+    }
+
+    public async ValueTask<bool> IsCurrentAsync<TMessage>(
+        Message<TMessage> message, CancellationToken cancellationToken = default)
+        where TMessage : notnull
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (message.Topic != Topic || !message.Headers.TryGetValue(LatestHeaders.Key, out var key))
+        {
+            return false;
+        }
+
+        // A reader can get an entry from the store just before the topic reports it.
+        await node.ReaderOf(topic.Topic.Name)
+            .WaitBeyondAsync(message.Position.Position - 1, cancellationToken)
+            .ConfigureAwait(false);
+        await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        return topic.View.FindWinner(key) is { } winner && winner.Dot == message.Origin.Dot
+            && winner.Index == message.Position.Index;
+    }
+
+    public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)
+    {
+        var hasCaughtUp = await node.WaitForFirstCatchUpAsync(topic.Topic.Id, cancellationToken)
+            .ConfigureAwait(false);
+        var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
+        _mustWait = false;
+        return hasCaughtUp && !status.IsIncomplete;
+    }
+
+    public async Task<LatestStatus> GetStatusAsync(CancellationToken cancellationToken = default)
+    {
+        await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        return topic.ReadStatus();
+    }
+
+    public Task SnapshotAsync(
+        bool acceptGap = false, CancellationToken cancellationToken = default) =>
+        topic.SnapshotAsync(acceptGap, cancellationToken);
+
+    private async Task<PublishReceipt> PublishAsync<TBody>(
+        string key, TBody body, bool isDeletion, PublishOptions? options, CancellationToken stop)
+        where TBody : notnull
+    {
+        await topic.Follower.CatchUpAsync(stop).ConfigureAwait(false);
+        var stamped = topic.Stamper.Stamp(key, isDeletion, options ?? PublishOptions.Default);
+        return await node.PublishAsync(Topic, body, stamped, stop).ConfigureAwait(false);
+    }
+
+    private ValueTask PrepareReadAsync(CancellationToken stop) =>
+        _mustWait ? new(WaitForCatchUpAsync(stop)) : topic.Follower.CatchUpAsync(stop);
+
+    private LatestValue<T>? Decode(KeyedWrite write, out GossipException? error) =>
+        new MessageReader<T>(node.Messages).ReadValue(write.Content, out error) is T value
+            ? new(write, value)
+            : null;
+
+    private LatestValue<T>? DecodeOrSkip(KeyedWrite write)
+    {
+        var value = Decode(write, out var error);
+        if (error is not null && !_hasLoggedUnreadable)
+        {
+            _hasLoggedUnreadable = true;
+            node.Logger.LatestValueUnreadable(Topic, write.Dot, error.Message);
+        }
+
+        return value;
+    }
+}

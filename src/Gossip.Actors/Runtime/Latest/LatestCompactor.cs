@@ -1,0 +1,148 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Writes the snapshots of one topic, and lets retention delete what they cover.</summary>
+internal sealed class LatestCompactor(
+    LatestParts parts, TopicRef topic, LatestReader reader, LatestFollower follower)
+{
+    /// <summary>How often to wait again for a peer's snapshot, which may never end.</summary>
+    private const int WaitsMax = 10;
+
+    private const long SnapshotBytesMax = (long)SnapshotPart.BytesMax * SnapshotPart.CountMax;
+
+    private readonly NodeContext _node = parts.Node;
+    private readonly ClockCheck _clock = new(parts.Node.Options.Retention.ClockGrace);
+    private readonly Random _random = RandomSource.NewGenerator();
+    private ImmutableHashSet<SnapshotPlace> _marked = reader.Release.ReliedOn;
+    private long _written;
+
+    public required LatestOptions Options { get; set; }
+
+    public long SnapshotsWritten => Interlocked.Read(ref _written);
+
+    /// <summary>The size of the old deletions that the next snapshot will omit.</summary>
+    public long OmittedBytes { get; private set; }
+
+    /// <summary>Tells retention which entries are no longer needed.</summary>
+    public async Task ReleaseAsync(CancellationToken stop)
+    {
+        await follower.CatchUpAsync(stop).ConfigureAwait(false);
+        VectorClock released;
+        ImmutableHashSet<SnapshotPlace> reliedOn;
+        lock (reader.Gate)
+        {
+            reader.Release.Advance(_node.Now.Elapsed);
+            released = reader.Release.Released;
+            reliedOn = reader.Release.ReliedOn;
+            OmittedBytes = reader.State.OmittedBytes(ReadHorizon());
+        }
+
+        if (!reliedOn.SetEquals(_marked))
+        {
+            await parts.Storage
+                .DoAsync(store => new LatestMarks(store, topic.Id).WriteSnapshotsAsync(reliedOn))
+                .ConfigureAwait(false);
+            _marked = reliedOn;
+        }
+
+        var options = Options;
+        parts.Holds.Release(
+            topic.Id, released, new(options.Keep ?? TimeSpan.Zero, options.KeepBytes ?? 0));
+        parts.Router.Tell(new Signal.CompactionWanted(topic.Id));
+    }
+
+    /// <summary>Writes a snapshot if one is due, unless another node does so first.</summary>
+    public async Task SnapshotIfDueAsync(CancellationToken stop)
+    {
+        var partsSeen = -1L;
+        for (var waits = 0; FindWait() is { } wait; waits++)
+        {
+            if (partsSeen == reader.State.PartsSeen || waits == WaitsMax)
+            {
+                await TrySnapshotAsync(acceptsGap: false, stop).ConfigureAwait(false);
+                return;
+            }
+
+            partsSeen = reader.State.PartsSeen;
+            await Task.Delay(wait, _node.Time, stop).ConfigureAwait(false);
+            await follower.CatchUpAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Writes a snapshot. Returns false if a gap prevents that.</summary>
+    /// <exception cref="GossipException">latest-full, or an error of a publish.</exception>
+    public async Task<bool> TrySnapshotAsync(bool acceptsGap, CancellationToken stop)
+    {
+        await follower.CatchUpAsync(stop).ConfigureAwait(false);
+        SnapshotContent? draft;
+        lock (reader.Gate)
+        {
+            draft = reader.State.DraftSnapshot(ReadHorizon(), acceptsGap);
+        }
+
+        if (draft is null)
+        {
+            return false;
+        }
+
+        ThrowIfTooLarge(draft.Writes.Sum(write => (long)write.Bytes));
+        var bytes = SnapshotCodec.Encode(draft);
+        ThrowIfTooLarge(bytes.Length);
+        foreach (var part in SnapshotPart.Split(bytes, RandomSource.NextNumber()))
+        {
+            await parts.Publisher.PublishAsync(topic.Id, [part], PublishOptions.Default, stop)
+                .ConfigureAwait(false);
+        }
+
+        Interlocked.Increment(ref _written);
+        _node.Logger.LatestSnapshotWritten(topic.Name, draft.Writes.Count, bytes.Length);
+        await follower.CatchUpAsync(stop).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>
+    /// Returns how long to leave a due snapshot to others, or null if this node should write none.
+    /// Nodes that have published go first, because a topic can have very many that only read.
+    /// </summary>
+    private TimeSpan? FindWait()
+    {
+        var mayWrite = parts.Facts.Policies.Of(topic.Id)?.MayWrite ?? topic.Name.IsPublic;
+        if (!mayWrite || parts.Conditions.LastReportOf(topic.Id).IsFirstWait)
+        {
+            return null;
+        }
+
+        var unit = _node.Options.Retention.SweepInterval;
+        lock (reader.Gate)
+        {
+            var state = reader.State;
+            return !state.IsSnapshotDue(ReadHorizon()) ? null
+                : state.UsesWithdrawn ? TimeSpan.Zero
+                : state.HasUncoveredEntriesOf(_node.Self.Did) ? unit * 0.4 * _random.NextDouble()
+                : unit * (1 + _random.NextDouble());
+        }
+    }
+
+    /// <summary>The caller holds the reader's lock.</summary>
+    private DeletionHorizon ReadHorizon()
+    {
+        var now = _node.Now;
+        _clock.Read(now);
+        _clock.Follow();
+        var keep = Options.KeepDeletions ?? _node.Options.Retention.KeepDeletions;
+        return new(now.UnixMilliseconds, keep, _clock.IsBelieved);
+    }
+
+    private void ThrowIfTooLarge(long bytes)
+    {
+        if (bytes > SnapshotBytesMax)
+        {
+            throw new GossipException(
+                "latest-full",
+                $"A snapshot of '{topic.Name}' would have {bytes} bytes, but the limit is "
+                + $"{SnapshotBytesMax}. Delete keys, or move them to another topic.");
+        }
+    }
+}

@@ -1,0 +1,112 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Keeps a <see cref="LatestReader"/> up to date. A caller that finds it behind reads the new
+/// entries itself, which saves a change of threads. Concurrent callers share a read.
+/// </summary>
+internal sealed class LatestFollower(
+    LatestParts parts, TopicId topic, LatestReader reader, CancellationToken closed)
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private Task _read = Task.CompletedTask;
+    private volatile StatusView.Delivery? _applied;
+
+    /// <summary>Completes when all is applied that the node had delivered before the call.
+    /// </summary>
+    /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
+    public ValueTask CatchUpAsync(CancellationToken stop)
+    {
+        stop.ThrowIfCancellationRequested();
+        ThrowIfClosed();
+        var wanted = parts.Facts.DeliveryOf(topic);
+        return wanted is not null && ReferenceEquals(wanted, _applied)
+            ? default
+            : ReadUpToAsync(wanted, stop);
+    }
+
+    /// <summary>Applies entries as they arrive, so that watchers get them.</summary>
+    public async Task RunAsync()
+    {
+        while (!closed.IsCancellationRequested)
+        {
+            Task next;
+            try
+            {
+                next = parts.Watermarks.NextMove(topic);
+                await ReadUpToAsync(null, closed).ConfigureAwait(false);
+            }
+            catch (Exception)
+            {
+                // Callers get the same error, and the topic's upkeep reports it.
+                next = Task.Delay(RetryInterval, parts.Node.Time, closed);
+            }
+
+            await next.WaitAsync(closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <exception cref="GossipException">topic-unknown, stopped.</exception>
+    private void ThrowIfClosed()
+    {
+        if (closed.IsCancellationRequested)
+        {
+            parts.Storage.ThrowIfStopping();
+            throw new GossipException(
+                "topic-unknown",
+                "This node has left the topic, or no longer keeps its latest values. Open the "
+                + "topic again.");
+        }
+    }
+
+    private async ValueTask ReadUpToAsync(StatusView.Delivery? wanted, CancellationToken stop)
+    {
+        await JoinOrStartReadAsync(out var isNew).WaitAsync(stop).ConfigureAwait(false);
+        if (!isNew && !ReferenceEquals(wanted, _applied))
+        {
+            // That read began before this call, so it may have ended too early.
+            await JoinOrStartReadAsync(out _).WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
+    private Task JoinOrStartReadAsync(out bool isNew)
+    {
+        TaskCompletionSource ended;
+        lock (_gate)
+        {
+            isNew = _read.IsCompleted;
+            if (!isNew)
+            {
+                return _read;
+            }
+
+            ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _read = ended.Task;
+        }
+
+        _ = ReadAsync().ContinueWith(
+            ended.SetFromTask, default, TaskContinuationOptions.ExecuteSynchronously,
+            TaskScheduler.Default);
+        return ended.Task;
+    }
+
+    private async Task ReadAsync()
+    {
+        var removals = parts.Watermarks.RemovalsOf(topic);
+        var delivery = parts.Facts.DeliveryOf(topic) ?? throw CallErrors.Busy;
+        try
+        {
+            await reader.ReadAsync(delivery, parts.Facts.Policies.Of(topic), removals, closed)
+                .ConfigureAwait(false);
+            _applied = delivery;
+        }
+        catch (Exception e) when (e is Storage.StoreException or OperationCanceledException)
+        {
+            ThrowIfClosed();
+            throw CallErrors.Of(e);
+        }
+    }
+}

@@ -1,0 +1,38 @@
+using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The log messages about latest-value topics.</summary>
+internal static partial class LatestLog
+{
+    [LoggerMessage(930, LogLevel.Information,
+        "Topic '{topic}' is now a latest-value topic on this node, which deletes its messages "
+        + "after a snapshot covers them.")]
+    public static partial void LatestOptedIn(this ILogger logger, TopicName topic);
+
+    [LoggerMessage(931, LogLevel.Debug,
+        "Wrote a snapshot of '{topic}' with {keys} keys and {bytes} bytes.")]
+    public static partial void LatestSnapshotWritten(
+        this ILogger logger, TopicName topic, int keys, int bytes);
+
+    [LoggerMessage(932, LogLevel.Warning, "{problem}")]
+    public static partial void LatestProblem(this ILogger logger, string problem);
+
+    [LoggerMessage(933, LogLevel.Warning,
+        "Latest-value topic '{topic}' has ignored {count} malformed writes or snapshots, the last "
+        + "one in entry {entry}.")]
+    public static partial void LatestMalformed(
+        this ILogger logger, TopicName topic, long count, Dot? entry);
+
+    [LoggerMessage(934, LogLevel.Warning,
+        "Wrote a snapshot of '{topic}' that accepts a gap. The writes in the missing entries are "
+        + "lost on all nodes.")]
+    public static partial void LatestGapAccepted(this ILogger logger, TopicName topic);
+
+    [LoggerMessage(935, LogLevel.Warning,
+        "Lists and watchers of '{topic}' leave out values that they cannot decode, such as one "
+        + "from entry {entry}. {reason}")]
+    public static partial void LatestValueUnreadable(
+        this ILogger logger, string topic, Dot entry, string reason);
+}

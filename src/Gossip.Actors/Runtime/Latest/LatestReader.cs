@@ -1,0 +1,152 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Feeds the stored entries of a topic to its <see cref="LatestState"/>. Only one read may run at a
+/// time. Other threads use the properties while they hold <see cref="Gate"/>.
+/// </summary>
+internal sealed class LatestReader
+{
+    private const int PageEntries = 1024;
+
+    private readonly IEntryStore _store;
+    private readonly TopicId _topic;
+    private readonly Func<TimeSpan> _elapsed;
+    private long _position;
+    private long _countedUpTo;
+    private long? _removals;
+
+    public LatestReader(
+        IEntryStore store, TopicId topic, CoverRelease release, Func<TimeSpan> elapsed)
+    {
+        _store = store;
+        _topic = topic;
+        _elapsed = elapsed;
+        Release = release;
+        State = new(Table);
+    }
+
+    public Lock Gate { get; } = new();
+
+    public LatestTable Table { get; } = new();
+
+    /// <summary>The state to which <see cref="Table"/> belongs.</summary>
+    public LatestState State { get; private set; }
+
+    public CoverRelease Release { get; }
+
+    public long Malformed { get; private set; }
+
+    /// <summary>The last entry that had a malformed message.</summary>
+    public Dot? LastMalformed { get; private set; }
+
+    /// <summary>Applies all that was delivered when the topic made a report.</summary>
+    /// <param name="delivery">The report.</param>
+    /// <param name="policy">The policy of an owned topic.</param>
+    /// <param name="removals">Changes whenever entries are erased, withdrawn or restored.</param>
+    /// <param name="stop">Cancels the read.</param>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public async Task ReadAsync(
+        StatusView.Delivery delivery, PolicyView? policy, long removals, CancellationToken stop)
+    {
+        if (removals == _removals
+            && await TryAdvanceAsync(State, delivery, policy, stop).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        // If the store fails below, the next read starts from the beginning again.
+        _removals = null;
+        _position = 0;
+        var state = new LatestState(Table);
+        await AddFormerSnapshotsAsync(state, delivery, stop).ConfigureAwait(false);
+        await TryAdvanceAsync(state, delivery, policy, stop).ConfigureAwait(false);
+        _removals = removals;
+    }
+
+    private async ValueTask<bool> TryAdvanceAsync(
+        LatestState state, StatusView.Delivery delivery, PolicyView? policy, CancellationToken stop)
+    {
+        lock (Gate)
+        {
+            if (!state.TryFollow(delivery, policy))
+            {
+                return false;
+            }
+        }
+
+        while (_position < delivery.Position)
+        {
+            stop.ThrowIfCancellationRequested();
+            var count = (int)Math.Min(PageEntries, delivery.Position - _position);
+            var page = await _store
+                .ReadDeliveredAsync(_topic, _position, count, TopicReader.DefaultPageBytes, stop)
+                .ConfigureAwait(false);
+            foreach (var entry in page.TakeWhile(entry => entry.Position <= delivery.Position))
+            {
+                Apply(state, entry);
+            }
+
+            var last = page.IsEmpty ? delivery.Position : page[^1].Position;
+            _position = Math.Min(last, delivery.Position);
+        }
+
+        lock (Gate)
+        {
+            if (!state.TrySettle())
+            {
+                return false;
+            }
+
+            State = state;
+            Release.Follow(state, _elapsed());
+            return true;
+        }
+    }
+
+    private void Apply(LatestState state, DeliveredEntry delivered)
+    {
+        lock (Gate)
+        {
+            var malformed = state.Apply(delivered.Entry);
+            if (malformed > 0 && delivered.Position > _countedUpTo)
+            {
+                Malformed += malformed;
+                LastMalformed = delivered.Entry.Dot;
+                _countedUpTo = delivered.Position;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Withdrawn entries are no longer delivered, but they stay in the store. A snapshot of which
+    /// an older release has erased a part is left only in memory.
+    /// </summary>
+    private async Task AddFormerSnapshotsAsync(
+        LatestState state, StatusView.Delivery delivery, CancellationToken stop)
+    {
+        foreach (var snapshot in State.Counting)
+        {
+            state.AddWithdrawn(snapshot);
+        }
+
+        foreach (var place in Release.ReliedOn.Except(State.Counting.Select(s => s.Place))
+            .Where(place => place.Last >= delivery.EndOf(place.Log)).OrderBy(place => place.Log))
+        {
+            var assembler = new SnapshotAssembler();
+            await foreach (var entry in _store
+                .ScanAsync(_topic, place.Log, place.First, place.Last, stop).ConfigureAwait(false))
+            {
+                foreach (var part in entry.Payloads.Where(SnapshotPart.IsPart))
+                {
+                    if (assembler.TryAdd(entry.Dot, part, out var whole) && whole?.Place == place)
+                    {
+                        state.AddWithdrawn(whole);
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,135 @@
+using System.Globalization;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Checks this node's writes, and gives them their key and version. Thread-safe.</summary>
+internal sealed class LatestStamper(
+    TopicName topic, LatestReader reader, LatestCompactor compactor, TimeProvider time)
+{
+    /// <summary>Every node has the live data in memory, and each snapshot repeats it.</summary>
+    public long LiveBytesMax { get; set; } = 256 * 1024 * 1024;
+
+    /// <summary>Says why new keys are refused; null while they are accepted.</summary>
+    public string? Refusal => reader.Table.Bytes - compactor.OmittedBytes > LiveBytesMax
+        ? $"Latest-value topic '{topic}' has more than {LiveBytesMax} bytes of live data, so this "
+            + "node refuses new keys. Delete keys, or use several topics."
+        : null;
+
+    /// <summary>Removes the key that came with the headers of another message.</summary>
+    public static Dictionary<string, string> WithoutStamp(
+        IReadOnlyDictionary<string, string>? headers)
+    {
+        if (headers is null)
+        {
+            return [];
+        }
+
+        var copy = new Dictionary<string, string>(
+            headers, TypedMessageHeaders.AreMarked(headers) ? TypedMessageHeaders.Mark : null);
+        copy.Remove(LatestHeaders.Key);
+        copy.Remove(LatestHeaders.Version);
+        copy.Remove(LatestHeaders.Deleted);
+        copy.Remove(SnapshotPart.Header);
+        return copy;
+    }
+
+    /// <exception cref="GossipException">latest-….</exception>
+    public PublishOptions Stamp(string key, bool isDeletion, PublishOptions options)
+    {
+        Check(key, isDeletion);
+        var version = NextVersion(key, LatestWrite.VersionAt(time.GetUtcNow()));
+        return options with { Headers = HeadersOf(key, version, isDeletion, options.Headers) };
+    }
+
+    /// <exception cref="GossipException">latest-….</exception>
+    public List<OutgoingMessage> Stamp(IEnumerable<LatestWrite> writes)
+    {
+        var now = LatestWrite.VersionAt(time.GetUtcNow());
+        var messages = new List<OutgoingMessage>();
+
+        // A write without a version must also win over the earlier ones of its batch. An equal
+        // version is enough for that, because the later place decides.
+        var given = new Dictionary<string, long>();
+        foreach (var write in writes)
+        {
+            ArgumentNullException.ThrowIfNull(write);
+            var headers = write.Message.Headers;
+            if (write.Key is not { } key)
+            {
+                messages.Add(write.Message with { Headers = WithoutStamp(headers) });
+                continue;
+            }
+
+            Check(key, write.IsDeletion, write.Version);
+            var earlier = given.GetValueOrDefault(key);
+            var version = write.Version ?? Math.Max(earlier, NextVersion(key, now));
+            if (version > now)
+            {
+                given[key] = Math.Max(earlier, version);
+            }
+
+            headers = HeadersOf(key, version, write.IsDeletion, headers);
+            messages.Add(write.Message with { Headers = headers });
+        }
+
+        return messages;
+    }
+
+    private static Dictionary<string, string> HeadersOf(
+        string key, long version, bool isDeletion, IReadOnlyDictionary<string, string>? others)
+    {
+        var headers = WithoutStamp(others);
+        headers[LatestHeaders.Key] = key;
+        headers[LatestHeaders.Version] = version.ToString(CultureInfo.InvariantCulture);
+        if (isDeletion)
+        {
+            headers[LatestHeaders.Deleted] = "true";
+        }
+
+        return headers;
+    }
+
+    private void Check(string key, bool isDeletion, long? version = null)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        if (!KeyedWrite.IsValidKey(key))
+        {
+            throw new GossipException(
+                "latest-key-invalid",
+                $"A key must have 1 to {KeyedWrite.KeyBytesMax} bytes of UTF-8.");
+        }
+
+        if (version is < 0 or > KeyedWrite.GivenVersionMax)
+        {
+            throw new GossipException(
+                "latest-version-invalid",
+                "A version is a time in microseconds since 1970, from 0 to "
+                + $"{KeyedWrite.GivenVersionMax}, not {version}.");
+        }
+
+        if (!isDeletion && Refusal is { } refusal && !HasValue(key))
+        {
+            throw new GossipException("latest-full", refusal);
+        }
+    }
+
+    private bool HasValue(string key)
+    {
+        lock (reader.Gate)
+        {
+            return reader.Table.Find(key) is { IsDeletion: false };
+        }
+    }
+
+    private long NextVersion(string key, long now)
+    {
+        lock (reader.Gate)
+        {
+            return reader.Table.NextVersion(key, Math.Max(0, now)) ?? throw new GossipException(
+                "latest-version-invalid",
+                "Another writer gave this key the highest possible version, so no write can "
+                + "replace it. Use another key.");
+        }
+    }
+}

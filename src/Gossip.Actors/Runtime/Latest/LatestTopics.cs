@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The latest-value topics to which this node has opted in. Thread-safe.</summary>
+internal sealed class LatestTopics(
+    LatestParts parts, CarriedTopics topics, Func<TopicName, bool> hasActors)
+{
+    private readonly ConcurrentDictionary<TopicId, LatestTopic> _open = new();
+
+    public IReadOnlyList<LatestStatus> Statuses =>
+    [
+        .. _open.Values.Select(topic => topic.ReadStatus())
+            .OrderBy(status => status.Topic, StringComparer.Ordinal),
+    ];
+
+    public LatestTopic? Find(TopicId topic) => _open.GetValueOrDefault(topic);
+
+    /// <summary>Starts the joined topics that have a hold, or that the settings name.</summary>
+    /// <exception cref="GossipException">latest-topic-conflict, store-….</exception>
+    public async Task BeginAsync(CancellationToken stop)
+    {
+        foreach (var topic in topics.All.ToArray())
+        {
+            if (parts.Node.Options.LatestTopics.Contains(topic)
+                || await HasHoldAsync(topic.Id, stop).ConfigureAwait(false))
+            {
+                await OpenAsync(topic, new(), stop).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Opts in to a joined topic, or changes its options.</summary>
+    /// <exception cref="GossipException">latest-topic-conflict, store-…, stopped.</exception>
+    public async ValueTask<LatestTopic> OpenAsync(
+        TopicRef topic, LatestOptions options, CancellationToken stop) =>
+        Find(topic.Id) is { Compactor.Options: var current } open
+        && Merge(current, options) == current
+            ? open
+            : await topics.ChangeAsync(topic.Id, () => OpenInTurnAsync(topic, options, stop), stop)
+                .ConfigureAwait(false);
+
+    /// <summary>Makes a topic an ordinary one again.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task OptOutAsync(TopicId topic, CancellationToken stop) => topics.ChangeAsync(
+        topic,
+        () => parts.Storage.AskAsync(async store =>
+        {
+            await store.RemoveReaderAsync(topic, LatestHolds.Name, stop).ConfigureAwait(false);
+            await CloseAsync(topic).ConfigureAwait(false);
+            await new LatestMarks(store, topic).RemoveAllAsync().ConfigureAwait(false);
+            return true;
+        }),
+        stop);
+
+    /// <summary>Frees the values of a topic, and ends its watchers.</summary>
+    public ValueTask CloseAsync(TopicId topic) =>
+        _open.TryRemove(topic, out var open) ? open.DisposeAsync() : default;
+
+    private static LatestOptions Merge(LatestOptions current, LatestOptions given) => new()
+    {
+        Keep = given.Keep ?? current.Keep,
+        KeepBytes = given.KeepBytes ?? current.KeepBytes,
+        KeepDeletions = given.KeepDeletions ?? current.KeepDeletions,
+    };
+
+    private Task<bool> HasHoldAsync(TopicId topic, CancellationToken stop) =>
+        parts.Storage.AskAsync(store => LatestHolds.ExistsAsync(topic, store, stop));
+
+    private Task<LatestTopic> OpenInTurnAsync(
+        TopicRef topic, LatestOptions given, CancellationToken stop) =>
+        parts.Storage.AskAsync(async store =>
+        {
+            var isNew = !await HasHoldAsync(topic.Id, stop).ConfigureAwait(false);
+            if (isNew)
+            {
+                await ThrowIfUnsuitableAsync(topic, stop).ConfigureAwait(false);
+            }
+
+            // The options come first. With the hold alone, a restart would delete what they keep.
+            var marks = new LatestMarks(store, topic.Id);
+            var options = Merge(await marks.ReadOptionsAsync().ConfigureAwait(false), given);
+            await marks.WriteOptionsAsync(options).ConfigureAwait(false);
+            if (isNew)
+            {
+                await store.WriteReaderAsync(topic.Id, new(LatestHolds.Name, 0), default)
+                    .ConfigureAwait(false);
+                parts.Node.Logger.LatestOptedIn(topic.Name);
+            }
+
+            var reliedOn = await marks.ReadSnapshotsAsync().ConfigureAwait(false);
+            var open = _open.GetOrAdd(topic.Id, _ => new(parts, topic, options, reliedOn));
+            open.Compactor.Options = options;
+            return open;
+        });
+
+    private async Task ThrowIfUnsuitableAsync(TopicRef topic, CancellationToken stop)
+    {
+        PublishValidator.Check(topic.Name);
+        if (!topics.Has(topic.Id))
+        {
+            throw CallErrors.TopicLeft;
+        }
+
+        var readers = await parts.Storage.Store.ReadersAsync(topic.Id, stop).ConfigureAwait(false);
+        if (hasActors(topic.Name) || readers.Any(reader => RetentionHolds.IsHold(reader.Name))
+            || GroupId.SourceOf(topic.Name) is not null
+            || EntityIndexFiles.Of(parts.Node.Options.DataDirectory, topic.Id).Length > 0
+            || await EntityClasses.AreRecentAsync(parts.Storage, parts.Watermarks, topic.Id, stop)
+                .ConfigureAwait(false))
+        {
+            throw new GossipException(
+                "latest-topic-conflict",
+                $"Topic '{topic.Name}' cannot keep only its latest values, because it has "
+                + "entities, kv keys, topic actors or dead letters. Use another topic.");
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Reads and watches the keys of one topic, without decoding values. Thread-safe.
+/// </summary>
+internal sealed class LatestView(
+    NodeContext node, LatestReader reader, LatestFollower follower, CancellationToken closed)
+{
+    private readonly LatestWatchers _watchers = new(reader.Table);
+
+    private long Now => node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Returns the winning write of a key, even a deletion or an expired one.</summary>
+    public KeyedWrite? FindWinner(string key)
+    {
+        lock (reader.Gate)
+        {
+            return reader.Table.Find(key);
+        }
+    }
+
+    /// <summary>It reads the clock only for a value that can expire.</summary>
+    public KeyedWrite? FindValue(string key) =>
+        FindWinner(key) is { IsDeletion: false } write && (!write.CanExpire || write.IsLiveAt(Now))
+            ? write
+            : null;
+
+    public KeyedWrite[] List(string prefix, string? after, int limit)
+    {
+        var now = Now;
+        lock (reader.Gate)
+        {
+            return [.. reader.Table.List(prefix, after).Where(w => w.IsLiveAt(now)).Take(limit)];
+        }
+    }
+
+    /// <summary>Tells watchers of the values that have expired.</summary>
+    public void Expire()
+    {
+        lock (reader.Gate)
+        {
+            reader.Table.Expire(Now);
+        }
+    }
+
+    /// <summary>Returns the current values, and then each key that changes.</summary>
+    public async IAsyncEnumerable<(string Key, KeyedWrite? Value, bool IsInitial)> WatchAsync(
+        string prefix, [EnumeratorCancellation] CancellationToken stop)
+    {
+        var watcher = new LatestWatchers.Watcher(prefix);
+        var changed = watcher.NextChange;
+        try
+        {
+            foreach (var value in Register(watcher, prefix))
+            {
+                yield return (value.Key, value, true);
+            }
+
+            while (await TryWaitAsync(changed, stop).ConfigureAwait(false))
+            {
+                foreach (var (key, value) in Drain(watcher, out changed))
+                {
+                    yield return (key, value, false);
+                }
+            }
+        }
+        finally
+        {
+            lock (reader.Gate)
+            {
+                _watchers.Remove(watcher);
+            }
+        }
+    }
+
+    private KeyedWrite[] Register(LatestWatchers.Watcher watcher, string prefix)
+    {
+        lock (reader.Gate)
+        {
+            Expire();
+            _watchers.Add(watcher);
+            return List(prefix, null, int.MaxValue);
+        }
+    }
+
+    private (string, KeyedWrite?)[] Drain(LatestWatchers.Watcher watcher, out Task changed)
+    {
+        lock (reader.Gate)
+        {
+            Expire();
+            changed = watcher.NextChange;
+            return [.. watcher.DrainKeys().Select(key => (key, FindValue(key)))];
+        }
+    }
+
+    /// <summary>Returns false when the node stops.</summary>
+    private async Task<bool> TryWaitAsync(Task changed, CancellationToken stop)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, closed);
+        await changed.WaitAsync(either.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        try
+        {
+            await follower.CatchUpAsync(stop).ConfigureAwait(false);
+            return true;
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped)
+        {
+            return false;
+        }
+    }
+}
