@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -15,21 +14,26 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
 
     private static readonly MessageTypes NoTypes = new();
 
-    private readonly LocalWorker _worker;
+    private readonly IFetchingWorker _worker;
 
-    internal ConsumerGroupWorker(LocalWorker worker) => _worker = worker;
+    internal ConsumerGroupWorker(IFetchingWorker worker, string topic, string group)
+    {
+        _worker = worker;
+        Topic = topic;
+        Group = group;
+    }
 
-    /// <summary>The name of the topic.</summary>
-    public string Topic => _worker.Topic.Value;
+    /// <summary>The name of the topic, or the pattern.</summary>
+    public string Topic { get; }
 
     /// <summary>The name of the group.</summary>
-    public string Group => _worker.Id.Name;
+    public string Group { get; }
 
     /// <summary>
     /// Fetches the oldest messages of this worker, if it has no handler. Several callers can fetch
     /// at once: a bucket gives out no more messages until all that it gave out are acknowledged,
     /// rejected or released. To keep the order of a key, handle the messages in the order returned,
-    /// and release the rest after rejecting one.
+    /// and release the rest after rejecting one. With a pattern, each fetch serves the next topic.
     /// </summary>
     /// <param name="maxMessages">The most messages to return, from 1 to <see cref="MaxFetch"/>.
     /// </param>
@@ -46,7 +50,7 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, WorkerSettings.TimeoutMax);
         ObjectDisposedException.ThrowIf(_worker.IsLeaving, this);
-        var fetch = _worker.FetchAsync(maxMessages, wait, isForHandler: false);
+        var fetch = _worker.FetchAsync(maxMessages, wait);
         try
         {
             return MessagesOf(await fetch.WaitAsync(cancellationToken).ConfigureAwait(false));
@@ -91,22 +95,23 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
     /// <see cref="ConsumerGroupOptions.LeaveTimeout"/>, and then until the connected members have
     /// this worker's progress.
     /// </summary>
-    public ValueTask DisposeAsync() => new(_worker.LeaveAsync(TimeSpan.MaxValue));
+    public ValueTask DisposeAsync() => new(_worker.LeaveAsync());
 
     private Task<int> SettleAsync(
         IEnumerable<long> tokens, DeliveryOutcome outcome, string error, CancellationToken stop) =>
         _worker.SettleAsync([.. tokens.Select(token => new Settlement(token, outcome, error))])
             .WaitAsync(stop);
 
-    private FetchedMessage[] MessagesOf(ImmutableArray<GroupDelivery> deliveries)
+    private FetchedMessage[] MessagesOf(FetchedBatch batch)
     {
+        var (topic, deliveries) = batch;
         Func<MessagePosition, CancellationToken, Task> acknowledge = (position, stop) =>
             AcknowledgeAsync(
                 deliveries.Where(d => position == new MessagePosition(d.Entry.Position, d.Index))
                     .Select(delivery => delivery.Token),
                 stop);
         var reader = new DeliveryReader<ReadOnlyMemory<byte>>(
-            _worker.Topic, new(NoTypes) { Acknowledger = _ => acknowledge });
+            topic, new(NoTypes) { Acknowledger = _ => acknowledge });
         return
         [
             .. deliveries.Select(delivery => new FetchedMessage(
@@ -114,11 +119,11 @@ public sealed class ConsumerGroupWorker : IAsyncDisposable
         ];
     }
 
-    private async Task ReleaseLaterAsync(Task<ImmutableArray<GroupDelivery>> fetch)
+    private async Task ReleaseLaterAsync(Task<FetchedBatch> fetch)
     {
         try
         {
-            await ReleaseAsync((await fetch.ConfigureAwait(false)).Select(d => d.Token))
+            await ReleaseAsync((await fetch.ConfigureAwait(false)).Deliveries.Select(d => d.Token))
                 .ConfigureAwait(false);
         }
         catch (GossipException)

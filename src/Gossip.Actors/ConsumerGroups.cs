@@ -27,7 +27,7 @@ public sealed class ConsumerGroups
     {
         (_node, _context, _topics, _groups) = (node, context, topics, groups);
         _resolver = new(storage, topics, node.UseAsync);
-        _starter = new(context, node.Messages, groups, _resolver);
+        _starter = new(context, node.Messages, topics, groups, _resolver);
         _administration = new(context, groups);
     }
 
@@ -37,7 +37,10 @@ public sealed class ConsumerGroups
     /// given its buckets.
     /// </summary>
     /// <typeparam name="T">See <see cref="IMessageHandler{T}"/>.</typeparam>
-    /// <param name="topic">The name of the topic. A public topic is joined on first use.</param>
+    /// <param name="topic">
+    /// The name of a topic, or a pattern such as <c>site/*@OWNER</c> for all matching topics of
+    /// this node, including those that it joins later. A public topic is joined on first use.
+    /// </param>
     /// <param name="group">1 to 48 letters, digits, dots, hyphens and underscores.</param>
     /// <param name="handler">See <see cref="IMessageHandler{T}.HandleAsync"/>.</param>
     /// <param name="options">Concurrency, retries and the division of the work.</param>
@@ -51,11 +54,13 @@ public sealed class ConsumerGroups
         ConsumerGroupOptions? options = null, CancellationToken cancellationToken = default)
         where T : notnull
     {
-        var worker = await _starter
-            .StartAsync(topic, group, handler, ForThisNode(options), cancellationToken)
-            .ConfigureAwait(false);
-        _node.HandlerTimeLimits.Report(worker, hasHandler: true);
-        return new(worker);
+        options = ForThisNode(options ?? Defaults);
+        IFetchingWorker worker = TopicsMatching(topic) is { } matching
+            ? await _starter.StartAsync(matching, group, handler, options, cancellationToken)
+                .ConfigureAwait(false)
+            : await _starter.StartAsync(topic, group, handler, options, cancellationToken)
+                .ConfigureAwait(false);
+        return Expose(worker, topic, group, options, hasHandler: true);
     }
 
     /// <summary>
@@ -70,11 +75,13 @@ public sealed class ConsumerGroups
         string topic, string group, ConsumerGroupOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        var worker = await _starter
-            .StartAsync(topic, group, ForThisNode(options), cancellationToken)
-            .ConfigureAwait(false);
-        _node.HandlerTimeLimits.Report(worker, hasHandler: false);
-        return new(worker);
+        options = ForThisNode(options ?? Defaults);
+        IFetchingWorker worker = TopicsMatching(topic) is { } matching
+            ? await _starter.StartAsync(matching, group, options, cancellationToken)
+                .ConfigureAwait(false)
+            : await _starter.StartAsync(topic, group, options, cancellationToken)
+                .ConfigureAwait(false);
+        return Expose(worker, topic, group, options, hasHandler: false);
     }
 
     /// <summary>Lists the groups that this node knows, by topic and name.</summary>
@@ -112,7 +119,7 @@ public sealed class ConsumerGroups
     /// Waits until a group has finished all messages that this node holds, on any of its workers.
     /// A message is finished when it was handled or has become a dead letter.
     /// </summary>
-    /// <param name="topic">The name of the topic.</param>
+    /// <param name="topic">The name of the topic, or a pattern.</param>
     /// <param name="group">The name of the group.</param>
     /// <param name="cancellationToken">Ends the wait, which has no limit of its own.</param>
     /// <exception cref="GossipException">group-unknown, store-…, stopped.</exception>
@@ -123,7 +130,7 @@ public sealed class ConsumerGroups
             CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _context.Stopping);
         try
         {
-            while (await FindWorkAsync(IdOf(topic, group), either.Token).ConfigureAwait(false)
+            while (await FindWorkAsync(IdsOf(topic, group), either.Token).ConfigureAwait(false)
                 is { } changed)
             {
                 await changed.WaitAsync(either.Token).ConfigureAwait(false);
@@ -313,11 +320,43 @@ public sealed class ConsumerGroups
                 "group-unknown",
                 $"This node knows no consumer group '{group}' of topic '{topic}'.");
 
+    /// <summary>Returns null unless the text is a pattern.</summary>
+    private MatchingTopics? TopicsMatching(string topic) =>
+        _node.PatternOf(topic) is { } pattern ? _node.TopicsMatching(pattern.Matches) : null;
+
+    /// <summary>A topic that was just joined counts even before its worker has started.</summary>
+    private IEnumerable<GroupId> IdsOf(string topic, string group) =>
+        TopicsMatching(topic)?.Initial.Select(joined => new GroupId(joined.Id, group))
+            ?? [IdOf(topic, group)];
+
+    private ConsumerGroupWorker Expose(
+        IFetchingWorker worker, string topic, string group, ConsumerGroupOptions options,
+        bool hasHandler)
+    {
+        var name = (worker as LocalWorker)?.Topic.Value ?? topic;
+        _node.HandlerTimeLimits.Report(name, group, options.LeaveTimeout, hasHandler);
+        return new(worker, name, group);
+    }
+
     /// <summary>A node that can have no peers need not wait for word from other workers.</summary>
-    private ConsumerGroupOptions? ForThisNode(ConsumerGroupOptions? options) =>
-        (options ?? Defaults).JoinTimeout == Defaults.JoinTimeout && _node.IsStandalone
-            ? (options ?? Defaults) with { JoinTimeout = TimeSpan.Zero }
+    private ConsumerGroupOptions ForThisNode(ConsumerGroupOptions options) =>
+        options.JoinTimeout == Defaults.JoinTimeout && _node.IsStandalone
+            ? options with { JoinTimeout = TimeSpan.Zero }
             : options;
+
+    private async Task<Task?> FindWorkAsync(IEnumerable<GroupId> ids, CancellationToken stop)
+    {
+        // Those with a lag come first, because only the others need a look at the store.
+        foreach (var id in ids.OrderByDescending(id => LagOf(id, _groups.Directory[id].View.State)))
+        {
+            if (await FindWorkAsync(id, stop).ConfigureAwait(false) is { } changed)
+            {
+                return changed;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Returns null if a group is idle, or else a task to await before asking again.
     /// </summary>

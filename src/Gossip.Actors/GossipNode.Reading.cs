@@ -31,8 +31,13 @@ public sealed partial class GossipNode : IGossipSubscriber
             return SubscribeWhenReceivedAsync<T>(topic, options, cancellationToken);
         }
 
-        var named = TopicText.Parse(topic);
         options ??= new();
+        if (PatternOf(topic) is { } pattern)
+        {
+            return SubscribeToPatternAsync<T>(pattern, options, cancellationToken);
+        }
+
+        var named = TopicText.Parse(topic);
         return MessageSubscription<T>.ReadAsync(
             _node.Context, Incoming, Messages, named.Name, options,
             stop => JoinAsReaderAsync(named, options, stop), cancellationToken);
@@ -93,10 +98,16 @@ public sealed partial class GossipNode : IGossipSubscriber
 
     /// <summary>Follows a topic for a reader, and watches whether that reader is stuck.</summary>
     internal IAsyncEnumerable<DeliveredEntry> FollowAsync(
-        TopicName topic, MessageOffset start, ReaderProgress progress, CancellationToken stop)
+        TopicName topic, MessageOffset start, ReaderProgress progress, CancellationToken stop) =>
+        FollowAsync(topic, start, progress, TopicReader.DefaultPageBytes, stop);
+
+    internal IAsyncEnumerable<DeliveredEntry> FollowAsync(
+        TopicName topic, MessageOffset start, ReaderProgress progress, int pageBytes,
+        CancellationToken stop)
     {
         ReaderWatch.Add(progress, GetTopic(topic), start);
-        return ReaderOf(topic).FollowAsync(topic, start.Position, progress, stop);
+        return Incoming.ReaderOf(IdOf(topic), pageBytes)
+            .FollowAsync(topic, start.Position, progress, stop);
     }
 
     /// <summary>
@@ -125,9 +136,12 @@ public sealed partial class GossipNode : IGossipSubscriber
         TopicText topic, SubscribeOptions options, CancellationToken stop)
     {
         await UseAsync(topic, stop).ConfigureAwait(false);
-        return options.Name is { } name
-            ? await OpenSubscriptionAsync(topic.Name, name, options.Start, stop)
-                .ConfigureAwait(false)
-            : null;
+        return await OpenIfNamedAsync(topic.Name, options, stop).ConfigureAwait(false);
     }
+
+    private async Task<IDurableSubscription?> OpenIfNamedAsync(
+        TopicName topic, SubscribeOptions options, CancellationToken stop) =>
+        options.Name is { } name
+            ? await OpenSubscriptionAsync(topic, name, options.Start, stop).ConfigureAwait(false)
+            : null;
 }

@@ -71,7 +71,8 @@ public sealed partial class Subscription : IDurableSubscription
     {
         using var progress =
             new ReaderProgress(ReaderKind.Subscription, Name) { Cancellation = stop };
-        await foreach (var entry in FollowAsync(progress, stop).ConfigureAwait(false))
+        await foreach (var entry in
+            FollowAsync(progress, TopicReader.DefaultPageBytes, stop).ConfigureAwait(false))
         {
             yield return entry;
         }
@@ -81,7 +82,8 @@ public sealed partial class Subscription : IDurableSubscription
         ReadPolicy policy, ReaderProgress progress, [EnumeratorCancellation] CancellationToken stop)
     {
         var selection = policy.HasCursors ? null : _node.Incoming.SelectionOf(_id, policy);
-        await foreach (var entry in FollowAsync(progress, stop).ConfigureAwait(false))
+        await foreach (var entry in
+            FollowAsync(progress, policy.PageBytes, stop).ConfigureAwait(false))
         {
             // Cursors depend on the start, which is known only once this reader has the lease.
             selection ??= (await _node.Incoming
@@ -91,7 +93,7 @@ public sealed partial class Subscription : IDurableSubscription
     }
 
     private async IAsyncEnumerable<DeliveredEntry> FollowAsync(
-        ReaderProgress progress, [EnumeratorCancellation] CancellationToken stop)
+        ReaderProgress progress, int pageBytes, [EnumeratorCancellation] CancellationToken stop)
     {
         using var lease = await _leases
             .TakeAsync((_id, Name), _reader ?? NewReader(), progress, stop)
@@ -102,7 +104,7 @@ public sealed partial class Subscription : IDurableSubscription
         await ReloadAsync(stop).ConfigureAwait(false);
         _lease = lease;
         _start = Offset;
-        var entries = _node.FollowAsync(Topic, _start, progress, ended.Token)
+        var entries = _node.FollowAsync(Topic, _start, progress, pageBytes, ended.Token)
             .GetAsyncEnumerator(ended.Token);
         await using var _ = entries.ConfigureAwait(false);
         while (await lease.GuardAsync(entries.MoveNextAsync()).ConfigureAwait(false))
@@ -223,14 +225,9 @@ public sealed partial class Subscription : IDurableSubscription
         TopicName topic, string name, string? reader, Func<Task<MessageOffset>>? start,
         CancellationToken stop)
     {
-        if (!IsName(name) || (reader is not null && !IsName(reader)))
-        {
-            throw new GossipException(
-                "subscription-name",
-                $"The name of a subscription or of its reader must have 1 to {NameLengthMax} "
-                + "printable characters.");
-        }
-
+        ArgumentNullException.ThrowIfNull(name);
+        CheckName(name);
+        CheckName(reader);
         var opened = new Subscription(node, storage, leases, id, topic, name, reader);
         if (!await opened.LoadAsync(stop).ConfigureAwait(false))
         {
@@ -241,8 +238,17 @@ public sealed partial class Subscription : IDurableSubscription
         return opened;
     }
 
-    private static bool IsName(string text) =>
-        text.Length is >= 1 and <= NameLengthMax && !text.Any(char.IsControl);
+    /// <exception cref="GossipException">subscription-name.</exception>
+    internal static void CheckName(string? name)
+    {
+        if (name is not null && (name.Length is 0 or > NameLengthMax || name.Any(char.IsControl)))
+        {
+            throw new GossipException(
+                "subscription-name",
+                $"The name of a subscription or of its reader must have 1 to {NameLengthMax} "
+                + "printable characters.");
+        }
+    }
 
     /// <summary>Reads the position from the store; false when it has none.</summary>
     private async Task<bool> LoadAsync(CancellationToken stop)

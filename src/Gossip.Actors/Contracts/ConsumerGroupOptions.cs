@@ -9,7 +9,8 @@ public sealed record ConsumerGroupOptions
 {
     /// <summary>
     /// The most handlers that run at once on this node, each in another bucket: 1 to 64. The
-    /// default of 8 stays well below the size of a typical pool of database connections.
+    /// default of 8 stays well below the size of a typical pool of database connections. With a
+    /// pattern, it applies to all topics together.
     /// </summary>
     public int MaxConcurrency { get; init; } = 8;
 

@@ -16,10 +16,13 @@ public interface IGossipSubscriber
     /// select every message. With <see cref="object"/>, a message that names no type is a string
     /// if its content type is text, and a byte array otherwise.
     /// </typeparam>
-    /// <param name="topic">Name of the topic. A public topic is joined on first use.</param>
+    /// <param name="topic">
+    /// The name of a topic, or a pattern such as <c>site/*@OWNER</c> for all matching topics of
+    /// this node, including those that it joins later. A public topic is joined on first use.
+    /// </param>
     /// <param name="options">Where to start, and the name of a durable subscription.</param>
     /// <param name="cancellationToken">Ends the subscription.</param>
-    /// <exception cref="ArgumentException">The text is not a topic name.</exception>
+    /// <exception cref="ArgumentException">The text is not a topic name or a pattern.</exception>
     /// <exception cref="GossipException">
     /// The topic or the start is not valid here, no registered type is a <typeparamref name="T"/>,
     /// the subscription has another reader, or the store failed.

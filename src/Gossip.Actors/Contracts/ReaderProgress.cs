@@ -29,15 +29,22 @@ internal sealed class ReaderProgress(ReaderKind kind, string? name = null) : IDi
     /// <summary>Ends the reader, even if the application never disposes of it.</summary>
     public CancellationToken Cancellation { get; init; }
 
+    /// <summary>
+    /// The reader of a pattern that this one is part of. Its steps count here too, because a topic
+    /// that waits for its turn is not stuck.
+    /// </summary>
+    public ReaderProgress? MergedInto { get; init; }
+
     public bool HasEnded => _isDisposed || Cancellation.IsCancellationRequested;
 
     public Snapshot Now
     {
         get
         {
+            var mergedSteps = MergedInto?.Now.Steps ?? 0;
             lock (_gate)
             {
-                return _now;
+                return _now with { Steps = _now.Steps + mergedSteps };
             }
         }
     }

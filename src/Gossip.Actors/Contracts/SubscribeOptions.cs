@@ -56,4 +56,13 @@ public sealed record SubscribeOptions
 
     /// <summary>The progress of a reader that retries, which outlasts each subscription.</summary>
     internal ReaderProgress? Progress { get; init; }
+
+    /// <summary>The bytes that the reader reads ahead; null for the default.</summary>
+    internal int? PageBytes { get; init; }
+
+    /// <summary>
+    /// Once this is canceled, acknowledgements do nothing instead of failing, so that a topic that
+    /// was left does not end the loop that reads a pattern.
+    /// </summary>
+    internal CancellationToken TopicLeft { get; init; }
 }

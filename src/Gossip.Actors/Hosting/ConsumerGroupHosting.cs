@@ -15,7 +15,10 @@ public static class ConsumerGroupHosting
     /// </typeparam>
     /// <typeparam name="TMessage">See <see cref="IMessageHandler{T}"/>.</typeparam>
     /// <param name="akka">The configuration that also gets <c>WithGossip</c>.</param>
-    /// <param name="topic">The name of the topic. A public topic is joined on first use.</param>
+    /// <param name="topic">
+    /// The name of a topic, or a pattern such as <c>site/*@OWNER</c> for all matching topics of
+    /// this node, including those that it joins later. A public topic is joined on first use.
+    /// </param>
     /// <param name="group">
     /// The name under which the progress is kept: 1 to 48 letters, digits, dots, hyphens and
     /// underscores. A group with a new name begins at <see cref="ConsumerGroupOptions.Start"/>.

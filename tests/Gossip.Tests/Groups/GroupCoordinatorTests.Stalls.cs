@@ -43,6 +43,33 @@ public sealed partial class GroupCoordinatorTests
     }
 
     [Fact]
+    public void A_topic_that_waits_for_shared_handlers_is_stuck_only_when_they_finish_nothing()
+    {
+        var pool = new HandlerPool();
+        var join = Join() with { Settings = Join().Settings with { SharedPool = pool } };
+        Read(Tell(join).OfType<GroupEffect.Locate>().Single(), 1);
+        for (; pool.MessagesFinished < 3; pool.MessagesFinished++)
+        {
+            Assert.Empty(StallsDuring(40));
+        }
+
+        Assert.Equal(StallCause.NotFetched, Assert.Single(StallsDuring(50)).Cause);
+    }
+
+    [Fact]
+    public void A_wait_for_work_ends_only_when_a_message_can_be_fetched()
+    {
+        JoinAndRead(1);
+        var held = FetchNow(1).Single();
+        var answer = new GroupEffect.Done(new(7));
+
+        Assert.DoesNotContain(answer, Tell(new GroupCall.WaitForWork(Group, answer.Call)));
+        Assert.Contains(answer, Tell(
+            new GroupCall.Settle(Group, default, [new(held.Token, DeliveryOutcome.Returned)])));
+        Assert.Single(FetchNow(1));
+    }
+
+    [Fact]
     public void Messages_that_a_busy_handler_returns_untried_are_not_stuck()
     {
         JoinAndRead([.. Enumerable.Range(1, 20)]);

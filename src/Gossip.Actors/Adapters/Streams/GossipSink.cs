@@ -27,11 +27,21 @@ public static class GossipSink
     public static Sink<Message<T>, Task<Done>> Acknowledge<T>()
         where T : notnull =>
         Flow.Create<Message<T>>()
-            .Conflate((_, later) => later)
+            .ConflateWithSeed(message => KeepLast([], message), KeepLast)
+            .SelectMany(lastOfEachTopic => lastOfEachTopic.Values.AsEnumerable())
             .Via(new UnsupervisedCall<Message<T>, Done>(async message =>
             {
                 await message.AcknowledgeAsync().ConfigureAwait(false);
                 return Done.Instance;
             }))
             .ToMaterialized(Sink.Ignore<Done>(), Keep.Right);
+
+    /// <summary>The messages of a pattern are acknowledged separately in each topic.</summary>
+    private static Dictionary<string, Message<T>> KeepLast<T>(
+        Dictionary<string, Message<T>> lastOfEachTopic, Message<T> message)
+        where T : notnull
+    {
+        lastOfEachTopic[message.Topic] = message;
+        return lastOfEachTopic;
+    }
 }

@@ -5,13 +5,10 @@ namespace Gossip.Actors.Protocol;
 /// bucket that is full, for example because its first message keeps failing, is left behind and
 /// reads again later. So it delays no other, and memory does not grow with the backlog.
 /// </summary>
-internal sealed class BucketReader(GroupId group, long firstRequest)
+internal sealed class BucketReader(GroupId group, long firstRequest, long readAheadBytes)
 {
-    /// <summary>A bucket with less asks for a page: enough for the time that it takes.</summary>
-    private const long BytesLow = 2 * 1024 * 1024;
-
     /// <summary>A bucket with less takes a page that another one asked for.</summary>
-    private const long BytesHigh = 3 * BytesLow;
+    private readonly long _bytesHigh = 3 * readAheadBytes;
 
     private BucketQueue[] _locating = [];
     private long _request = firstRequest;
@@ -34,7 +31,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest)
         var (after, waiting, unlocated) = (long.MaxValue, long.MaxValue, 0UL);
         foreach (var bucket in buckets)
         {
-            if (bucket is { IsClosing: false, Bytes: < BytesLow })
+            if (!bucket.IsClosing && bucket.Bytes < readAheadBytes)
             {
                 after = Math.Min(after, bucket.Position ?? long.MaxValue);
                 unlocated |= bucket.Position is null ? Buckets.Bit(bucket.Number) : 0;
@@ -80,7 +77,7 @@ internal sealed class BucketReader(GroupId group, long firstRequest)
             case GroupSignal.PageRead(_, var request, var page) when request == _request:
                 (_newest, _isReading) = (Math.Max(_newest, page.Through), false);
                 foreach (var takers in buckets
-                    .Where(b => b is { IsClosing: false, Bytes: < BytesHigh }
+                    .Where(b => !b.IsClosing && b.Bytes < _bytesHigh
                         && b.Position >= page.After && b.Position < page.Through)
                     .ToLookup(bucket => bucket.Position!.Value))
                 {

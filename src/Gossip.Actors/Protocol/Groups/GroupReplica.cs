@@ -162,6 +162,9 @@ internal sealed class GroupReplica(
                 _worker.Leave(call, now + grace);
                 (_isChanged, _isUrgent) = (true, true);
                 break;
+            case GroupCall.WaitForWork wait when _worker is not null:
+                _worker.Queue.Add(wait);
+                break;
             case GroupCall.Fetch fetch when _worker is not null:
                 _worker.Queue.Add(fetch, now);
                 break;

@@ -63,6 +63,12 @@ internal abstract record GroupCall(GroupId Group, CallId Call) : Signal.Called(G
         public TimeSpan? AckTimeout { get; init; }
     }
 
+    /// <summary>
+    /// Answered when a fetch would probably get messages, or the worker is leaving. It gives out
+    /// nothing.
+    /// </summary>
+    public sealed record WaitForWork(GroupId Group, CallId Call) : GroupCall(Group, Call);
+
     /// <summary>Answered with the number of tokens that were still valid.</summary>
     public sealed record Settle(GroupId Group, CallId Call, ImmutableArray<Settlement> Settlements)
         : GroupCall(Group, Call);

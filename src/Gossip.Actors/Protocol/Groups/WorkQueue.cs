@@ -20,9 +20,11 @@ internal sealed class WorkQueue(
     private static readonly TimeSpan AgreementInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly List<BucketQueue> _buckets = [];
-    private readonly BucketReader _reader = new(group, firstToken);
+    private readonly BucketReader _reader = new(group, firstToken, settings.ReadAheadBytes);
     private readonly Dictionary<long, BucketQueue.Item> _leases = [];
     private readonly Queue<(GroupCall.Fetch Fetch, TimeSpan Until)> _fetches = [];
+    private readonly List<CallId> _waitsForWork = [];
+    private readonly HandlerPool _pool = settings.SharedPool ?? new();
 
     /// <summary>Closed buckets whose last record is not in the state yet.</summary>
     private readonly List<BucketQueue> _closed = [];
@@ -57,7 +59,8 @@ internal sealed class WorkQueue(
 
     public IReadOnlyList<BucketQueue> OpenBuckets => _buckets;
 
-    public long MessagesFinished { get; private set; }
+    /// <summary>Includes those of other topics that share the handlers.</summary>
+    public long MessagesFinished => _pool.MessagesFinished;
 
     /// <inheritdoc cref="BucketReader.ReadingSince"/>
     public TimeSpan? ReadingSince => _reader.ReadingSince;
@@ -143,6 +146,8 @@ internal sealed class WorkQueue(
 
     public void Add(GroupCall.Fetch fetch, TimeSpan now) =>
         _fetches.Enqueue((fetch, now + fetch.Wait));
+
+    public void Add(GroupCall.WaitForWork wait) => _waitsForWork.Add(wait.Call);
 
     /// <summary>Returns false if the token is unknown, for example because it expired.</summary>
     public bool Settle(Settlement settlement, TimeSpan now, Outbox outbox)
@@ -251,6 +256,12 @@ internal sealed class WorkQueue(
             }
         }
 
+        if (_waitsForWork.Count > 0 && (isLeaving || HasWork(now)))
+        {
+            _waitsForWork.ForEach(call => outbox.Add(new GroupEffect.Done(call)));
+            _waitsForWork.Clear();
+        }
+
         // Nothing tells this group when the handlers of another one return.
         if (turn.IsTaken(now) && now + AgreementInterval < due)
         {
@@ -274,7 +285,7 @@ internal sealed class WorkQueue(
         switch (settlement.Outcome)
         {
             case DeliveryOutcome.Handled:
-                MessagesFinished++;
+                _pool.MessagesFinished++;
                 break;
             case DeliveryOutcome.Failed when item.IsBecomingDeadLetter:
                 item.NoteWait(StallCause.Store, now);
@@ -325,23 +336,35 @@ internal sealed class WorkQueue(
         _fetches.Enqueue((answer.Fetch, answer.Until));
     }
 
-    private ImmutableArray<GroupDelivery> Next(
-        GroupCall.Fetch fetch, MessageFrontier progress, TimeSpan now, Outbox outbox)
+    private bool HasWork(TimeSpan now)
+    {
+        var last = LastPositionToGive(now);
+        return _buckets.Exists(b => b.First?.Entry!.Position <= last && b.IsReady(now));
+    }
+
+    /// <summary>Returns 0 if no message may be given out now.</summary>
+    private long LastPositionToGive(TimeSpan now)
     {
         if (_alone is not null || turn.IsTakenFrom(this, now))
         {
-            return [];
+            return 0;
         }
 
-        var last = long.MaxValue;
-        if (settings.RunsOnOneNode)
+        if (!settings.RunsOnOneNode)
         {
-            // All buckets act as one, so none may overtake another.
-            last = _buckets.Count < Buckets.Count || !_buckets.All(bucket => bucket.IsReady(now))
-                ? 0
-                : _buckets.Min(bucket => bucket.Position ?? 0);
+            return long.MaxValue;
         }
 
+        // All buckets act as one, so none may overtake another.
+        return _buckets.Count < Buckets.Count || !_buckets.All(bucket => bucket.IsReady(now))
+            ? 0
+            : _buckets.Min(bucket => bucket.Position ?? 0);
+    }
+
+    private ImmutableArray<GroupDelivery> Next(
+        GroupCall.Fetch fetch, MessageFrontier progress, TimeSpan now, Outbox outbox)
+    {
+        var last = LastPositionToGive(now);
         var oldest = new PriorityQueue<BucketQueue.Item, (long, int)>();
         foreach (var bucket in _buckets)
         {
@@ -376,7 +399,7 @@ internal sealed class WorkQueue(
             if (verdict == DeliveryRules.Verdict.Pass)
             {
                 item.Bucket.Finish(item);
-                MessagesFinished++;
+                _pool.MessagesFinished++;
             }
             else if (item.Bucket.Attempts.IsSuspect(item))
             {

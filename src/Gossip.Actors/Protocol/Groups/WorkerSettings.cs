@@ -32,6 +32,15 @@ internal sealed record WorkerSettings(string Name)
     /// <summary>Whether a new group begins somewhere else than at the oldest message.</summary>
     public bool HasStart { get; init; }
 
+    /// <summary>The handlers of a pattern; null if the worker has its own.</summary>
+    public HandlerPool? SharedPool { get; init; }
+
+    /// <summary>
+    /// A bucket with fewer bytes asks for a page, and they last for the time that this takes. A
+    /// pattern can have 1,000 topics, and its handlers serve the others meanwhile.
+    /// </summary>
+    public long ReadAheadBytes => SharedPool is null ? 2 * 1024 * 1024 : 128 * 1024;
+
     public required TimeSpan Timeout { get; init; }
 
     public required TimeSpan JoinTimeout { get; init; }

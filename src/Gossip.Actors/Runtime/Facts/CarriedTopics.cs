@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -15,12 +16,20 @@ internal sealed class CarriedTopics
     private readonly ConcurrentDictionary<TopicId, Signal.TopicCarried> _stopped = new();
 
     private readonly ConcurrentDictionary<TopicId, SemaphoreSlim> _turns = new();
+    private readonly ConcurrentDictionary<TopicId, JoinedTopic> _joined = new();
+    private readonly Pulse _joins = new();
 
     public TopicLabels Labels { get; } = new();
 
     public IEnumerable<TopicRef> All => _topics.Values
         .Select(t => new TopicRef(t.Topic, t.Name))
         .OrderBy(t => t.Name.Value, StringComparer.Ordinal);
+
+    /// <summary>The topics that can be read, because their actors have started.</summary>
+    public IEnumerable<JoinedTopic> Joined => _joined.Select(topic => topic.Value);
+
+    /// <summary>Completes when a topic has been joined. Take it before you look.</summary>
+    public Task NextJoin => _joins.Next;
 
     /// <summary>The latest report of each topic's state machine.</summary>
     public IEnumerable<Signal.TopicCarried> Carried => _topics.Values;
@@ -38,6 +47,11 @@ internal sealed class CarriedTopics
         var isNew = _topics.TryAdd(id, new(id, name) { Readers = ReadAccess.Nobody });
         await _carried.GetOrAdd(id, _ => new(carry)).Value.ConfigureAwait(false);
         _stopped.TryRemove(id, out _);
+        if (_joined.TryAdd(id, new(topic)))
+        {
+            _joins.Beat();
+        }
+
         return isNew;
     }
 
@@ -66,6 +80,8 @@ internal sealed class CarriedTopics
     /// <summary>Removes a topic whose actor has stopped.</summary>
     public void Remove(TopicRef topic)
     {
+        _joined.TryRemove(topic.Id, out var joined);
+        joined?.MarkLeft();
         _ids.TryRemove(topic.Name, out _);
         _topics.TryRemove(topic.Id, out _);
         Labels.Remove(topic.Name);

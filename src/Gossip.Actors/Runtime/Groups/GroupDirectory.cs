@@ -16,6 +16,8 @@ internal sealed class GroupDirectory(
     private readonly GroupStateWriter? _writer =
         StoreFeatures.Of(store).Groups is { } groups ? new(node, groups, topics) : null;
 
+    private volatile bool _isClosed;
+
     public IEnumerable<KnownGroup> All => _groups.Values;
 
     public IEnumerable<LocalWorker> Workers => _workers.Values;
@@ -128,10 +130,28 @@ internal sealed class GroupDirectory(
         _writer?.FlushAsync() ?? Task.FromResult<GossipException?>(null);
 
     /// <summary>Lets all workers leave, and waits for at most twice their handlers' time.</summary>
-    public async Task LeaveAllAsync(TimeSpan handlerTime) => await Task
-        .WhenAll(Workers.Select(worker => worker.LeaveAsync(handlerTime)))
-        .WaitAsync(handlerTime * 2, node.Time)
-        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async Task LeaveAllAsync(TimeSpan handlerTime)
+    {
+        _isClosed = true;
+        await Task.WhenAll(Workers.Select(worker => worker.LeaveAsync(handlerTime)))
+            .WaitAsync(handlerTime * 2, node.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>No worker may start after <see cref="LeaveAllAsync"/>.</summary>
+    /// <exception cref="GossipException">stopped.</exception>
+    public void ThrowIfClosed()
+    {
+        if (_isClosed)
+        {
+            throw CallErrors.Stopped;
+        }
+    }
+
+    /// <summary>Stops the workers that patterns have started in a topic.</summary>
+    public Task StopPatternWorkersAsync(TopicId topic) => Task.WhenAll(
+        Workers.Where(worker => worker.Id.Topic == topic && worker.BelongsToPattern)
+            .Select(worker => worker.LeaveAsync()));
 
     private GroupView NameRunningMessages(GroupView view)
     {

@@ -7,11 +7,8 @@ internal sealed class GroupResolver(
     StoreAccess storage, CarriedTopics topics,
     Func<string, CancellationToken, ValueTask<TopicName>> useTopic)
 {
-    /// <summary>Checks both names, and joins a public topic on first use.</summary>
-    /// <exception cref="ArgumentException">A name is not valid.</exception>
-    /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
-    public async Task<(GroupId Id, TopicName Topic)> ResolveAsync(
-        string topic, string group, CancellationToken stop)
+    /// <exception cref="ArgumentException">The name is not valid.</exception>
+    public static void CheckName(string group)
     {
         ArgumentNullException.ThrowIfNull(group);
         if (!GroupId.IsName(group))
@@ -21,7 +18,15 @@ internal sealed class GroupResolver(
                 + "digits, dots, hyphens and underscores.",
                 nameof(group));
         }
+    }
 
+    /// <summary>Checks both names, and joins a public topic on first use.</summary>
+    /// <exception cref="ArgumentException">A name is not valid.</exception>
+    /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
+    public async Task<(GroupId Id, TopicName Topic)> ResolveAsync(
+        string topic, string group, CancellationToken stop)
+    {
+        CheckName(group);
         if (GroupId.SourceOf(TopicText.Validate(topic)) is not null)
         {
             throw new ArgumentException(

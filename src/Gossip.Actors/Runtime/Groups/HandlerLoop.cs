@@ -15,7 +15,7 @@ internal sealed class HandlerLoop<T>(
     Func<Message<T>, CancellationToken, Task> handler)
     where T : notnull
 {
-    private const int BatchMax = 256;
+    public const int BatchMax = 256;
 
     /// <summary>A batch ends after this time, so its bucket can move and others get a turn.
     /// </summary>
@@ -55,6 +55,17 @@ internal sealed class HandlerLoop<T>(
         }
 
         running.Remove(_slot);
+    }
+
+    /// <summary>Handles and settles one batch that the caller has fetched.</summary>
+    public async Task RunOnceAsync(ImmutableArray<GroupDelivery> batch)
+    {
+        running.Add(_slot, worker);
+        Task settled = worker.SettleAsync(await HandleAsync(batch).ConfigureAwait(false));
+        running.Remove(_slot);
+
+        // It fails only with the actor, whose successor delivers the messages again.
+        await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Stops at the first failure: later messages must not overtake that one.</summary>

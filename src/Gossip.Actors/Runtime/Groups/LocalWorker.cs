@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 #pragma warning disable CA1001 // Its token source may be used by a handler that never returns.
 internal sealed class LocalWorker(
     NodeContext node, GroupParts groups, GroupId id, TopicName topic, ConsumerGroupOptions options,
-    TypeSelection types)
+    TypeSelection types, HandlerPool? sharedPool) : IFetchingWorker
 #pragma warning restore CA1001
 {
     private readonly CancellationTokenSource _abort = new(Timeout.InfiniteTimeSpan, node.Time);
@@ -28,10 +28,12 @@ internal sealed class LocalWorker(
     public ConsumerGroupOptions Options => options;
 
     public WorkerSettings Settings { get; } =
-        options.ToSettings(node.Self.Did) with { Types = types };
+        options.ToSettings(node.Self.Did) with { Types = types, SharedPool = sharedPool };
 
     /// <summary>Null if a new group begins with the oldest message.</summary>
     public GroupStartFinder? Start { get; init; }
+
+    public bool BelongsToPattern => sharedPool is not null;
 
     public bool IsLeaving => Volatile.Read(ref _isLeaving) != 0;
 
@@ -54,6 +56,7 @@ internal sealed class LocalWorker(
 
         try
         {
+            groups.Directory.ThrowIfClosed();
             await groups.CallAsync<int>(call => new GroupCall.Join(id, call, Settings))
                 .ConfigureAwait(false);
         }
@@ -63,6 +66,13 @@ internal sealed class LocalWorker(
             throw;
         }
     }
+
+    /// <inheritdoc cref="GroupCall.WaitForWork"/>
+    public Task WaitForWorkAsync() =>
+        groups.CallAsync<int>(call => new GroupCall.WaitForWork(id, call));
+
+    public async Task<FetchedBatch> FetchAsync(int messagesMax, TimeSpan wait) =>
+        new(topic, await FetchAsync(messagesMax, wait, isForHandler: false).ConfigureAwait(false));
 
     /// <param name="messagesMax">The most messages in the answer.</param>
     /// <param name="wait">How long to wait for the first one.</param>
@@ -109,6 +119,8 @@ internal sealed class LocalWorker(
 
         return groups.CallAsync<int>(call => new GroupCall.Settle(id, call, settlements));
     }
+
+    public Task LeaveAsync() => LeaveAsync(TimeSpan.MaxValue);
 
     /// <summary>Completes when the connected members and the store have its progress.</summary>
     /// <param name="graceMax">A limit on <see cref="ConsumerGroupOptions.LeaveTimeout"/>.</param>

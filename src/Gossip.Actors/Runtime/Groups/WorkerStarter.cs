@@ -4,24 +4,20 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Starts this node's workers of consumer groups.</summary>
 internal sealed class WorkerStarter(
-    NodeContext context, MessageTypes messages, GroupParts groups, GroupResolver resolver)
+    NodeContext context, MessageTypes messages, CarriedTopics topics, GroupParts groups,
+    GroupResolver resolver)
 {
     /// <summary>Starts a worker that calls a handler for each message.</summary>
     public async Task<LocalWorker> StartAsync<T>(
         string topic, string group, Func<Message<T>, CancellationToken, Task> handler,
-        ConsumerGroupOptions? options, CancellationToken stop)
+        ConsumerGroupOptions options, CancellationToken stop)
         where T : notnull
     {
-        ArgumentNullException.ThrowIfNull(handler);
-        var reader = new MessageReader<T>(messages);
-        reader.ThrowIfSelectsNothing();
-        var worker = await JoinAsync(topic, group, options ?? new(), reader.SelectedTypes(), stop)
+        var worker = await JoinAsync(topic, group, options, TypesOf(handler), stop)
             .ConfigureAwait(false);
-        for (var i = 0; i < worker.Options.MaxConcurrency; i++)
+        for (var i = 0; i < options.MaxConcurrency; i++)
         {
-            var loop = new HandlerLoop<T>(
-                context, worker, groups.Directory.Handlers, messages, handler);
-            _ = Task.Run(loop.RunAsync, CancellationToken.None);
+            _ = Task.Run(LoopOf(worker, handler).RunAsync, CancellationToken.None);
         }
 
         return worker;
@@ -29,15 +25,90 @@ internal sealed class WorkerStarter(
 
     /// <summary>Starts a worker whose messages the caller fetches.</summary>
     public Task<LocalWorker> StartAsync(
-        string topic, string group, ConsumerGroupOptions? options, CancellationToken stop) =>
-        JoinAsync(topic, group, options ?? new(), TypeSelection.All, stop);
+        string topic, string group, ConsumerGroupOptions options, CancellationToken stop) =>
+        JoinAsync(topic, group, options, TypeSelection.All, stop);
+
+    /// <summary>Starts the worker of a pattern, which calls a handler for each message.</summary>
+    public async Task<PatternWorker> StartAsync<T>(
+        MatchingTopics matching, string group, Func<Message<T>, CancellationToken, Task> handler,
+        ConsumerGroupOptions options, CancellationToken stop)
+        where T : notnull
+    {
+        var worker = await JoinAllAsync(matching, group, options, TypesOf(handler), stop)
+            .ConfigureAwait(false);
+        for (var i = 0; i < options.MaxConcurrency; i++)
+        {
+            _ = Task.Run(
+                () => worker.RunHandlerAsync(member => LoopOf(member, handler)),
+                CancellationToken.None);
+        }
+
+        return worker;
+    }
+
+    /// <summary>Starts the worker of a pattern, whose messages the caller fetches.</summary>
+    public Task<PatternWorker> StartAsync(
+        MatchingTopics matching, string group, ConsumerGroupOptions options,
+        CancellationToken stop) =>
+        JoinAllAsync(matching, group, options, TypeSelection.All, stop);
+
+    private TypeSelection TypesOf<T>(Func<Message<T>, CancellationToken, Task> handler)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        var reader = new MessageReader<T>(messages);
+        reader.ThrowIfSelectsNothing();
+        return reader.SelectedTypes();
+    }
+
+    private HandlerLoop<T> LoopOf<T>(
+        LocalWorker worker, Func<Message<T>, CancellationToken, Task> handler)
+        where T : notnull => new(context, worker, groups.Directory.Handlers, messages, handler);
+
+    private async Task<PatternWorker> JoinAllAsync(
+        MatchingTopics matching, string group, ConsumerGroupOptions options, TypeSelection types,
+        CancellationToken stop)
+    {
+        // The caller's mistakes must be reported now, even if no topic matches yet.
+        GroupResolver.CheckName(group);
+        _ = options.ToSettings(context.Self.Did);
+        TopicPattern.CheckStart(options.Start);
+        groups.Directory.ThrowIfClosed();
+        stop.ThrowIfCancellationRequested();
+
+        // A topic that was joined while an existing group had no worker is handled in full.
+        var exists = matching.Initial.Any(
+            topic => groups.Directory.Find(new(topic.Id, group)) is { View.State.Exists: true });
+        var pool = new HandlerPool();
+        var worker = new PatternWorker(context, matching, group, JoinUnlessLeftAsync);
+        await worker.StartAsync(exists ? StartAt.Beginning : options.Start).ConfigureAwait(false);
+        return worker;
+
+        Task<LocalWorker> JoinUnlessLeftAsync(
+            JoinedTopic topic, StartAt start, CancellationToken ended) => topics.ChangeAsync(
+            topic.Id,
+            () =>
+            {
+                topic.Left.ThrowIfCancellationRequested();
+                var own = options with { Start = start };
+                return JoinAsync(new(topic.Id, group), topic.Name, own, types, pool, ended);
+            },
+            ended);
+    }
 
     private async Task<LocalWorker> JoinAsync(
         string topic, string group, ConsumerGroupOptions options, TypeSelection types,
         CancellationToken stop)
     {
         var (id, name) = await resolver.ResolveAsync(topic, group, stop).ConfigureAwait(false);
-        var worker = new LocalWorker(context, groups, id, name, options, types)
+        return await JoinAsync(id, name, options, types, null, stop).ConfigureAwait(false);
+    }
+
+    private async Task<LocalWorker> JoinAsync(
+        GroupId id, TopicName name, ConsumerGroupOptions options, TypeSelection types,
+        HandlerPool? sharedPool, CancellationToken stop)
+    {
+        var worker = new LocalWorker(context, groups, id, name, options, types, sharedPool)
         {
             Start = options.Start is StartAt.Oldest ? null : new(
                 context, groups.Reader, groups.Conditions, new(id.Topic, name), options.Start),
@@ -50,13 +121,13 @@ internal sealed class WorkerStarter(
         await worker.JoinAsync().ConfigureAwait(false);
         if (worker.Settings.Filter is { } filter)
         {
-            context.Logger.GroupHasFilter(group, name, filter);
+            context.Logger.GroupHasFilter(id.Name, name, filter);
         }
 
         if (!groups.Directory.IsDurable)
         {
             context.Logger.GroupHasProblem(
-                group,
+                id.Name,
                 name,
                 "This node's store cannot keep the progress, so it survives a restart only on "
                 + "other members.");

@@ -30,9 +30,8 @@ internal sealed partial class HandlerTimeLimits(ILogger logger)
     /// Logs the limits that shorten a worker's timeout: as a warning if the application has chosen
     /// that timeout, because with the defaults one always does.
     /// </summary>
-    public void Report(LocalWorker worker, bool hasHandler)
+    public void Report(string topic, string group, TimeSpan wanted, bool hasHandler)
     {
-        var wanted = worker.Options.LeaveTimeout;
         var isChosen = wanted != DefaultLeaveTimeout;
         var shorter = _limits.Where(limit => limit.Value / limit.Divisor < wanted).ToArray();
         if (shorter.Length == 0 || !(isChosen || hasHandler))
@@ -44,7 +43,7 @@ internal sealed partial class HandlerTimeLimits(ILogger logger)
         var remedy = string.Join(", and ", shorter.Select(limit =>
             $"{limit.Setting} from {Show(limit.Value)} to {Show(wanted * limit.Divisor)}"));
         var (level, timeout) = (isChosen ? LogLevel.Warning : LogLevel.Information, Show(wanted));
-        LogShortened(logger, level, worker.Id.Name, worker.Topic.Value, timeout, granted, remedy);
+        LogShortened(logger, level, group, topic, timeout, granted, remedy);
     }
 
     private static string Show(TimeSpan time) =>

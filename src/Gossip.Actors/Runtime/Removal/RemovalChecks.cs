@@ -101,7 +101,8 @@ internal sealed class RemovalChecks(
         string[] users =
         [
             .. actors.OthersIn(topic.Name).Select(actor => $"topic actor '{actor}'"),
-            .. groups.Directory.Workers.Where(worker => worker.Id.Topic == topic.Id)
+            .. groups.Directory.Workers
+                .Where(worker => worker.Id.Topic == topic.Id && !worker.BelongsToPattern)
                 .Select(worker => $"a worker of consumer group '{worker.Id.Name}'"),
         ];
         if (users.Length > 0)

@@ -74,6 +74,7 @@ internal sealed class TopicLeaving(
         }
 
         checks.ThrowIfInUse(topic);
+        await groups.Directory.StopPatternWorkersAsync(topic.Id).ConfigureAwait(false);
         var generation = await StopActorAsync(topic).ConfigureAwait(false);
         StoreStatistics held;
         try

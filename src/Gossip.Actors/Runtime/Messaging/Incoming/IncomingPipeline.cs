@@ -52,7 +52,7 @@ internal sealed class IncomingPipeline(
             watch.Add(progress, topic, start.Offset);
         }
 
-        var reader = ReaderOf(topic.Id);
+        var reader = ReaderOf(topic.Id, policy.PageBytes);
         var cursor = await CursorReader
             .OpenAsync(topic, reader, FrontiersOf(topic.Id), start, node.Time, stop)
             .ConfigureAwait(false);

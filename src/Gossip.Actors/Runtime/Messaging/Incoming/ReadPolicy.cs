@@ -44,6 +44,9 @@ internal sealed record ReadPolicy
     /// <summary>Null selects all messages.</summary>
     public PayloadFilter? Filter { get; init; }
 
+    /// <inheritdoc cref="TopicReader.PageBytes"/>
+    public int PageBytes { get; private init; } = TopicReader.DefaultPageBytes;
+
     /// <summary>Whether the copies of a message id are looked up, so as to hide them.</summary>
     public bool FindsCopies { get; private init; }
 
@@ -68,6 +71,7 @@ internal sealed record ReadPolicy
     public static ReadPolicy Of(SubscribeOptions options) => Messages with
     {
         Filter = options.Filter?.ToFilter(),
+        PageBytes = options.PageBytes ?? TopicReader.DefaultPageBytes,
         OnUnreadable = options.OnUnreadable
             ?? (options.Name is null ? UnreadableAction.Skip : UnreadableAction.Wait),
     };

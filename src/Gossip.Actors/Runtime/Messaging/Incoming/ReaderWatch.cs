@@ -17,6 +17,7 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<ReaderProgress, Watched> _readers = new();
+    private readonly ConcurrentDictionary<Failure, bool> _failures = new();
     private readonly Lock _checking = new();
     private long _added;
 
@@ -32,7 +33,8 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
     {
         get
         {
-            var all = All.Select(reader => reader.Fault).OfType<string>().ToList();
+            var all = _failures.Keys.Select(failure => failure.Text)
+                .Concat(All.Select(reader => reader.Fault)).OfType<string>().ToList();
             return all.Count <= FaultsMax
                 ? all
                 : all.Take(FaultsMax).Append($"In total, {all.Count} readers are stuck.");
@@ -50,6 +52,14 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
     public void Add(ReaderProgress reader, TopicName topic, Func<bool> hasWork) =>
         _readers.GetOrAdd(
             reader, _ => new(reader, topic, hasWork, Interlocked.Increment(ref _added)));
+
+    /// <summary>Lets a reader report why it cannot run, until the result is disposed of.</summary>
+    public Failure TrackFailure()
+    {
+        var failure = new Failure(this);
+        _failures[failure] = true;
+        return failure;
+    }
 
     /// <summary>Returns the position that a running reader has reached, or 0.</summary>
     public long PositionOf(ReaderKind kind, TopicName topic, string name) => _readers
@@ -93,6 +103,14 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
 
     [LoggerMessage(741, LogLevel.Information, "{Reader} is making progress again.")]
     private static partial void LogContinued(ILogger logger, string reader);
+
+    internal sealed class Failure(ReaderWatch watch) : IDisposable
+    {
+        /// <summary>Null while the reader runs.</summary>
+        public string? Text { get; set; }
+
+        public void Dispose() => watch._failures.TryRemove(this, out _);
+    }
 
     /// <summary>Work has been waiting since a timestamp, at this count of steps.</summary>
     private sealed record Standstill(long Steps, long Since, bool IsReported = false);

@@ -15,6 +15,9 @@ internal sealed class MessageAcknowledgements(IDurableSubscription subscription)
     /// <summary>After this message, the reader got nothing up to this position.</summary>
     private (MessagePosition Message, long Position) _passed;
 
+    /// <inheritdoc cref="SubscribeOptions.TopicLeft"/>
+    public CancellationToken TopicLeft { get; init; }
+
     public Func<MessagePosition, CancellationToken, Task> For(DeliveredEntry entry)
     {
         var count = entry.Entry.PayloadCount;
@@ -54,6 +57,10 @@ internal sealed class MessageAcknowledgements(IDurableSubscription subscription)
         try
         {
             await subscription.AcknowledgeAsync(offset, stop).ConfigureAwait(false);
+        }
+        catch (GossipException) when (TopicLeft.IsCancellationRequested)
+        {
+            // The subscription was deleted together with its topic.
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped)
         {

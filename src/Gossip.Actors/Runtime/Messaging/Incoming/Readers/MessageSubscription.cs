@@ -155,7 +155,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
         _durable ??= await _join(_stop).ConfigureAwait(false);
         if (_durable is not null)
         {
-            _acknowledgements = new(_durable);
+            _acknowledgements = new(_durable) { TopicLeft = _options.TopicLeft };
             return _durable.FollowAsync(_policy, _progress, _stop).GetAsyncEnumerator(_stop);
         }
 

@@ -1,0 +1,21 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>The worker of one topic or of a pattern, as an application uses it.</summary>
+internal interface IFetchingWorker
+{
+    bool IsLeaving { get; }
+
+    /// <summary>Returns messages of one topic, or none if the wait has passed.</summary>
+    Task<FetchedBatch> FetchAsync(int messagesMax, TimeSpan wait);
+
+    /// <summary>Returns the number of tokens that were still valid.</summary>
+    Task<int> SettleAsync(ImmutableArray<Settlement> settlements);
+
+    Task LeaveAsync();
+}
+
+internal readonly record struct FetchedBatch(
+    TopicName Topic, ImmutableArray<GroupDelivery> Deliveries);

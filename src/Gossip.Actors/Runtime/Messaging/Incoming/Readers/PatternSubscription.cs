@@ -1,0 +1,91 @@
+using System.Runtime.CompilerServices;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// One enumeration of a pattern: an ordinary subscription for each topic. The topics that have
+/// messages deliver one each in turn.
+/// </summary>
+internal sealed class PatternSubscription<T>(
+    MatchingTopics topics, SubscribeOptions options,
+    Func<TopicName, SubscribeOptions, IAsyncEnumerable<Message<T>>> subscribe)
+    where T : notnull
+{
+    /// <summary>Each topic with a backlog holds one page, so 1,000 of them hold 64 MiB.</summary>
+    private const int PageBytes = 64 * 1024;
+
+    private readonly TurnQueue<Message<T>> _turns = new();
+    private readonly ReaderKind _kind =
+        options.Name is null ? ReaderKind.Reader : ReaderKind.Subscription;
+
+    public async IAsyncEnumerable<Message<T>> ReadAsync(
+        [EnumeratorCancellation] CancellationToken stop)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        using var progress = new ReaderProgress(_kind);
+        var reading = ReadTopicsAsync(progress, ended.Token);
+        try
+        {
+            while (await _turns.NextAsync(stop).ConfigureAwait(false) is { } turn)
+            {
+                yield return turn.Item;
+                progress.CountStep();
+                turn.Dispose();
+            }
+
+            stop.ThrowIfCancellationRequested();
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+            await reading.ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReadTopicsAsync(ReaderProgress merged, CancellationToken stop)
+    {
+        var title = options.Name is { } name ? $"Subscription '{name}'" : "A reader of a pattern";
+        await topics.RunAsync(title, topic => CreateReader(topic, merged), stop)
+            .ConfigureAwait(false);
+        _turns.Complete();
+    }
+
+    private MatchingTopics.Reader CreateReader(JoinedTopic topic, ReaderProgress merged)
+    {
+        var start = topics.Initial.Contains(topic) ? options.Start : StartAt.Beginning;
+        Message<T>? last = null;
+        return async stop =>
+        {
+            using var progress = new ReaderProgress(_kind, options.Name)
+            {
+                Cancellation = stop,
+                MergedInto = merged,
+            };
+
+            // After a failure, a reader without a name must neither repeat nor skip messages.
+            var resumed = options with
+            {
+                Start = last is null ? start : StartAt.After(last.Cursor),
+                OnStarted = found => start = start is StartAt.AtTime ? start : found,
+                Progress = progress,
+                PageBytes = PageBytes,
+                TopicLeft = topic.Left,
+            };
+            try
+            {
+                await foreach (var message in
+                    subscribe(topic.Name, resumed).WithCancellation(stop).ConfigureAwait(false))
+                {
+                    await _turns.OfferAsync(message, stop).ConfigureAwait(false);
+                    last = message;
+                }
+            }
+            catch (UnreadableMessageException e)
+                when (options.OnUnreadable == UnreadableAction.Throw)
+            {
+                _turns.Complete(e);
+            }
+        };
+    }
+}

@@ -1,0 +1,57 @@
+using System.Threading.Channels;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Merges producers fairly. Each offers one item and waits until that has been used, so the
+/// producers take turns, and the queue holds at most one item of each. Thread-safe.
+/// </summary>
+internal sealed class TurnQueue<T>
+{
+    private readonly Channel<Turn> _turns = Channel.CreateUnbounded<Turn>();
+
+    /// <summary>Completes when the item's turn is over. Canceling withdraws the item.</summary>
+    public Task OfferAsync(T item, CancellationToken stop)
+    {
+        var turn = new Turn(item, stop);
+        _turns.Writer.TryWrite(turn);
+        return turn.Ended.WaitAsync(stop);
+    }
+
+    /// <summary>
+    /// Returns the oldest turn, which the caller ends by disposing of it, or null after
+    /// <see cref="Complete"/>. The token ends only a wait: a turn that is there is returned.
+    /// </summary>
+    public async ValueTask<Turn?> NextAsync(CancellationToken stop)
+    {
+        do
+        {
+            while (_turns.Reader.TryRead(out var turn))
+            {
+                if (!turn.IsWithdrawn)
+                {
+                    return turn;
+                }
+            }
+        }
+        while (await _turns.Reader.WaitToReadAsync(stop).ConfigureAwait(false));
+
+        return null;
+    }
+
+    public void Complete(Exception? error = null) => _turns.Writer.TryComplete(error);
+
+    internal sealed class Turn(T item, CancellationToken withdrawn) : IDisposable
+    {
+        private readonly TaskCompletionSource _ended =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public T Item => item;
+
+        public bool IsWithdrawn => withdrawn.IsCancellationRequested;
+
+        public Task Ended => _ended.Task;
+
+        public void Dispose() => _ended.TrySetResult();
+    }
+}
