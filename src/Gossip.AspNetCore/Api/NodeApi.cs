@@ -75,6 +75,7 @@ internal sealed class NodeApi(
             new FleetRoutes(node).Map(routes);
             new CheckpointRoutes(node).Map(routes);
             new StreamRoute(node, pump, time).Map(routes);
+            new TopicChangeRoute(node, pump, time).Map(routes);
             new EventRoute(node, pump, time).Map(routes);
             new VerifyRoute(node, pump).Map(routes);
             new TraceRoutes(node).Map(routes);

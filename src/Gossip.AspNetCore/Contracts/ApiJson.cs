@@ -22,6 +22,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(AcksMissingShape))]
 [JsonSerializable(typeof(PageShape))]
 [JsonSerializable(typeof(StreamShape))]
+[JsonSerializable(typeof(TopicChangeShape))]
 [JsonSerializable(typeof(KeyShape))]
 [JsonSerializable(typeof(KeysShape))]
 [JsonSerializable(typeof(TopicRemovalShape))]

@@ -56,6 +56,10 @@ internal sealed record FetchedMessageShape(
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? IdempotencyKey { get; init; }
 
+    /// <summary>Null only in the answer of a node that does not know patterns.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? Topic { get; init; }
+
     public static FetchedMessageShape Of(FetchedMessage fetched)
     {
         var message = fetched.Message;
@@ -66,6 +70,7 @@ internal sealed record FetchedMessageShape(
             message.Time.ToUnixTimeMilliseconds(), data, base64, headers)
         {
             IdempotencyKey = message.IdempotencyKey,
+            Topic = message.Topic,
         };
     }
 }

@@ -84,7 +84,14 @@ internal sealed record StreamShape(
     /// <summary>The id of the event. Only <c>gossip tail</c> adds it to the data.</summary>
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? Cursor { get; init; }
+
+    /// <summary>Only <c>gossip tail</c> adds it, when it reads a pattern.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public string? Topic { get; init; }
 }
+
+/// <summary>Names topics that may have messages which a client has not read.</summary>
+internal sealed record TopicChangeShape(string[] Topics);
 
 internal sealed record RowShape(
     string Log, string Author, long Floor, long Head, string Islands, long Delivered,

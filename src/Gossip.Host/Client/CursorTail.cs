@@ -10,26 +10,31 @@ namespace Gossip.Host.Client;
 /// it may continue on another node, also behind a load balancer.
 /// </summary>
 internal sealed class CursorTail(
-    Func<NodeClient> connect, string topic, Terminal terminal, long count, TimeProvider time)
+    Func<NodeClient> connect, string topic, string start, Terminal terminal, TimeProvider time)
+    : ITopicTail
 {
     private string? _cursor;
-    private long _printed;
 
     public MessageSelector? Filter { get; init; }
 
+    /// <inheritdoc cref="Tail.ShownTopic"/>
+    public string? ShownTopic { get; init; }
+
+    public long Printed { get; private set; }
+
     /// <summary>Returns false, and prints nothing, if the node's version has no cursors.</summary>
-    /// <param name="start">The query that says where to start.</param>
+    /// <param name="count">The most messages to print.</param>
     /// <param name="follows">Whether to wait for new messages.</param>
     /// <param name="stop">Ends the tail.</param>
-    public async Task<bool> TryRunAsync(string start, bool follows, CancellationToken stop)
+    public async Task<bool> TryRunAsync(long count, bool follows, CancellationToken stop)
     {
         try
         {
             await (follows
                 ? new StreamRetry(terminal, time).RunAsync(
-                    ended => StreamAsync(start, follows, ended), () => _printed,
+                    ended => StreamAsync(count, follows, ended), () => Printed,
                     () => "resuming after the last message", stop)
-                : ReadStoredAsync(start, stop));
+                : ReadStoredAsync(count, stop));
             return true;
         }
         catch (CommandException e) when (e.Code == "query-invalid" && _cursor is null)
@@ -38,31 +43,41 @@ internal sealed class CursorTail(
         }
     }
 
+    public async Task ReadTurnAsync(NodeClient node, long max, CancellationToken stop)
+    {
+        if (!await PrintAsync(node, Printed + max, follows: false, stop))
+        {
+            throw ClosedEarly();
+        }
+    }
+
+    private static CommandException ClosedEarly() => new(
+        ExitCode.Unreachable, "unreachable",
+        "The node closed the stream before its last message. Try again.");
+
     /// <summary>Resumes only as long as it gets further, so that a script never hangs.</summary>
-    private async Task ReadStoredAsync(string start, CancellationToken stop)
+    private async Task ReadStoredAsync(long count, CancellationToken stop)
     {
         while (true)
         {
-            var before = _printed;
+            var before = Printed;
             try
             {
-                if (await StreamAsync(start, follows: false, stop))
+                if (await StreamAsync(count, follows: false, stop))
                 {
                     return;
                 }
 
-                throw new CommandException(
-                    ExitCode.Unreachable, "unreachable",
-                    "The node closed the stream before its last message. Try again.");
+                throw ClosedEarly();
             }
-            catch (CommandException e) when (StreamRetry.IsTemporary(e) && _printed > before)
+            catch (CommandException e) when (StreamRetry.IsTemporary(e) && Printed > before)
             {
                 terminal.Note("the stream broke off; resuming after the last message");
             }
         }
     }
 
-    private async Task<bool> StreamAsync(string start, bool follows, CancellationToken stop)
+    private async Task<bool> StreamAsync(long count, bool follows, CancellationToken stop)
     {
         using var node = connect();
         if (node.FailsOver && _cursor is not null)
@@ -70,6 +85,13 @@ internal sealed class CursorTail(
             await node.JoinIfMayAsync(topic, terminal, stop);
         }
 
+        return await PrintAsync(node, count, follows, stop);
+    }
+
+    /// <summary>Returns false if the node has closed the stream too early.</summary>
+    private async Task<bool> PrintAsync(
+        NodeClient node, long count, bool follows, CancellationToken stop)
+    {
         var query = $"{(_cursor is null ? start : "cursor=")}{(follows ? "" : "&follow=false")}";
         var request = ServerSentEventReader.Request(
             FilterQuery.AddTo(NodeClient.Path(topic, $"/stream?{query}"), Filter), _cursor);
@@ -81,11 +103,11 @@ internal sealed class CursorTail(
             }
 
             _cursor = item.EventId;
-            if (item.EventType != StreamEvents.Start
-                && TailOutput.LineOf(item.Data with { Cursor = _cursor }, terminal) is { } line)
+            if (item.EventType != StreamEvents.Start && TailOutput.LineOf(
+                item.Data with { Cursor = _cursor, Topic = ShownTopic }, terminal) is { } line)
             {
                 terminal.Print(line);
-                if (++_printed == count)
+                if (++Printed == count)
                 {
                     return true;
                 }

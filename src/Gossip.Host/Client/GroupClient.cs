@@ -27,8 +27,6 @@ internal sealed class GroupClient(
     private NodeClient? _node;
     private Uri? _joinedAt;
 
-    public string Topic => topic;
-
     public string Group => group;
 
     public MessageSelector? Filter { get; init; }
@@ -39,6 +37,9 @@ internal sealed class GroupClient(
     public static string Path(string topic, string group) => group is "" or "." or ".."
         ? throw CommandException.Usage($"The group '{group}' cannot be named in a URL.")
         : NodeClient.Path(topic, $"/groups/{Uri.EscapeDataString(group)}");
+
+    public string TopicOf(FetchedMessageShape message) =>
+        TopicPattern.IsPattern(topic) ? message.Topic! : topic;
 
     /// <summary>Joins the topic. Unlike later calls, it fails if the node is unreachable.</summary>
     public async Task OpenAsync(CancellationToken stop)
@@ -51,10 +52,14 @@ internal sealed class GroupClient(
                 "A position belongs to one node. Specify one address, or use a cursor.");
         }
 
-        await new StreamRetry(terminal, time)
-            .BeginAsync(() => node.JoinIfMayAsync(topic, terminal, stop), stop);
+        // A pattern joins nothing, so its first request only checks it.
+        await new StreamRetry(terminal, time).BeginAsync(
+            () => TopicPattern.IsPattern(topic)
+                ? node.GetAsync(NodeClient.Path(topic, "/groups"), stop)
+                : node.JoinIfMayAsync(topic, terminal, stop),
+            stop);
         _joinedAt = node.Address;
-        if (Start is not null && await ExistsAsync(stop))
+        if (Start is not null && (await StatusesAsync(stop)).Any())
         {
             terminal.Note(
                 $"the group '{group}' exists and continues where it was; to move it, use gossip "
@@ -89,8 +94,13 @@ internal sealed class GroupClient(
         }
     }
 
-    public Task<GroupShape> StatusAsync(CancellationToken stop) =>
-        RetryAsync<GroupShape>(() => new(HttpMethod.Get, _path), stop);
+    /// <summary>Returns the status of the group in each topic in which it exists.</summary>
+    public async Task<IEnumerable<GroupShape>> StatusesAsync(CancellationToken stop)
+    {
+        var all = await RetryAsync<GroupsShape>(
+            () => new(HttpMethod.Get, NodeClient.Path(topic, "/groups")), stop);
+        return all.Groups.Where(status => status.Name == group);
+    }
 
     /// <summary>Returns false, and warns, if the messages may be delivered again.</summary>
     public async Task<bool> AcknowledgeAsync(FetchedMessageShape[] messages)
@@ -148,19 +158,6 @@ internal sealed class GroupClient(
 
     private HttpRequestMessage Post<T>(string verb, T body) =>
         new(HttpMethod.Post, $"{_path}/{verb}") { Content = ApiJson.Content(body) };
-
-    private async Task<bool> ExistsAsync(CancellationToken stop)
-    {
-        try
-        {
-            await StatusAsync(stop);
-            return true;
-        }
-        catch (CommandException e) when (e.Code == GossipErrorCodes.GroupUnknown)
-        {
-            return false;
-        }
-    }
 
     /// <summary>Ctrl+C does not cancel this. It gives up when the tokens have timed out.</summary>
     private async Task<int> SettleAsync(

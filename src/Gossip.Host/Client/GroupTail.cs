@@ -34,7 +34,7 @@ internal sealed class GroupTail(GroupClient group, Terminal terminal, TimeProvid
                 (int)Math.Min(left, BatchMax), follows ? LongWait : ShortWait, stop);
             left -= batch.Length;
             var goesOn = batch.Length == 0
-                ? follows || (await group.StatusAsync(stop)).Lag > 0
+                ? follows || (await group.StatusesAsync(stop)).Any(status => status.Lag > 0)
                 : await group.HoldAsync(
                     batch, () => PrintAsync(batch, mayEnd: count is not null || !follows, stop));
             if (!goesOn)

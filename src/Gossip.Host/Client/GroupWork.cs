@@ -61,7 +61,8 @@ internal sealed class GroupWork(GroupClient group, WorkProgram program, Terminal
             "waiting for the running command to finish; a second Ctrl+C exits at once"));
         try
         {
-            using var variables = new WorkVariables(message, group.Topic, group.Group, terminal);
+            using var variables =
+                new WorkVariables(message, group.TopicOf(message), group.Group, terminal);
             return await program.RunAsync(
                 message.Data is { } text
                     ? Encoding.UTF8.GetBytes(text)

@@ -34,10 +34,14 @@ internal sealed class Tail(
         new(terminal, cursor is null ? null : terminal.OpenPipe());
 
     private ReadPosition? _last;
-    private long _printed;
     private bool _isInsideEntry;
 
-    private bool IsDone => _printed >= count && (cursor is null || !_isInsideEntry);
+    public long Printed { get; private set; }
+
+    /// <summary>The topic that each line of JSON names; null for none.</summary>
+    public string? ShownTopic { get; init; }
+
+    private bool IsDone => Printed >= count && (cursor is null || !_isInsideEntry);
 
     /// <summary>Whether a tail that could end stops waiting for its reader. If so, it says why.
     /// </summary>
@@ -70,7 +74,7 @@ internal sealed class Tail(
         try
         {
             await new StreamRetry(terminal, time).RunAsync(
-                ended => StreamAsync(follows, ended), () => _printed,
+                ended => StreamAsync(follows, ended), () => Printed,
                 () => _last is { } last ? $"resuming after {last}" : "trying again", stop);
         }
         finally
@@ -212,9 +216,9 @@ internal sealed class Tail(
         _last = _isInsideEntry
             ? new(item.Position, item.Index)
             : ReadPosition.AfterEntry(item.Position);
-        var line = TailOutput.LineOf(item, terminal);
+        var line = TailOutput.LineOf(item with { Topic = ShownTopic }, terminal);
         _output.Write(line, _last.Value);
-        _printed += line is null ? 0 : 1;
+        Printed += line is null ? 0 : 1;
     }
 
     private async Task AcknowledgeLastAsync()

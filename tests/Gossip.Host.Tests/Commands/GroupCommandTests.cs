@@ -27,7 +27,7 @@ public sealed class GroupCommandTests : IDisposable
         Assert.Equal("a\nb\n", await RunAsync(rig, [.. tail, "--count", "2"]));
         Assert.Matches(
             "^{.*\"attempt\":1,.*\"data\":\"c\",\"headers\":{\"partition-key\":\"k\"},"
-                + "\"idempotencyKey\":\"[0-9a-f]{64}:2\"}\n$",
+                + "\"idempotencyKey\":\"[0-9a-f]{64}:2\",\"topic\":\"news\"}\n$",
             await RunAsync(rig, [.. tail, "--no-follow", "--json"]));
         Assert.Matches(
             @"news +g +\d +0 +0 +0 +0 +0 +-\n", await RunAsync(rig, "group", "list"));

@@ -33,6 +33,11 @@ internal static class Operations
                 "The messages are published, but too few peers stored them in time."),
         },
         new($"GET {Topic}/entries", "readEntries", "Reads a page of entries."),
+        new("GET /topic-changes", "streamTopicChanges", "Streams which topics have new messages.")
+        {
+            Details = "The first event lists all present topics.",
+            Events = [("changed", typeof(TopicChangeShape))],
+        },
         new($"GET {Topic}/stream", "streamMessages", "Streams stored messages, then new ones.")
         {
             Details = "A payload event is a message, and an end event is an entry without "

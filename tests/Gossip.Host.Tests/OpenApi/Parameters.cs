@@ -42,6 +42,7 @@ internal static class Parameters
         ["last"] = "Start with this many of the newest messages.",
         ["readEntries last"] = "Return this many of the newest entries.",
         ["before"] = "With last, count back from this position of this node, without it.",
+        ["pattern"] = "Only topics that match this pattern, such as site/*@OWNER.",
         ["follow"] = "If false, the stream ends after the stored messages. Default: true.",
         ["limit"] = "The most items to return.",
         ["name"] = "Read this named subscription, from its stored position.",

@@ -51,6 +51,14 @@ internal sealed class TopicAccess(GossipNode node, ApiRefusals refusals)
         var query = context.Request.Query;
         switch (rule)
         {
+            // The route sees only a list of those of the token's topics that match.
+            case TopicRule.InPath when PatternParameter.InPath(context, node) is { } pattern:
+                var matching = string.Join(
+                    ',', topics.Where(t => pattern.Matches(new(t))).Order(StringComparer.Ordinal));
+                context.Request.RouteValues["name"] = matching.Length > 0
+                    ? matching
+                    : throw Refuse(topics, "None of them matches the pattern.");
+                break;
             case TopicRule.InPath when !Allows(topics, RequestParameters.TopicText(context)):
                 throw Refuse(topics, "The request is for another topic.");
             case TopicRule.InQuery when query["topic"] is not [{ } topic] || !Allows(topics, topic):

@@ -66,7 +66,7 @@ internal static class TopicRouteRules
         (TopicRule.List, "GET",
             ["/topics", "/closures", "/subscriptions", "/groups", "/actors", "/checkpoints"]),
         (TopicRule.Metrics, "GET", ["/metrics"]),
-        (TopicRule.ByRoute, "GET", ["/version", "/events", "/dashboard/stream"]),
+        (TopicRule.ByRoute, "GET", ["/version", "/events", "/topic-changes", "/dashboard/stream"]),
     ];
 
     /// <summary>The rules by route, such as <c>GET /topics</c>.</summary>

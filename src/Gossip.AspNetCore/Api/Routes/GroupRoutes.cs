@@ -16,9 +16,9 @@ internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/groups", Json(context => ListAsync(context, null))).Needs(Scope.Read);
-        routes.MapGet(
-            "/topics/{name}/groups", Json(context => ListAsync(context, TopicOf(context, node))))
+        routes.MapGet("/groups", Json(context => ListAsync(context, _ => true))).Needs(Scope.Read);
+        routes.MapGet("/topics/{name}/groups", Json(ListOfTopicsAsync))
+            .AcceptsPattern()
             .Needs(Scope.Read);
         routes.MapGet(One, Json(context => ShapeAsync(context, Find(context))))
             .Needs(Scope.Read);
@@ -37,7 +37,7 @@ internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
     {
         var topic = TopicOf(context, node);
         var group = (string)context.Request.RouteValues["group"]!;
-        if (GroupId.SourceOf(new(topic)) is not null)
+        if (!TopicPattern.IsPattern(topic) && GroupId.SourceOf(new(topic)) is not null)
         {
             throw ApiException.Invalid(
                 "topic-invalid", "A dead-letter topic cannot have consumer groups.");
@@ -50,16 +50,26 @@ internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
                 + "digits, dots, hyphens and underscores.");
     }
 
+    /// <summary>Tests the names of topics against one name or a pattern.</summary>
+    public static Func<string, bool> Selection(string topic, GossipNode node) =>
+        node.PatternOf(topic) is { } pattern
+            ? name => pattern.Matches(new(name))
+            : name => name == topic;
+
     /// <summary>The library would join an unknown topic, which needs the scope admin.</summary>
     private static string TopicOf(HttpContext context, GossipNode node) =>
-        node.GetTopic(RequestParameters.Topic(context)).Name.Value;
+        PatternParameter.InPath(context, node)?.ToString()
+        ?? node.GetTopic(RequestParameters.Topic(context)).Name.Value;
 
     private static string MessageOf(HttpContext context) =>
         (string)context.Request.RouteValues["message"]!;
 
-    private async Task<GroupsShape> ListAsync(HttpContext context, string? topic) =>
+    private Task<GroupsShape> ListOfTopicsAsync(HttpContext context) =>
+        ListAsync(context, Selection(TopicOf(context, node), node));
+
+    private async Task<GroupsShape> ListAsync(HttpContext context, Func<string, bool> selects) =>
         new(await Task.WhenAll(node.Groups.List()
-            .Where(group => topic is null || group.Topic == topic)
+            .Where(group => selects(group.Topic))
             .Select(group => ShapeAsync(context, group))));
 
     private async Task<GroupShape> ShapeAsync(HttpContext context, ConsumerGroupStatus group) =>

@@ -25,10 +25,11 @@ internal sealed class GroupWorkRoutes(
     {
         const string one = GroupRoutes.One;
         routes.MapPost($"{one}/fetch", FetchAsync)
+            .AcceptsPattern()
             .ReadsBody()
             .ReadsQuery(FilterQuery.Names)
             .Needs(Scope.Read);
-        routes.MapPost($"{one}/leave", Json(LeaveAsync)).Needs(Scope.Read);
+        routes.MapPost($"{one}/leave", Json(LeaveAsync)).AcceptsPattern().Needs(Scope.Read);
         routes.MapDelete(one, Json(DeleteAsync)).Needs(Scope.Admin);
         MapSettle("acknowledge", (worker, tokens, _) => worker.AcknowledgeAsync(tokens));
         MapSettle("reject", (worker, tokens, error) =>
@@ -43,7 +44,7 @@ internal sealed class GroupWorkRoutes(
                 var (tokens, error) = await ReadTokensAsync(context, verb == "reject");
                 return new SettledShape(
                     Find(name) is { } worker ? await settle(worker, tokens, error) : 0);
-            })).ReadsBody().Needs(Scope.Read);
+            })).AcceptsPattern().ReadsBody().Needs(Scope.Read);
     }
 
     private static async Task<(long[] Tokens, string? Error)> ReadTokensAsync(
@@ -109,6 +110,11 @@ internal sealed class GroupWorkRoutes(
     {
         var start =
             asked.Start is null ? StartAt.Beginning : GroupStartBody.Read(asked.Start, time);
+        if (TopicPattern.IsPattern(name.Topic) && !TopicPattern.CanStartAt(start))
+        {
+            throw ApiException.Invalid("position-invalid", TopicPattern.StartRefusal);
+        }
+
         if (start is StartAt.AtOffset && node.Groups.Find(name.Topic, name.Group) is null)
         {
             await GroupStartBody.CheckAsync(start, node, name.Topic, stop);
@@ -140,9 +146,11 @@ internal sealed class GroupWorkRoutes(
     private Task<GroupLeaveShape> LeaveAsync(HttpContext context)
     {
         var name = ConsumedBy(context);
-        return Task.FromResult(new GroupLeaveShape(
-            node.Groups.Find(name.Topic, name.Group) is { Workers.Count: > 1 }
-            && Find(name)?.TryClose(idle: TimeSpan.Zero) == true));
+        var selects = GroupRoutes.Selection(name.Topic, node);
+        var hasOthers = node.Groups.List().Any(
+            group => group.Name == name.Group && group.Workers.Count > 1 && selects(group.Topic));
+        return Task.FromResult(
+            new GroupLeaveShape(hasOthers && Find(name)?.TryClose(idle: TimeSpan.Zero) == true));
     }
 
     /// <summary>The worker of clients that have gone must not prevent the deletion.</summary>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors;
 using Gossip.Host.Client;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
@@ -8,9 +9,13 @@ namespace Gossip.Host.Commands;
 /// <summary><c>gossip tail</c>: prints a topic's payloads, then new ones as they arrive.</summary>
 internal static class TailCommand
 {
+    public const string TopicHelp =
+        "A public topic's name, label@owner for an owned topic, or a pattern such as "
+        + "'site/*@OWNER'. Separate several patterns with commas.";
+
     public static Command Create(TimeProvider time)
     {
-        var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
+        var topic = Argument("TOPIC", TopicHelp);
         var from = new TailStartOptions("Default: start, or with --name the stored position.");
         var name = Option<string?>("--name", "NAME",
             "Read as a named subscription, which has one reader at a time. The node remembers what "
@@ -71,12 +76,6 @@ internal static class TailCommand
                     + "subscription, give --from a position.");
             }
 
-            var subscription = named is null
-                ? null
-                : new SubscriptionCursor(carried, named, result.GetValue(takeOver))
-                {
-                    Filter = filter,
-                };
             using var node = connect();
             if (node.FailsOver && (named is not null || start.IsOfOneNode))
             {
@@ -85,11 +84,24 @@ internal static class TailCommand
                     + "or use a cursor or --group.");
             }
 
+            var max = result.GetValue(count) ?? long.MaxValue;
+            if (TopicPattern.IsPattern(carried))
+            {
+                if (start.IsCursor || start.IsOfOneNode)
+                {
+                    throw CommandException.Usage(TopicPattern.StartRefusal);
+                }
+
+                await new PatternTail(connect, carried, OpenMatch, terminal, max, time)
+                    .RunAsync(follows, stop);
+                return;
+            }
+
             await new StreamRetry(terminal, time)
                 .BeginAsync(() => node.JoinIfMayAsync(carried, terminal, stop), stop);
-            var max = result.GetValue(count) ?? long.MaxValue;
-            var tail = new CursorTail(connect, carried, terminal, max, time) { Filter = filter };
-            if (named is null && await tail.TryRunAsync(start.Query, follows, stop))
+            var tail =
+                new CursorTail(connect, carried, start.Query, terminal, time) { Filter = filter };
+            if (named is null && await tail.TryRunAsync(max, follows, stop))
             {
                 return;
             }
@@ -101,8 +113,31 @@ internal static class TailCommand
                     + "--subject, --header, a cursor or several addresses.");
             }
 
+            var subscription = named is null
+                ? null
+                : new SubscriptionCursor(carried, named, result.GetValue(takeOver))
+                {
+                    Filter = filter,
+                };
             await new Tail(connect, carried, subscription, terminal, max, time)
                 .RunAsync(start.Position, follows, stop);
+
+            ITopicTail OpenMatch(string match, bool isInitial)
+            {
+                var first = isInitial ? start : TailStartOptions.Choice.Beginning;
+                return named is null
+                    ? new CursorTail(connect, match, first.Query, terminal, time)
+                    {
+                        Filter = filter,
+                        ShownTopic = match,
+                    }
+                    : new SubscriptionTurns(connect, match, named, terminal, time)
+                    {
+                        Filter = filter,
+                        Start = first.Position,
+                        TakesOver = result.GetValue(takeOver),
+                    };
+            }
         });
     }
 }

@@ -45,7 +45,7 @@ internal sealed class TailStartOptions
     public Choice Read(ParseResult result, TimeProvider time) =>
         (result.GetValue(_from), result.GetValue(_last), result.GetValue(_since)) switch
         {
-            (null, null, null) => new("cursor=", null, IsGiven: false),
+            (null, null, null) => Choice.Beginning,
             ({ } from, null, null) => From(from),
             (null, { } last, null) => new($"cursor=&last={last}", null),
             (null, null, { } since) => new($"cursor=&since={InUtc(since, time)}", null),
@@ -69,7 +69,7 @@ internal sealed class TailStartOptions
         _ when ReadPosition.TryParse(from, out var position) =>
             new($"cursor=&after={from}", new(position)),
         { Length: >= GroupStartShape.CursorLengthMin } =>
-            new($"cursor={Uri.EscapeDataString(from)}", null),
+            new($"cursor={Uri.EscapeDataString(from)}", null) { IsCursor = true },
         _ => throw CommandException.Usage(
             $"--from must be a cursor, a position, start or now, not '{from}'."),
     };
@@ -83,6 +83,10 @@ internal sealed class TailStartOptions
     /// <param name="IsGiven">False if the command line names no start.</param>
     public sealed record Choice(string Query, TailStart? Position, bool IsGiven = true)
     {
+        public static Choice Beginning { get; } = new("cursor=", null, IsGiven: false);
+
+        public bool IsCursor { get; init; }
+
         public bool NeedsCursors => IsGiven && Position is null;
 
         public bool IsOfOneNode => Position?.After is { } after && after != ReadPosition.Start;

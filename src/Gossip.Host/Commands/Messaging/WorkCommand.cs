@@ -9,7 +9,7 @@ internal static class WorkCommand
 {
     public static Command Create(TimeProvider time)
     {
-        var topic = Argument("TOPIC", "A public topic's name, or label@owner for an owned topic.");
+        var topic = Argument("TOPIC", TailCommand.TopicHelp);
         var program = new Argument<string[]>("COMMAND")
         {
             Arity = ArgumentArity.OneOrMore,
