@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Samples.Manual.Groups;
 
-/// <summary>The examples of docs/consumer-groups.md, and that of a cursor.</summary>
+/// <summary>The examples of docs/consumer-groups.md, cursors and patterns.</summary>
 public static class ConsumerGroupsPage
 {
     public static void Register(HostApplicationBuilder builder)
@@ -23,6 +23,21 @@ public static class ConsumerGroupsPage
             Start = StartAt.Now,
             MaxAttempts = 3,
         });
+    }
+
+    public static void RegisterPattern(GossipBuilder gossip, string owner)
+    {
+        gossip.WithConsumerGroup<Invoicer, OrderPlaced>($"site/*@{owner}", "invoicing");
+    }
+
+    public static async Task ReadPatternAsync(
+        IGossipSubscriber subscriber, string owner, CancellationToken token)
+    {
+        await foreach (var message in
+            subscriber.SubscribeAsync<OrderPlaced>($"site/*@{owner}", token))
+        {
+            Console.WriteLine($"Order {message.Value.Id} from {message.Topic}");
+        }
     }
 
     public static async Task<ConsumerGroupWorker> JoinLaterAsync(
