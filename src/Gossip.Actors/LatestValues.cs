@@ -120,6 +120,28 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
             && winner.Index == message.Position.Index;
     }
 
+    public async ValueTask<bool> FollowsCurrentAsync<TMessage>(
+        Message<TMessage> message, CancellationToken cancellationToken = default)
+        where TMessage : notnull
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (message.Topic != Topic || !message.Headers.TryGetValue(LatestHeaders.Key, out var key))
+        {
+            return false;
+        }
+
+        // Waiting also for later entries would cost a busy reader one read for each message.
+        if (!topic.Follower.HasApplied(message.Position.Position)
+            && await IsCurrentAsync(message, cancellationToken).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        return topic.View.FindWinner(key) is { } winner && (winner.Dot == message.Origin.Dot
+            ? winner.Index < message.Position.Index
+            : message.Origin.Mark.Follows(winner.Dot, winner.Index));
+    }
+
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)
     {
         var hasCaughtUp = await node.WaitForFirstCatchUpAsync(topic.Topic.Id, cancellationToken)

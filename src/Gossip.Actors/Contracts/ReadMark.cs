@@ -1,3 +1,5 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors;
 
 /// <summary>
@@ -10,8 +12,14 @@ internal readonly record struct ReadMark(ReadMark.ISource? Source, int Entry)
     internal interface ISource
     {
         string CursorAfter(int entry, int index);
+
+        MessageFrontier SeenBefore(int entry);
     }
 
     /// <summary>The cursor that covers a message of the entry, and all before it.</summary>
     public string CursorAfter(int index) => Source?.CursorAfter(Entry, index) ?? "";
+
+    /// <summary>Whether the reader had passed a message before it reached this entry.</summary>
+    public bool Follows(Dot dot, int index) =>
+        Source?.SeenBefore(Entry).Contains(LogKey.Of(dot.Log), new(dot.Seq, index)) == true;
 }

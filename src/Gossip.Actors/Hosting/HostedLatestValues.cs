@@ -58,6 +58,11 @@ internal sealed class HostedLatestValues<T>(
         where TMessage : notnull => new(
         CallAsync((open, stop) => open.IsCurrentAsync(message, stop).AsTask(), cancellationToken));
 
+    public ValueTask<bool> FollowsCurrentAsync<TMessage>(
+        Message<TMessage> message, CancellationToken cancellationToken = default)
+        where TMessage : notnull => new(CallAsync(
+        (open, stop) => open.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
+
     public Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default) =>
         CallAsync((open, stop) => open.WaitForCatchUpAsync(stop), cancellationToken);
 

@@ -78,6 +78,15 @@ public interface ILatestValues<T>
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull;
 
+    /// <summary>
+    /// Returns whether a message from <see cref="IGossipSubscriber.SubscribeAsync{T}"/> loses to a
+    /// write of its key that its reader has already passed. A reader that applied such a message
+    /// would be left with an outdated value.
+    /// </summary>
+    ValueTask<bool> FollowsCurrentAsync<TMessage>(
+        Message<TMessage> message, CancellationToken cancellationToken = default)
+        where TMessage : notnull;
+
     /// <summary>Waits until this node has, for the first time, what its members have.</summary>
     /// <returns>False if no member sent the topic in time, or if entries are missing.</returns>
     Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default);

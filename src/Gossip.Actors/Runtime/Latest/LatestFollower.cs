@@ -15,6 +15,8 @@ internal sealed class LatestFollower(
     private Task _read = Task.CompletedTask;
     private volatile StatusView.Delivery? _applied;
 
+    public bool HasApplied(long position) => _applied?.Position >= position;
+
     /// <summary>Completes when all is applied that the node had delivered before the call.
     /// </summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>

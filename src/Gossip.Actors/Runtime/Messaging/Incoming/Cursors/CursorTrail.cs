@@ -53,7 +53,7 @@ internal sealed class CursorTrail(
             MessageOffset.After(new(position, index), count));
     }
 
-    private MessageFrontier SeenBefore(int entry)
+    public MessageFrontier SeenBefore(int entry)
     {
         var (next, seen) = _folded is var last && last.Entries <= entry ? last : new(0, before);
         if (next == entry)
