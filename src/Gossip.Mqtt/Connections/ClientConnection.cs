@@ -1,0 +1,129 @@
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Transport;
+using Gossip.Mqtt.Wire;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Connections;
+
+/// <summary>The life of one connection. Whatever fails in it ends only this connection.</summary>
+internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : IDisposable
+{
+    /// <summary>
+    /// How long a closing connection waits for its last messages to be stored and its last packets
+    /// to be sent. It allows for two writes that each wait for an absent peer.
+    /// </summary>
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>Closing a socket with unread data resets it, which can destroy the last packet.
+    /// </summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
+
+    private readonly ConnectionControl _control = new(parts.Context, link.RemoteEndPoint);
+    private readonly PacketReader _reader = new(parts.Context.Options.MaxPacketBytes);
+
+    private readonly CancellationTokenSource _abort =
+        new(Timeout.InfiniteTimeSpan, parts.Context.Time);
+
+    /// <summary>Null until the client has been accepted.</summary>
+    private Task? _sending;
+
+    public async Task RunAsync()
+    {
+        try
+        {
+            var (terms, revoked) = await Handshake
+                .RunAsync(link, _reader, parts.Context.Options, link.Dismissed)
+                .ConfigureAwait(false);
+            _control.Client = terms.Client;
+            using var revocation = revoked.Register(Revoke);
+            await RunSessionAsync(terms).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            _control.Fail(e);
+        }
+
+        await SendLastPacketAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public void Dispose() => _abort.Dispose();
+
+    private void Revoke()
+    {
+        _control.DiscardWill();
+        _control.Refuse(Reason.NotAuthorized, "Its access was revoked.");
+    }
+
+    private async Task RunSessionAsync(ConnectionTerms terms)
+    {
+        var claim = await parts.Clients.ClaimAsync(terms.Client, _control).ConfigureAwait(false);
+        var lifecycle = new SessionLifecycle(parts, claim);
+        var expiry = terms.Expiry;
+        try
+        {
+            link.Admit();
+            await OpenAsync(lifecycle, terms).ConfigureAwait(false);
+            expiry = await ExchangePacketsAsync(claim.Session!).ConfigureAwait(false);
+        }
+        finally
+        {
+            await lifecycle.CloseAsync(expiry).ConfigureAwait(false);
+        }
+    }
+
+    private async Task OpenAsync(SessionLifecycle lifecycle, ConnectionTerms terms)
+    {
+        using var timer = parts.Context.Time.CreateTimer(
+            _ => _control.Refuse(Reason.ServerBusy, "Its session was not stored in time."),
+            null, parts.Context.Options.ConnectTimeout, Timeout.InfiniteTimeSpan);
+        _control.NoteActivity();
+        _control.Closing.ThrowIfCancellationRequested();
+        Array.ForEach(
+            await lifecycle.OpenAsync(terms, _control.Closing).ConfigureAwait(false), Write);
+    }
+
+    /// <summary>Returns the expiry that the session has at the end.</summary>
+    private async Task<TimeSpan> ExchangePacketsAsync(ActiveSession session)
+    {
+        var sender = new PacketSender(parts, session, link.Output);
+        var publishes = new PublishBatcher(parts, session, sender, _abort.Token);
+        var receiver =
+            new PacketReceiver(session, _reader, sender, publishes, new(parts, session, sender));
+        _control.NoteActivity();
+        _sending = sender.RunAsync(_abort.Token);
+        try
+        {
+            await receiver.RunAsync(link.Input).ConfigureAwait(false);
+            _control.Close(Reason.Success);
+        }
+        catch (Exception e)
+        {
+            _control.Fail(e);
+        }
+
+        _abort.CancelAfter(CloseTimeout);
+        await publishes.CloseAsync().ConfigureAwait(false);
+        sender.Finish();
+        return receiver.Expiry;
+    }
+
+    private async Task SendLastPacketAsync()
+    {
+        _abort.CancelAfter(Linger);
+        await (_sending ?? Task.CompletedTask).ConfigureAwait(false);
+        var last = _control.CloseReason is not ({ } reason and not Reason.Success) ? null
+            : _sending is null ? Replies.RefuseConnect(reason, _reader.IsVersion5)
+            : Replies.Disconnect(reason, _reader.IsVersion5);
+        if (last is null)
+        {
+            return;
+        }
+
+        Write(last);
+        await link.Output.FlushAsync(_abort.Token).ConfigureAwait(false);
+        await link.Input.CopyToAsync(Stream.Null, _abort.Token).ConfigureAwait(false);
+    }
+
+    private void Write(MqttPacket packet) => Codec.Write(link.Output, packet, _reader.IsVersion5);
+}

@@ -1,0 +1,108 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Upkeep;
+
+namespace Gossip.Mqtt.Connections;
+
+/// <summary>Builds the parts that all connections share, and runs their background work.</summary>
+internal sealed class ListenerParts
+{
+    /// <summary>Long enough for a peer's new session or worker to become known here.</summary>
+    private static readonly TimeSpan GroupCleanupInterval = TimeSpan.FromSeconds(5);
+
+    private readonly PeerWatch _peers;
+    private readonly SessionSettler _settler;
+    private readonly ConnectionUpkeep _upkeep;
+
+    private ListenerParts(
+        ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
+        Bookmark end)
+    {
+        var silence = new ListenerSilence(context.Time);
+        _peers = peers;
+        Context = context;
+        Topic = topic;
+        Messages = new(context, topic);
+        Wills = new(context, topic);
+        Records = new(context, clientsTopic);
+        Clients = new(context.Options.MaxConnections);
+        Live = new(context, Messages, Clients, end);
+        CatchUp = new(Messages, Live);
+        Shared = new(context, topic.Values.Topic, peers);
+        Parked = new(context, peers);
+        Directory = new(context, Records, Clients, Parked, silence, peers);
+        _settler = new(context, Records, Wills, Directory, Clients, silence);
+        _upkeep = new(Clients, Records, Live);
+    }
+
+    public ListenerContext Context { get; }
+
+    public ListenerTopic Topic { get; }
+
+    public MessageStore Messages { get; }
+
+    public WillPublisher Wills { get; }
+
+    public SessionStore Records { get; }
+
+    public ClientRegistry Clients { get; }
+
+    public LiveReader Live { get; }
+
+    public CatchUpScheduler CatchUp { get; }
+
+    public SharedSubscriptions Shared { get; }
+
+    public ParkedExchanges Parked { get; }
+
+    public SessionDirectory Directory { get; }
+
+    /// <summary>Opens both topics, and catches up with the node's peers.</summary>
+    public static async Task<ListenerParts> OpenAsync(
+        ListenerContext context, CancellationToken stop)
+    {
+        var (node, options, _, _) = context;
+        var retention = new LatestOptions { Keep = options.Keep, KeepBytes = options.KeepBytes };
+        var messages =
+            await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false);
+        var records =
+            await node.OpenLatestAsync(options.ClientsTopic, null, stop).ConfigureAwait(false);
+        var peers = new PeerWatch(context);
+        await peers.CatchUpAsync(stop).ConfigureAwait(false);
+        var topic = new ListenerTopic(context, messages, peers);
+        var end = await new MessageStore(context, topic).FindEndAsync(stop).ConfigureAwait(false);
+        return new(context, peers, topic, new(context, records, peers), end);
+    }
+
+    public Task RunAsync(CancellationToken stop)
+    {
+        var retry = ListenerContext.RetryDelay;
+        var tick = ConnectionUpkeep.Interval;
+        return Task.WhenAll(
+        [
+            Repeat("read new messages", retry, Live.RunAsync),
+            .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
+                .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
+            Repeat("follow the sessions", retry, Directory.RunAsync),
+            Repeat("check connections", tick, _ => CheckConnections()),
+            Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
+            Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
+            Repeat("write its heartbeat", _settler.HeartbeatInterval, _settler.SendHeartbeatAsync),
+            Repeat(
+                "delete unused groups", GroupCleanupInterval,
+                _ => Shared.DeleteUnusedAsync(Directory.SharedFilters, stop)),
+        ]);
+
+        Task Repeat(string name, TimeSpan pause, Func<CancellationToken, Task> work) =>
+            Context.RepeatAsync(name, pause, work, stop);
+    }
+
+    private Task CheckConnections()
+    {
+        _upkeep.CloseSilent();
+        _peers.Check();
+        return Task.CompletedTask;
+    }
+}

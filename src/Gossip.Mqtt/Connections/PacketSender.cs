@@ -1,0 +1,142 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Wire;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Connections;
+
+/// <summary>
+/// Writes to one client. All that is ready goes into one write, and only this task waits if the
+/// client does not read.
+/// </summary>
+internal sealed class PacketSender(ListenerParts parts, ActiveSession session, PipeWriter output)
+{
+    private const int WriteBytesMax = 64 * 1024;
+
+    /// <summary>Has room for an answer to each of a client's 65,535 packet ids.</summary>
+    private const int ReplyBytesMax = 1 << 20;
+
+    private readonly PacketFormat _format = session.Terms.Format;
+    private readonly ArrayBufferWriter<byte> _replies = new();
+    private volatile bool _isFinishing;
+
+    /// <summary>Queues a packet, which is sent when the session is next woken.</summary>
+    /// <exception cref="MqttRefusalException">The client has too many unread replies.</exception>
+    public void Reply(MqttPacket packet)
+    {
+        lock (session.Gate)
+        {
+            MqttRefusalException.ThrowIf(
+                _replies.WrittenCount > ReplyBytesMax,
+                Reason.QuotaExceeded, "It keeps sending, but does not read the answers.");
+            Codec.Write(_replies, packet, _format.IsVersion5);
+        }
+    }
+
+    /// <summary>Makes <see cref="RunAsync"/> end after the replies so far.</summary>
+    public void Finish()
+    {
+        _isFinishing = true;
+        session.Wake();
+    }
+
+    public async Task RunAsync(CancellationToken abort)
+    {
+        try
+        {
+            while (await SendOrWaitAsync(abort).ConfigureAwait(false))
+            {
+            }
+        }
+        catch (Exception e) when (ConnectionControl.IsDisconnection(e))
+        {
+            // The reader ends the connection, after the packets that have already arrived.
+        }
+        catch (Exception e)
+        {
+            session.Control.Fail(e);
+        }
+    }
+
+    /// <summary>Returns false when nothing more will be sent.</summary>
+    private async ValueTask<bool> SendOrWaitAsync(CancellationToken abort)
+    {
+        var isLast = _isFinishing;
+        var (gap, scan) = Fill();
+        if (gap is not null)
+        {
+            parts.CatchUp.Request(session, gap);
+        }
+
+        if (output.UnflushedBytes > 0)
+        {
+            return !(await output.FlushAsync(abort).ConfigureAwait(false)).IsCompleted;
+        }
+
+        if (scan is null)
+        {
+            return !isLast && await session.WaitForWakeAsync().ConfigureAwait(false);
+        }
+
+        var (page, last) =
+            await parts.Messages.ReadRetainedAsync(scan, abort).ConfigureAwait(false);
+        lock (session.Gate)
+        {
+            session.State.AddRetained(scan, page, last);
+        }
+
+        return true;
+    }
+
+    /// <summary>Writes what is ready, and returns what has to be read from the store.</summary>
+    private (Bookmark? Gap, RetainedScan? Scan) Fill()
+    {
+        var now = parts.Context.Now;
+        var state = session.State;
+        using var scope = session.Gate.EnterScope();
+        if (_replies.WrittenCount > 0)
+        {
+            output.Write(_replies.WrittenSpan);
+            _replies.ResetWrittenCount();
+        }
+
+        if (session.Control.CloseReason is not null)
+        {
+            return default;
+        }
+
+        var sent = 0;
+        while (output.UnflushedBytes < WriteBytesMax && state.Next(now) is { } next)
+        {
+            sent += TryWriteMessage(next, now) ? 1 : 0;
+        }
+
+        parts.Context.Reports.Sent.Add(sent);
+        return (state.Feed.NeedsPass ? state.Feed.GapStart : null, state.PendingScan);
+    }
+
+    private bool TryWriteMessage(Outbound next, DateTimeOffset now)
+    {
+        var id = next.Fields.PacketId;
+        if (next.IsReceived)
+        {
+            Codec.Write(output, new MqttPubRelPacket { PacketIdentifier = id }, _format.IsVersion5);
+            return false;
+        }
+
+        if (next.Message.TryWrite(output, next.Fields, _format, now))
+        {
+            return true;
+        }
+
+        // MQTT requires that the server goes on as if the message had been delivered.
+        session.State.Finish(id);
+        parts.Context.Reports.ReportRefusal(
+            session.Terms.Client, Reason.PacketTooLarge,
+            "A message was left out, because it exceeds the client's own maximum packet size.");
+        return false;
+    }
+}

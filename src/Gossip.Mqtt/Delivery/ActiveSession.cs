@@ -1,0 +1,100 @@
+using System.Threading.Channels;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Telemetry;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>The session of a connected client, as several threads share it.</summary>
+internal sealed class ActiveSession(
+    ListenerContext context, ConnectionControl control, ConnectionTerms terms, Session state,
+    SessionRecord first)
+{
+    /// <summary>Bounds what a client gets again after its node has crashed.</summary>
+    private static readonly TimeSpan BusySaveInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Bounds what another node has to read for a client without messages.</summary>
+    private static readonly TimeSpan IdleSaveInterval = TimeSpan.FromMinutes(10);
+
+    private readonly Channel<bool> _wakeups = Channel.CreateBounded<bool>(1);
+    private long _writes;
+    private long _savedAcknowledged;
+    private bool _isOvertaken;
+
+    /// <summary>Guards <see cref="State"/>. Take no other lock while holding it.</summary>
+    public Lock Gate { get; } = new();
+
+    public Session State => state;
+
+    public ConnectionControl Control => control;
+
+    public ConnectionTerms Terms => terms;
+
+    /// <summary>The parts of the record that are fixed for this connection.</summary>
+    public SessionRecord Record => first;
+
+    public long SavedAt { get; private set; } = context.Time.GetTimestamp();
+
+    public bool IsSaveDue
+    {
+        get
+        {
+            lock (Gate)
+            {
+                var hasNews = state.Acknowledged != _savedAcknowledged;
+                return first.IsPersistent && context.Time.GetElapsedTime(SavedAt)
+                    >= (hasNews ? BusySaveInterval : IdleSaveInterval);
+            }
+        }
+    }
+
+    /// <summary>Tells the connection's sender to look for work.</summary>
+    public void Wake() => _wakeups.Writer.TryWrite(true);
+
+    public ValueTask<bool> WaitForWakeAsync() => _wakeups.Reader.ReadAsync();
+
+    public void RequestSave()
+    {
+        lock (Gate)
+        {
+            _savedAcknowledged = -1;
+        }
+    }
+
+    /// <summary>Returns the present record, with a version above all earlier ones.</summary>
+    public SessionRecord NextRecord(Bookmark live)
+    {
+        lock (Gate)
+        {
+            SavedAt = context.Time.GetTimestamp();
+            _savedAcknowledged = state.Acknowledged;
+            return first with
+            {
+                Writes = _writes++,
+                SeenAt = context.Now - control.Silence,
+                Subscriptions = first.IsPersistent ? state.Subscriptions.All : [],
+                Cursor = first.IsPersistent ? state.Progress(live).Cursor : "",
+            };
+        }
+    }
+
+    /// <summary>Returns null once the session is closed, so that its last record stays.</summary>
+    public SessionRecord? NextRecordIfOpen(Bookmark live)
+    {
+        lock (Gate)
+        {
+            return state.IsClosed ? null : NextRecord(live);
+        }
+    }
+
+    /// <summary>Reports, once for each connection, that retention has overtaken it.</summary>
+    public void ReportMissed(long entries)
+    {
+        if (entries > 0 && !Interlocked.Exchange(ref _isOvertaken, true))
+        {
+            context.Reports.Overtaken.Add(1);
+            context.Reports.Logger.Overtaken(terms.Client, entries);
+        }
+    }
+}

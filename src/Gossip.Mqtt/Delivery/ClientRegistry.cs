@@ -1,0 +1,101 @@
+using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>Gives each client id to one connection of this listener at a time. Thread-safe.
+/// </summary>
+internal sealed class ClientRegistry(int connectionsMax)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<ClientKey, Claim> _claims = [];
+    private volatile int _count;
+    private bool _isClosed;
+
+    public int Count => _count;
+
+    public ActiveSession[] ListSessions()
+    {
+        lock (_gate)
+        {
+            return [.. _claims.Values.Select(claim => claim.Session).OfType<ActiveSession>()];
+        }
+    }
+
+    public Claim? Find(ClientKey client)
+    {
+        lock (_gate)
+        {
+            return _claims.GetValueOrDefault(client);
+        }
+    }
+
+    /// <summary>Closes the client's earlier connection, and waits until it has saved all.</summary>
+    /// <exception cref="MqttRefusalException">The listener is full or is stopping.</exception>
+    public async Task<Claim> ClaimAsync(ClientKey client, ConnectionControl control)
+    {
+        var claim = new Claim(client, control);
+        Claim? earlier;
+        lock (_gate)
+        {
+            MqttRefusalException.ThrowIf(
+                _isClosed, Reason.ServerShuttingDown, "The listener is stopping.");
+            MqttRefusalException.ThrowIf(
+                !_claims.TryGetValue(client, out earlier) && _count >= connectionsMax,
+                Reason.QuotaExceeded, "The listener has reached MaxConnections.");
+            _claims[client] = claim;
+            _count = _claims.Count;
+        }
+
+        if (earlier is not null)
+        {
+            earlier.Control.Close(Reason.SessionTakenOver);
+            await earlier.Released.Task.ConfigureAwait(false);
+        }
+
+        return claim;
+    }
+
+    public void Release(Claim claim)
+    {
+        lock (_gate)
+        {
+            if (_claims.GetValueOrDefault(claim.Client) == claim)
+            {
+                _claims.Remove(claim.Client);
+                _count = _claims.Count;
+            }
+        }
+
+        claim.Released.SetResult();
+    }
+
+    /// <summary>Refuses new clients, and waits until all others have saved their sessions.
+    /// </summary>
+    public Task CloseAllAsync()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+            foreach (var claim in _claims.Values)
+            {
+                claim.Control.Close(Reason.ServerShuttingDown);
+            }
+
+            return Task.WhenAll(_claims.Values.Select(claim => claim.Released.Task));
+        }
+    }
+
+    internal sealed class Claim(ClientKey client, ConnectionControl control)
+    {
+        public ClientKey Client => client;
+
+        public ConnectionControl Control => control;
+
+        /// <summary>Null until the stored session has been read.</summary>
+        public ActiveSession? Session { get; set; }
+
+        public TaskCompletionSource Released { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}

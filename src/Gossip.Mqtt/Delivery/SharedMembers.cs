@@ -1,0 +1,75 @@
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>The clients of one shared subscription on this node, and their load. Thread-safe.
+/// </summary>
+internal sealed class SharedMembers(ListenerContext context)
+{
+    private readonly Lock _gate = new();
+    private readonly Dictionary<ActiveSession, Member> _members = [];
+    private long _turns;
+
+    public int Count => _members.Count;
+
+    public void Add(ActiveSession session)
+    {
+        using var scope = _gate.EnterScope();
+        _members.TryAdd(session, new(session));
+    }
+
+    public void Remove(ActiveSession session)
+    {
+        using var scope = _gate.EnterScope();
+        _members.Remove(session);
+    }
+
+    /// <summary>Chooses the member with the fewest unacknowledged messages for one more.</summary>
+    public ActiveSession? Assign()
+    {
+        using var scope = _gate.EnterScope();
+        if (_members.Values.MinBy(member => (member.Load, member.Turn)) is not { } chosen)
+        {
+            return null;
+        }
+
+        chosen.ActiveAt = chosen.Load == 0 ? context.Time.GetTimestamp() : chosen.ActiveAt;
+        chosen.Load++;
+        chosen.Turn = ++_turns;
+        return chosen.Session;
+    }
+
+    public void NoteSettled(ActiveSession session)
+    {
+        using var scope = _gate.EnterScope();
+        if (_members.TryGetValue(session, out var member) && member.Load > 0)
+        {
+            member.Load--;
+            member.ActiveAt = context.Time.GetTimestamp();
+        }
+    }
+
+    /// <summary>A message that is not acknowledged holds up its whole bucket.</summary>
+    public void CloseStalled()
+    {
+        using var scope = _gate.EnterScope();
+        foreach (var member in _members.Values.Where(member => member.Load > 0
+            && context.Time.GetElapsedTime(member.ActiveAt) > context.Options.SharedAckTimeout))
+        {
+            member.Session.Control.Refuse(
+                Reason.QuotaExceeded, "It acknowledged no shared message for SharedAckTimeout.");
+        }
+    }
+
+    private sealed class Member(ActiveSession session)
+    {
+        public ActiveSession Session => session;
+
+        public int Load { get; set; }
+
+        public long Turn { get; set; }
+
+        public long ActiveAt { get; set; }
+    }
+}

@@ -1,0 +1,144 @@
+using System.Threading.Channels;
+using Gossip.Actors;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>This node's worker in the consumer group of one shared subscription.</summary>
+internal sealed class SharedWorker(ListenerContext context, string group, string filter)
+{
+    private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(1);
+
+    private static readonly ConsumerGroupOptions Options = new()
+    {
+        Start = StartAt.Now,
+        JoinTimeout = TimeSpan.FromMilliseconds(500),
+        LeaveTimeout = TimeSpan.FromSeconds(2),
+
+        // MQTT has no dead letters, and it repeats a message only after a connection has ended.
+        AckTimeout = Timeout.InfiniteTimeSpan,
+        MaxAttempts = int.MaxValue,
+    };
+
+    private readonly string _names = TopicFilter.WithoutShare(filter);
+    private readonly CancellationTokenSource _leaving = new();
+
+    /// <summary>It is bounded by the messages that the group hands out at once.</summary>
+    private readonly Channel<Settlement> _settlements = Channel.CreateUnbounded<Settlement>();
+
+    private readonly List<long> _handled = [];
+    private readonly List<long> _released = [];
+
+    public SharedMembers Members { get; } = new(context);
+
+    /// <summary>Completes when the group will get all messages that are published later.</summary>
+    public Task Joined { get; private set; } = Task.CompletedTask;
+
+    public Task Ended { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Starts after the previous worker has ended, as a node can have only one.</summary>
+    public void Start(Task previous)
+    {
+        var joining = JoinAsync(previous);
+        Joined = joining;
+        Ended = RunAsync(joining);
+    }
+
+    public void Leave() => _ = _leaving.CancelAsync();
+
+    private async Task<ConsumerGroupWorker> JoinAsync(Task previous)
+    {
+        await previous.ConfigureAwait(
+            ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+        return await context.Node.Groups.JoinAsync(context.Options.Topic, group, Options)
+            .ConfigureAwait(false);
+    }
+
+    private async Task RunAsync(Task<ConsumerGroupWorker> joining)
+    {
+        var worker = await joining.ConfigureAwait(false);
+        using var left = new CancellationTokenSource();
+        var settling = context.RepeatAsync(
+            "acknowledge shared messages", ListenerContext.RetryDelay,
+            stop => SettleAsync(worker, stop), left.Token);
+        await context.RepeatAsync(
+            "fetch shared messages", ListenerContext.RetryDelay,
+            stop => FetchAsync(worker, stop), _leaving.Token).ConfigureAwait(false);
+        await worker.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await left.CancelAsync().ConfigureAwait(false);
+        await settling.ConfigureAwait(false);
+    }
+
+    private async Task FetchAsync(ConsumerGroupWorker worker, CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            var page = await worker.FetchAsync(OutboundWindow.CountMax, FetchWait, stop)
+                .ConfigureAwait(false);
+            foreach (var fetched in page)
+            {
+                Dispatch(fetched.Token, Publication.Of(fetched.Message, fetched.Message.Value));
+            }
+
+            // A stalled member is left alone if nobody else could take its messages.
+            if (Members.Count > 1 || (page.Count == 0
+                && context.Node.Groups.Find(worker.Topic, group) is { Workers.Count: > 1 }))
+            {
+                Members.CloseStalled();
+            }
+        }
+    }
+
+    private void Dispatch(long token, Publication? message)
+    {
+        var isWanted = message is not null && TopicFilter.Matches(_names, message.Name);
+        if (!isWanted || Members.Assign() is not { } session)
+        {
+            _settlements.Writer.TryWrite(new(token, IsHandled: !isWanted, null));
+            return;
+        }
+
+        lock (session.Gate)
+        {
+            session.State.AddShared(
+                filter, message!,
+                isHandled => _settlements.Writer.TryWrite(new(token, isHandled, session)));
+        }
+
+        session.Wake();
+    }
+
+    /// <summary>The lists outlast a failure, because a lost token would block its bucket.</summary>
+    private async Task SettleAsync(ConsumerGroupWorker worker, CancellationToken stop)
+    {
+        do
+        {
+            while (_settlements.Reader.TryRead(out var settlement))
+            {
+                (settlement.IsHandled ? _handled : _released).Add(settlement.Token);
+                if (settlement.Member is { } member)
+                {
+                    Members.NoteSettled(member);
+                }
+            }
+
+            if (_handled.Count > 0)
+            {
+                await worker.AcknowledgeAsync(_handled, stop).ConfigureAwait(false);
+                _handled.Clear();
+            }
+
+            if (_released.Count > 0)
+            {
+                await worker.ReleaseAsync(_released, stop).ConfigureAwait(false);
+                _released.Clear();
+            }
+        }
+        while (await _settlements.Reader.WaitToReadAsync(stop).ConfigureAwait(false));
+    }
+
+    private readonly record struct Settlement(long Token, bool IsHandled, ActiveSession? Member);
+}

@@ -1,0 +1,56 @@
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Mqtt.Hosting;
+
+/// <summary>
+/// Starts a listener after all other services and stops it before them, so that the order in which
+/// it and the node are registered does not matter.
+/// </summary>
+internal sealed class MqttService(IServiceProvider services, MqttOptions options)
+    : IHostedLifecycleService, IHealthCheck, IAsyncDisposable
+{
+    private const string NotRunning = "The MQTT listener is not running. Start the host first.";
+
+    private volatile MqttListener? _listener;
+
+    public MqttListener Listener =>
+        _listener ?? throw new GossipException(GossipErrorCodes.NotStarted, NotRunning);
+
+    public async Task StartedAsync(CancellationToken cancellationToken)
+    {
+        var gossip = services.GetService<HostedGossip>() ?? throw new InvalidOperationException(
+            "AddGossipMqtt needs a node. Also call AddGossip or AddGossipNode.");
+        _listener = await MqttListener.StartAsync(
+            await gossip.NodeAsync(cancellationToken).ConfigureAwait(false), options,
+            services.GetService<ILoggerFactory>(), services.GetService<TimeProvider>(),
+            cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task StoppingAsync(CancellationToken cancellationToken) =>
+        DisposeAsync().AsTask().WaitAsync(cancellationToken);
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(_listener?.Status().Problems switch
+        {
+            null => HealthCheckResult.Unhealthy(NotRunning),
+            [] => HealthCheckResult.Healthy(),
+            var problems => HealthCheckResult.Degraded(string.Join(' ', problems)),
+        });
+
+    public ValueTask DisposeAsync() =>
+        Interlocked.Exchange(ref _listener, null)?.DisposeAsync() ?? default;
+}

@@ -1,0 +1,64 @@
+using Gossip.Mqtt.Transport;
+
+namespace Gossip.Mqtt.Hosting;
+
+/// <summary>Finds the problems of a listener's options.</summary>
+internal static class OptionRules
+{
+    /// <summary>The longest key of a latest-value topic.</summary>
+    public const int KeyBytesMax = 1024;
+
+    public static IEnumerable<string> Check(MqttOptions o) => new[]
+    {
+        Require(o.Listen.Count > 0, "Listen must have an address."),
+        Require(o.Topic != o.ClientsTopic, "Topic and ClientsTopic must differ."),
+        Require(Enum.IsDefined(o.Acks), "Acks must be local, available or always."),
+        Require(o.Keep > TimeSpan.Zero, "Keep must be positive."),
+        Require(o.KeepBytes > 0, "KeepBytes must be positive."),
+        Require(o.MaxConnections > 0, "MaxConnections must be positive."),
+        Range(nameof(o.MaxPayloadBytes), o.MaxPayloadBytes, 1, 1 << 20),
+        Range(nameof(o.MaxNameBytes), o.MaxNameBytes, 1, KeyBytesMax),
+        Range(nameof(o.MaxSubscriptions), o.MaxSubscriptions, 0, 10_000),
+        Range(nameof(o.MaxSharedSubscriptions), o.MaxSharedSubscriptions, 0, 1024),
+        Seconds(nameof(o.MaxSessionExpiry), o.MaxSessionExpiry, 1, int.MaxValue),
+        Seconds(nameof(o.MaxKeepAlive), o.MaxKeepAlive, 1, ushort.MaxValue),
+        Seconds(nameof(o.ConnectTimeout), o.ConnectTimeout, 0.1, 3600),
+        Seconds(nameof(o.NodeTimeout), o.NodeTimeout, 1, 3600),
+        Seconds(nameof(o.StartTimeout), o.StartTimeout, 0, 3600),
+        Seconds(nameof(o.SharedAckTimeout), o.SharedAckTimeout, 1, 3600),
+    }.Concat(o.Listen.SelectMany(address => CheckAddress(address, o))).OfType<string>();
+
+    private static string?[] CheckAddress(string text, MqttOptions options)
+    {
+        if (ListenAddress.TryParse(text) is not { } address)
+        {
+            return
+            [
+                $"The address '{text}' in Listen must be IP:PORT, optionally after mqtt://, "
+                + "mqtts://, ws:// or wss://.",
+            ];
+        }
+
+        var isLocal = address.IsLoopback;
+        return
+        [
+            Require(!address.HasTls || options.Tls is not null, $"The address {text} needs Tls."),
+            Require(
+                isLocal || address.HasTls || options.AllowPlaintext,
+                $"Other machines can reach {text}, so use mqtts:// or wss://, or set "
+                + "AllowPlaintext."),
+            Require(
+                isLocal || options.Authenticate is not null || options.AllowAnonymous,
+                $"Other machines can reach {text}, so set Authenticate or AllowAnonymous."),
+        ];
+    }
+
+    private static string? Range(string name, int value, int min, int max) =>
+        Require(value >= min && value <= max, $"{name} must be from {min} to {max}.");
+
+    private static string? Seconds(string name, TimeSpan? value, double min, double max) => Require(
+        value is not { TotalSeconds: var seconds } || (seconds >= min && seconds <= max),
+        $"{name} must be from {min} to {max} seconds.");
+
+    private static string? Require(bool isMet, string rule) => isMet ? null : rule;
+}

@@ -1,0 +1,50 @@
+using Gossip.Actors;
+
+namespace Gossip.Mqtt.Messages;
+
+/// <summary>
+/// A place between two messages in this node's order. Its cursor is valid on every node, and is
+/// computed only if a session is saved at this place.
+/// </summary>
+internal sealed class Bookmark
+{
+    private readonly string? _cursor;
+
+    /// <summary>Creates the place after a message.</summary>
+    public Bookmark(Message<byte[]> last)
+    {
+        Last = last;
+        Next = last.Position with { Index = last.Position.Index + 1 };
+    }
+
+    public Bookmark(MessagePosition next, string cursor)
+    {
+        Next = next;
+        _cursor = cursor;
+    }
+
+    public static Bookmark Beginning { get; } = new(default, "");
+
+    public MessagePosition Next { get; }
+
+    public Message<byte[]>? Last { get; }
+
+    public string Cursor => _cursor ?? Last!.Cursor;
+
+    /// <summary>
+    /// Set if the cursor comes from a session's record. It may then also cover later messages,
+    /// because another node has another order.
+    /// </summary>
+    public ResolvedStart? Stored { get; init; }
+
+    public static Bookmark Earlier(Bookmark first, Bookmark? second) =>
+        second is not null && first.IsAfter(second) ? second : first;
+
+    public static Bookmark Later(Bookmark first, Bookmark second) =>
+        second.IsAfter(first) ? second : first;
+
+    public bool IsAfter(Bookmark other) => IsAfter(other.Next);
+
+    public bool IsAfter(MessagePosition other) => Next.Position > other.Position
+        || (Next.Position == other.Position && Next.Index > other.Index);
+}

@@ -1,0 +1,14 @@
+namespace Gossip.Mqtt.Messages;
+
+/// <summary>A message with its place in the topic.</summary>
+internal sealed record PlacedMessage(Publication Content, Bookmark Before, Bookmark After)
+{
+    /// <summary>
+    /// The current retained value, if this message arrived after it but is older. Subscribers get
+    /// both, so that they end with the right one.
+    /// </summary>
+    public Publication? Correction { get; init; }
+
+    /// <summary>The bytes that it keeps in memory, which include the previous message's.</summary>
+    public int Size => field > 0 ? field : field = Content.Size + (Before.Last?.Value.Length ?? 0);
+}

@@ -1,0 +1,159 @@
+using System.IO.Pipelines;
+using Gossip.Actors;
+using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Telemetry;
+using Gossip.Mqtt.Transport;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Gossip.Mqtt;
+
+/// <summary>
+/// Serves MQTT 3.1.1 and 5 clients from a node. A client can continue its session at any node that
+/// runs a listener. Dispose of it before the node. Thread-safe.
+/// </summary>
+public sealed class MqttListener : IAsyncDisposable
+{
+    private readonly ListenerParts _parts;
+    private readonly KestrelEndpoints _endpoints;
+    private readonly MqttMeter _meter;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _running;
+    private readonly Lazy<Task> _stopped;
+
+    private MqttListener(ListenerParts parts)
+    {
+        var (node, options, time, reports) = parts.Context;
+        _parts = parts;
+        _endpoints = new(options, time, new(options, time, reports), ServeAsync);
+        _meter = new(node, parts.Topic.Values.Topic, Status);
+        _running = parts.RunAsync(_stopping.Token);
+        _stopped = new(StopAsync);
+    }
+
+    /// <summary>The bound addresses, in the order of <see cref="MqttOptions.Listen"/>.</summary>
+    public IReadOnlyList<Uri> Addresses { get; private set; } = [];
+
+    /// <summary>
+    /// Starts a listener. It first catches up with the node's peers, or waits for one for
+    /// <see cref="MqttOptions.StartTimeout"/>.
+    /// </summary>
+    /// <param name="node">The node that stores the messages and sessions.</param>
+    /// <param name="options">By default, anybody on this machine can use port 1883.</param>
+    /// <param name="logs">Receives the log, in the category <c>Gossip.Mqtt</c>.</param>
+    /// <param name="time">The node's clock. The default is that of the system.</param>
+    /// <param name="cancellationToken">Cancels the start, not the listener.</param>
+    /// <exception cref="ArgumentException">The name of a topic is invalid.</exception>
+    /// <exception cref="GossipException">
+    /// options-invalid, also if strangers can replicate a topic; address-unusable, store-….
+    /// </exception>
+    public static async Task<MqttListener> StartAsync(
+        GossipNode node, MqttOptions? options = null, ILoggerFactory? logs = null,
+        TimeProvider? time = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        options ??= new();
+        time ??= TimeProvider.System;
+        ThrowIfUnsafe(node, options);
+        var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
+        var context = new ListenerContext(node, options, time, new(logger, time));
+        var listener = new MqttListener(
+            await ListenerParts.OpenAsync(context, cancellationToken).ConfigureAwait(false));
+        try
+        {
+            var bound =
+                await listener._endpoints.StartAsync(cancellationToken).ConfigureAwait(false);
+            listener.Addresses = [.. bound.Select(address => new Uri(address))];
+            Array.ForEach(bound, logger.Listening);
+            return listener;
+        }
+        catch (Exception)
+        {
+            await listener.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>Returns the present state, which the metrics also show.</summary>
+    public MqttStatus Status()
+    {
+        var reports = _parts.Context.Reports;
+        return new()
+        {
+            Addresses = [.. Addresses.Select(address => address.OriginalString)],
+            Topic = _parts.Topic.Values.Topic,
+            Connections = _parts.Clients.Count,
+            Sessions = _parts.Directory.Resumable.Count(),
+            Subscriptions = _parts.Live.Subscriptions,
+            SharedSubscriptions = _parts.Shared.Count,
+            CatchingUp = _parts.CatchUp.Count,
+            MessagesReceived = reports.Received.Value,
+            MessagesSent = reports.Sent.Value,
+            AnswersWithoutCopy = reports.WithoutCopy.Value,
+            QueueOverflows = reports.Overflows.Value,
+            SessionsOvertaken = reports.Overtaken.Value,
+            WillsPublished = reports.Wills.Value,
+            Refusals = reports.Refusals.ToDictionary(),
+            Problems = [.. reports.Failures, .. DescribeLimits()],
+        };
+    }
+
+    /// <summary>Disconnects all clients, saves their sessions and publishes their wills.</summary>
+    public ValueTask DisposeAsync() => new(_stopped.Value);
+
+    /// <summary>Serves a connection without a socket, for tests and fuzzing.</summary>
+    internal Task ServeAsync(IDuplexPipe transport) =>
+        ServeAsync(new ClientLink(transport.Input, transport.Output));
+
+    private static void ThrowIfUnsafe(GossipNode node, MqttOptions options)
+    {
+        var problems = options.Validate().ToList();
+        if (new[] { options.Topic, options.ClientsTopic }.FirstOrDefault(node.IsOpenToStrangers)
+            is { } open)
+        {
+            problems.Add(
+                $"Any node that can reach this one could read and write the topic '{open}', "
+                + "whatever the rights of MQTT clients are. Set member-secret-file and "
+                + "members-only on every node, or use topics with an owner.");
+        }
+
+        if (problems.Count > 0)
+        {
+            throw new GossipException(
+                GossipErrorCodes.OptionsInvalid,
+                $"The MQTT listener cannot start. {string.Join(' ', problems)}");
+        }
+    }
+
+    private IEnumerable<string> DescribeLimits()
+    {
+        var options = _parts.Context.Options;
+        if (_parts.Clients.Count >= options.MaxConnections)
+        {
+            yield return $"The MQTT listener is at its limit of {options.MaxConnections} clients.";
+        }
+
+        if (options.Acks == MqttAcks.Always && !_parts.Topic.HasPeer)
+        {
+            yield return "MQTT publishers wait, because acks is 'always' and no peer is connected.";
+        }
+    }
+
+    private async Task ServeAsync(ClientLink link)
+    {
+        using var connection = new ClientConnection(_parts, link);
+        await connection.RunAsync().ConfigureAwait(false);
+    }
+
+    private async Task StopAsync()
+    {
+        _meter.Dispose();
+        await _parts.Clients.CloseAllAsync().ConfigureAwait(false);
+        await _endpoints.DisposeAsync().ConfigureAwait(false);
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(_running, _parts.Shared.WaitForEndingsAsync())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stopping.Dispose();
+    }
+}

@@ -1,0 +1,116 @@
+using System.Net.Security;
+using Gossip.Mqtt.Hosting;
+
+namespace Gossip.Mqtt;
+
+/// <summary>The options of an <see cref="MqttListener"/>. Use the same on every node.</summary>
+public sealed record MqttOptions
+{
+    /// <summary>
+    /// The addresses, each as <c>IP:PORT</c> with an optional scheme: <c>mqtt://</c>,
+    /// <c>mqtts://</c>, <c>ws://</c> or <c>wss://</c>. Port 0 chooses a free port.
+    /// </summary>
+    public IReadOnlyList<string> Listen { get; init; } = ["127.0.0.1:1883"];
+
+    /// <summary>
+    /// Creates the TLS options of each connection to an <c>mqtts</c> or <c>wss</c> address, so a
+    /// renewed certificate needs no restart.
+    /// </summary>
+    public Func<SslServerAuthenticationOptions>? Tls { get; init; }
+
+    /// <summary>
+    /// Returns a client's name and rights, or null to refuse it. Without this callback, every
+    /// client may do everything.
+    /// </summary>
+    public Func<MqttCredentials, CancellationToken, ValueTask<MqttAccess?>>? Authenticate
+    {
+        get;
+        init;
+    }
+
+    /// <summary>Allows an address beyond loopback without <see cref="Authenticate"/>.</summary>
+    public bool AllowAnonymous { get; init; }
+
+    /// <summary>Allows an address beyond loopback without TLS.</summary>
+    public bool AllowPlaintext { get; init; }
+
+    /// <summary>
+    /// The origins of the web pages that may connect anonymously, such as
+    /// <c>https://example.com</c>. Pages from loopback always may.
+    /// </summary>
+    public IReadOnlyList<string> AllowedOrigins { get; init; } = [];
+
+    /// <summary>The topic that holds all messages, including the retained ones.</summary>
+    public string Topic { get; init; } = "mqtt";
+
+    /// <summary>The topic that holds sessions and wills.</summary>
+    public string ClientsTopic { get; init; } = "mqtt.clients";
+
+    /// <summary>How long messages are kept. The default is as long as a session lasts.</summary>
+    public TimeSpan Keep { get; init; } = TimeSpan.FromDays(7);
+
+    /// <summary>The most bytes of messages to keep. The default fits on a small device.</summary>
+    public long KeepBytes { get; init; } = 2L << 30;
+
+    /// <summary>
+    /// What PUBACK and PUBREC wait for, and also CONNACK and SUBACK of persistent sessions.
+    /// </summary>
+    public MqttAcks Acks { get; init; } = MqttAcks.Available;
+
+    /// <summary>The most clients. By default, 10,000 can join 10,000 when a node fails.</summary>
+    public int MaxConnections { get; init; } = 20_000;
+
+    /// <summary>The most bytes of a payload. The node's limit has the same default.</summary>
+    public int MaxPayloadBytes { get; init; } = 256 * 1024;
+
+    /// <summary>
+    /// The most bytes of a name or filter. It cannot be raised, because a retained name is a key.
+    /// </summary>
+    public int MaxNameBytes { get; init; } = OptionRules.KeyBytesMax;
+
+    /// <summary>The most subscriptions of a client. All are part of its stored record.</summary>
+    public int MaxSubscriptions { get; init; } = 100;
+
+    /// <summary>The most shared subscriptions. Each of them reads the whole topic.</summary>
+    public int MaxSharedSubscriptions { get; init; } = 64;
+
+    /// <summary>The longest that a session outlasts its connection.</summary>
+    public TimeSpan MaxSessionExpiry { get; init; } = TimeSpan.FromDays(7);
+
+    /// <summary>
+    /// The longest keep-alive of a version 5 client, or null for any. Version 3.1.1 cannot tell a
+    /// client of this limit, so those clients keep their own value.
+    /// </summary>
+    public TimeSpan? MaxKeepAlive { get; init; }
+
+    /// <summary>
+    /// The time for a client to authenticate, and again for its session to be stored. The default
+    /// allows for TLS on a slow device.
+    /// </summary>
+    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// The silence of a node after which the others publish the wills of its clients. The default
+    /// gives those clients time to connect elsewhere.
+    /// </summary>
+    public TimeSpan NodeTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// How long the start waits for a peer, which may have newer sessions. The default lets a node
+    /// that has just started connect to its peers.
+    /// </summary>
+    public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// The time without an acknowledgement after which a member of a shared subscription is
+    /// disconnected, so that the others get its messages. The default is that of consumer groups.
+    /// </summary>
+    public TimeSpan SharedAckTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>Leaves 16 KiB for the properties of the largest message.</summary>
+    internal int MaxPacketBytes => MaxPayloadBytes + MaxNameBytes + (16 * 1024);
+
+    /// <summary>Describes every problem of these options. The start fails if there is any.
+    /// </summary>
+    public IReadOnlyList<string> Validate() => [.. OptionRules.Check(this)];
+}

@@ -1,0 +1,23 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Sessions;
+
+/// <summary>One filter of a session, with its options.</summary>
+internal sealed record ClientSubscription(string Filter, int Qos)
+{
+    public bool NoLocal { get; init; }
+
+    public bool RetainAsPublished { get; init; }
+
+    /// <summary>The subscription identifier, or 0 for none.</summary>
+    public uint Id { get; init; }
+
+    /// <summary>
+    /// The end of the topic when the client subscribed, so that a client that is catching up gets
+    /// no older messages for it. It is not stored, because only this node understands it.
+    /// </summary>
+    public MessagePosition Since { get; init; }
+
+    public bool IsShared { get; } = TopicFilter.IsShared(Filter);
+}

@@ -1,0 +1,45 @@
+using Gossip.Mqtt.Messages;
+
+namespace Gossip.Mqtt.Sessions;
+
+/// <summary>Messages that wait in memory for one client. The store holds all further ones.
+/// </summary>
+internal sealed class MessageQueue
+{
+    /// <summary>Holds a burst of two full entries.</summary>
+    public const int CountMax = 8192;
+
+    /// <summary>Bounds what a client costs that does not read.</summary>
+    public const int BytesMax = 4 << 20;
+
+    private const int IdleCapacityMax = 512;
+
+    private readonly Queue<PlacedMessage> _messages = new();
+    private int _bytes;
+
+    public PlacedMessage? First => _messages.TryPeek(out var first) ? first : null;
+
+    public bool IsFull => _messages.Count >= CountMax || _bytes >= BytesMax;
+
+    public bool IsLow => _messages.Count <= CountMax / 4 && _bytes <= BytesMax / 4;
+
+    public void Enqueue(PlacedMessage message)
+    {
+        _messages.Enqueue(message);
+        _bytes += message.Size;
+    }
+
+    public PlacedMessage? Dequeue()
+    {
+        if (_messages.TryDequeue(out var message))
+        {
+            _bytes -= message.Size;
+        }
+        else if (_messages.Capacity > IdleCapacityMax)
+        {
+            _messages.TrimExcess(IdleCapacityMax);
+        }
+
+        return message;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Wire;
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
+
+namespace Gossip.Mqtt.Sessions;
+
+/// <summary>Checks the messages of one connection, and resolves their topic aliases.</summary>
+internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOptions options)
+{
+    /// <summary>The most unanswered messages of a client, which share one write to disk.</summary>
+    public const ushort ReceiveMaximum = 1024;
+
+    /// <summary>Each alias keeps a name in memory while the client is connected.</summary>
+    public const ushort AliasesMax = 16;
+
+    private string?[]? _aliases;
+
+    /// <summary>Returns null if the client has no right to the name.</summary>
+    /// <exception cref="MqttRefusalException">The message is invalid.</exception>
+    public ClientMessage? Read(MqttPublishPacket packet, PropertySet present)
+    {
+        if (present.Has(MqttPropertyId.TopicAlias))
+        {
+            packet.Topic = ResolveAlias(packet.TopicAlias, packet.Topic);
+        }
+
+        MqttRefusalException.ThrowIf(
+            !TopicFilter.IsValidName(packet.Topic),
+            Reason.NameInvalid, "A topic name is empty or contains a wildcard.");
+        MqttRefusalException.ThrowIf(
+            Encoding.UTF8.GetByteCount(packet.Topic) > options.MaxNameBytes,
+            Reason.NameInvalid, "A topic name is longer than MaxNameBytes.");
+        MqttRefusalException.ThrowIf(
+            packet.Payload.Length > options.MaxPayloadBytes,
+            Reason.PacketTooLarge, "A payload is larger than MaxPayloadBytes.");
+        return rights.Allows(packet.Topic) ? ClientMessage.Of(packet, present, client) : null;
+    }
+
+    /// <exception cref="MqttRefusalException">The will is invalid or not allowed.</exception>
+    public ClientMessage ReadWill(MqttConnectPacket connect, PropertySet present)
+    {
+        var packet = new MqttPublishPacket
+        {
+            Topic = connect.WillTopic,
+            PayloadSegment = connect.WillMessage,
+            QualityOfServiceLevel = connect.WillQoS,
+            Retain = connect.WillRetain,
+            ContentType = connect.WillContentType,
+            CorrelationData = connect.WillCorrelationData,
+            MessageExpiryInterval = connect.WillMessageExpiryInterval,
+            PayloadFormatIndicator = connect.WillPayloadFormatIndicator,
+            ResponseTopic = connect.WillResponseTopic,
+            UserProperties = connect.WillUserProperties,
+        };
+        return Read(packet, present) ?? throw new MqttRefusalException(
+            Reason.NotAuthorized, "The client may not publish under the name of its will.");
+    }
+
+    private string ResolveAlias(int alias, string name)
+    {
+        MqttRefusalException.ThrowIf(
+            alias is 0 or > AliasesMax, Reason.AliasInvalid, "A topic alias is out of range.");
+        _aliases ??= new string[AliasesMax];
+        if (name.Length > 0)
+        {
+            _aliases[alias - 1] = name;
+        }
+
+        return _aliases[alias - 1]
+            ?? throw new MqttRefusalException(Reason.ProtocolError, "A topic alias is unknown.");
+    }
+}

@@ -1,0 +1,81 @@
+using System.Collections.Immutable;
+using Gossip.Actors;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Sessions;
+
+/// <summary>All that another node needs to continue a session or to publish its will.</summary>
+/// <param name="Client">Whose session it is.</param>
+/// <param name="Listener">Identifies the run of the listener that accepted the connection.</param>
+/// <param name="Connection">The start of the connection, in Unix microseconds.</param>
+internal sealed record SessionRecord(ClientKey Client, long Listener, long Connection)
+{
+    /// <summary>Leaves room for what an earlier connection writes until it is closed.</summary>
+    private const long TakeoverMargin = 10_000;
+
+    /// <summary>The number of records that the connection wrote before this one.</summary>
+    public long Writes { get; init; }
+
+    /// <summary>Whether this record was written on the connection's behalf, to end it.</summary>
+    public bool IsSettled { get; init; }
+
+    /// <summary>
+    /// A later connection wins over all writes of an earlier one. The odd steps are for settling,
+    /// so a node that settles an outdated record never overwrites a newer one.
+    /// </summary>
+    public long Version => Connection + (2 * Writes) + (IsSettled ? 1 : 0);
+
+    /// <summary>When the client last sent something.</summary>
+    public DateTimeOffset SeenAt { get; init; } = DateTimeOffset.UnixEpoch;
+
+    /// <summary>Null while the client is connected.</summary>
+    public DateTimeOffset? DisconnectedAt { get; init; }
+
+    /// <summary>How long the session outlasts its connection.</summary>
+    public TimeSpan Expiry { get; init; }
+
+    public ImmutableArray<ClientSubscription> Subscriptions { get; init; } = [];
+
+    /// <summary>Covers the messages that the client has acknowledged or does not want.</summary>
+    public string Cursor { get; init; } = "";
+
+    /// <summary>The will, until it is published or discarded.</summary>
+    public ClientMessage? Will { get; init; }
+
+    public TimeSpan WillDelay { get; init; }
+
+    /// <summary>The end of the session cuts the delay short.</summary>
+    public TimeSpan EffectiveWillDelay => WillDelay < Expiry ? WillDelay : Expiry;
+
+    public bool IsPersistent => Expiry > TimeSpan.Zero;
+
+    /// <summary>Whether a node still has to end the connection or publish the will.</summary>
+    public bool IsOpen => DisconnectedAt is null || Will is not null;
+
+    /// <summary>Returns a start time that wins even if this node's clock is behind.</summary>
+    public static long NextConnection(SessionRecord? previous, DateTimeOffset now) =>
+        Math.Max(LatestWrite.VersionAt(now), (previous?.Version ?? 0) + TakeoverMargin);
+
+    public bool CanResumeAt(DateTimeOffset now) =>
+        IsPersistent && (DisconnectedAt is not { } end || now - end < Expiry);
+
+    public bool IsOfSameConnection(SessionRecord other) =>
+        Listener == other.Listener && Connection == other.Connection;
+
+    /// <summary>Whether this stored record has taken the session from a connection.</summary>
+    public bool Supersedes(SessionRecord own) =>
+        !IsOfSameConnection(own) && Version >= own.Connection;
+
+    /// <summary>Whether it is time to settle this record.</summary>
+    /// <param name="now">The present time.</param>
+    /// <param name="abandonedFor">
+    /// For how long no listener has been serving the client. It is negative while one may be.
+    /// </param>
+    public bool IsDue(DateTimeOffset now, TimeSpan abandonedFor) =>
+        IsOpen && abandonedFor >= TimeSpan.Zero
+        && ((now - DisconnectedAt) ?? abandonedFor) >= EffectiveWillDelay;
+
+    public SessionRecord Settle(DateTimeOffset now) =>
+        this with { IsSettled = true, Will = null, DisconnectedAt = DisconnectedAt ?? now };
+}

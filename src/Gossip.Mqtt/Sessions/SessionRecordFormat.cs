@@ -1,0 +1,173 @@
+using System.Text;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Sessions;
+
+/// <summary>Converts session records to and from bytes.</summary>
+/// <remarks>
+/// The first byte is the version, and the fields follow in the order of <see cref="Encode"/>.
+/// Numbers are LEB128, times are in units of 100 ns from 1970, and UTF-8 strings and lists follow
+/// their lengths. Readers ignore bytes at the end, so a release can append optional fields. Any
+/// other change needs a new version.
+/// </remarks>
+internal static class SessionRecordFormat
+{
+    private const byte Version = 1;
+    private const long DurationMax = uint.MaxValue * TimeSpan.TicksPerSecond;
+
+    /// <summary>Some 3,000 years, so that no sum of times and durations overflows.</summary>
+    private const long TicksMax = 1L << 60;
+
+    public static byte[] Encode(SessionRecord record)
+    {
+        using var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        writer.Write(Version);
+        writer.Write(record.Client.Name);
+        writer.Write(record.Client.Id);
+        writer.Write7BitEncodedInt64(record.Listener);
+        writer.Write7BitEncodedInt64(record.Connection);
+        writer.Write7BitEncodedInt64(record.Writes);
+        writer.Write(record.IsSettled);
+        WriteTime(writer, record.SeenAt);
+        writer.Write(record.DisconnectedAt is not null);
+        if (record.DisconnectedAt is { } end)
+        {
+            WriteTime(writer, end);
+        }
+
+        writer.Write7BitEncodedInt64(record.Expiry.Ticks);
+        writer.Write(record.Cursor);
+        writer.Write7BitEncodedInt(record.Subscriptions.Length);
+        foreach (var subscription in record.Subscriptions)
+        {
+            WriteSubscription(writer, subscription);
+        }
+
+        writer.Write7BitEncodedInt64(record.WillDelay.Ticks);
+        writer.Write(record.Will is not null);
+        if (record.Will is { } will)
+        {
+            WriteWill(writer, will);
+        }
+
+        return bytes.ToArray();
+    }
+
+    /// <summary>Returns null for malformed bytes, and for an unknown version.</summary>
+    public static SessionRecord? TryDecode(ReadOnlyMemory<byte> bytes)
+    {
+        using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
+        try
+        {
+            return reader.ReadByte() == Version ? ReadRecord(reader) : null;
+        }
+        catch (Exception e) when (e is IOException or FormatException)
+        {
+            return null;
+        }
+    }
+
+    private static void WriteTime(BinaryWriter writer, DateTimeOffset time) =>
+        writer.Write7BitEncodedInt64((time - DateTimeOffset.UnixEpoch).Ticks);
+
+    private static void WriteSubscription(BinaryWriter writer, ClientSubscription subscription)
+    {
+        writer.Write(subscription.Filter);
+        writer.Write7BitEncodedInt(subscription.Qos);
+        writer.Write(subscription.NoLocal);
+        writer.Write(subscription.RetainAsPublished);
+        writer.Write7BitEncodedInt64(subscription.Id);
+    }
+
+    private static void WriteWill(BinaryWriter writer, ClientMessage will)
+    {
+        writer.Write(will.Name);
+        writer.Write7BitEncodedInt(will.Payload.Length);
+        writer.Write(will.Payload.Span);
+        writer.Write7BitEncodedInt(will.Headers.Count);
+        foreach (var (name, value) in will.Headers)
+        {
+            writer.Write(name);
+            writer.Write(value);
+        }
+
+        writer.Write(will.IsRetained);
+        writer.Write7BitEncodedInt64(will.TimeToLive?.Ticks ?? 0);
+    }
+
+    private static SessionRecord ReadRecord(BinaryReader reader)
+    {
+        var client = new ClientKey(ReadText(reader), ReadText(reader));
+        var listener = reader.Read7BitEncodedInt64();
+        return new(client, listener, ReadNumber(reader, TicksMax / TimeSpan.TicksPerMicrosecond))
+        {
+            Writes = ReadNumber(reader, 1L << 48),
+            IsSettled = reader.ReadBoolean(),
+            SeenAt = ReadTime(reader),
+            DisconnectedAt = reader.ReadBoolean() ? ReadTime(reader) : null,
+            Expiry = ReadDuration(reader),
+            Cursor = ReadText(reader),
+            Subscriptions =
+                [.. Enumerable.Repeat(reader, ReadLength(reader)).Select(ReadSubscription)],
+            WillDelay = ReadDuration(reader),
+            Will = reader.ReadBoolean() ? ReadWill(reader) : null,
+        };
+    }
+
+    private static ClientSubscription ReadSubscription(BinaryReader reader)
+    {
+        var filter = ReadText(reader);
+        Require(TopicFilter.IsValid(TopicFilter.WithoutShare(filter)));
+        return new(filter, (int)ReadNumber(reader, 2))
+        {
+            NoLocal = reader.ReadBoolean(),
+            RetainAsPublished = reader.ReadBoolean(),
+            Id = (uint)ReadNumber(reader, (1 << 28) - 1),
+        };
+    }
+
+    private static ClientMessage ReadWill(BinaryReader reader)
+    {
+        var name = ReadText(reader);
+        Require(TopicFilter.IsValidName(name));
+        var payload = reader.ReadBytes(ReadLength(reader));
+        var headers = new Dictionary<string, string>();
+        for (var left = ReadLength(reader); left > 0; left--)
+        {
+            Require(headers.TryAdd(ReadText(reader), ReadText(reader)));
+        }
+
+        var isRetained = reader.ReadBoolean();
+        var timeToLive = ReadDuration(reader);
+        return new(name, payload, headers, isRetained, timeToLive.Ticks > 0 ? timeToLive : null);
+    }
+
+    private static DateTimeOffset ReadTime(BinaryReader reader) =>
+        DateTimeOffset.UnixEpoch.AddTicks(ReadNumber(reader, TicksMax));
+
+    private static TimeSpan ReadDuration(BinaryReader reader) =>
+        new(ReadNumber(reader, DurationMax));
+
+    private static string ReadText(BinaryReader reader) =>
+        Encoding.UTF8.GetString(reader.ReadBytes(ReadLength(reader)));
+
+    private static int ReadLength(BinaryReader reader) =>
+        (int)ReadNumber(reader, reader.BaseStream.Length - reader.BaseStream.Position);
+
+    private static long ReadNumber(BinaryReader reader, long max)
+    {
+        var number = reader.Read7BitEncodedInt64();
+        Require(number >= 0 && number <= max);
+        return number;
+    }
+
+    private static void Require(bool condition)
+    {
+        if (!condition)
+        {
+            throw new FormatException("The session record is malformed.");
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Security.Cryptography;
+using Gossip.Actors;
+using Gossip.Mqtt.Telemetry;
+
+namespace Gossip.Mqtt.Storage;
+
+/// <summary>What all parts of a listener use.</summary>
+internal sealed record ListenerContext(
+    GossipNode Node, MqttOptions Options, TimeProvider Time, ListenerReports Reports)
+{
+    /// <summary>The pause after a failure, which gives a store or a disk time to recover.</summary>
+    public static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>Identifies this run, so that a restarted node knows its old connections as dead.
+    /// </summary>
+    public long Id { get; } = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
+
+    public DateTimeOffset Now => Time.GetUtcNow();
+
+    /// <summary>Runs work again and again, with pauses, and reports its failures.</summary>
+    public async Task RepeatAsync(
+        string name, TimeSpan pause, Func<CancellationToken, Task> work, CancellationToken stop)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await work(stop).ConfigureAwait(false);
+            }
+            catch (Exception e)
+            {
+                if (!stop.IsCancellationRequested)
+                {
+                    Reports.ReportFailure(name, e);
+                }
+            }
+
+            await Task.Delay(pause, Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using Gossip.Mqtt.Telemetry;
+
+namespace Gossip.Mqtt.Storage;
+
+/// <summary>Knows whether this node may have missed what other nodes did with sessions.</summary>
+internal sealed class PeerWatch(ListenerContext context)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<string> _expected = [];
+    private long _lastDoubt;
+
+    /// <summary>Waits until the node has what its peers have, or has been alone for a while.
+    /// </summary>
+    public async Task CatchUpAsync(CancellationToken stop)
+    {
+        var (node, options, _, _) = context;
+        if (!await WaitForPeerAsync(stop).ConfigureAwait(false))
+        {
+            return;
+        }
+
+        await node.WaitForCatchUpAsync(options.ClientsTopic, stop).ConfigureAwait(false);
+        await node.WaitForCatchUpAsync(options.Topic, stop).ConfigureAwait(false);
+
+        // A busy peer is always a little ahead, so this ends when the difference stops shrinking.
+        for (var before = long.MaxValue; ;)
+        {
+            var rounds = await node.SyncAsync(null, stop).ConfigureAwait(false);
+            var lacked = rounds.Where(round => !round.IsEqual).Sum(round => round.Received);
+            if (lacked == 0 || lacked >= before)
+            {
+                return;
+            }
+
+            before = lacked;
+        }
+    }
+
+    /// <summary>Notes a node that has served clients, even if it is not connected now.</summary>
+    public void Expect(string did)
+    {
+        lock (_gate)
+        {
+            _expected.Add(did);
+        }
+    }
+
+    /// <summary>Looks for absent peers. One that the node has forgotten no longer counts.</summary>
+    public void Check()
+    {
+        var connected = context.Node.ConnectedPeersOf(context.Options.ClientsTopic);
+        lock (_gate)
+        {
+            _expected.UnionWith(connected);
+            if (_expected.Count > connected.Count)
+            {
+                _expected.IntersectWith(context.Node.Peers().Select(peer => peer.Did ?? ""));
+            }
+
+            if (!_expected.IsSubsetOf(connected))
+            {
+                NoteDoubt();
+            }
+        }
+    }
+
+    public void NoteDoubt() => Volatile.Write(ref _lastDoubt, context.Time.GetTimestamp());
+
+    public bool WereAllReachableSince(long timestamp)
+    {
+        Check();
+        return Volatile.Read(ref _lastDoubt) < timestamp;
+    }
+
+    private async Task<bool> WaitForPeerAsync(CancellationToken stop)
+    {
+        var (node, options, time, reports) = context;
+        var mayHavePeers = node.Address is not null || !node.Peers().IsEmpty;
+        if (mayHavePeers && options.StartTimeout > TimeSpan.Zero && !HasPeer())
+        {
+            reports.Logger.WaitingForPeers(options.StartTimeout);
+            var start = time.GetTimestamp();
+            while (!HasPeer() && time.GetElapsedTime(start) < options.StartTimeout)
+            {
+                await Task.Delay(PollInterval, time, stop).ConfigureAwait(false);
+            }
+        }
+
+        return HasPeer();
+
+        bool HasPeer() => node.ConnectedPeersOf(options.Topic).Count > 0
+            && node.ConnectedPeersOf(options.ClientsTopic).Count > 0;
+    }
+}

@@ -1,0 +1,40 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+
+namespace Gossip.Mqtt.Storage;
+
+/// <summary>Publishes the will of a session record, if it has one.</summary>
+internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic)
+{
+    public async Task PublishAsync(SessionRecord record, CancellationToken stop)
+    {
+        if (record.Will is not { } will)
+        {
+            return;
+        }
+
+        var write = will.From(record.Connection).With(MqttHeaders.Will, "true")
+            .ToWrite(MessageIdOf(record));
+        if (will.IsRetained)
+        {
+            var current = await topic.Values.GetAsync(will.Name, stop).ConfigureAwait(false);
+            write = write with { Version = WillRules.VersionOf(record, current) };
+        }
+
+        await topic.WriteAsync([write], answers: 0, stop).ConfigureAwait(false);
+        context.Reports.Wills.Add(1);
+    }
+
+    /// <summary>
+    /// All nodes that presume a connection dead use one id, so subscribers get one will. A node
+    /// that saw it end uses another, so that an earlier false will does not hide the true one.
+    /// </summary>
+    private static string MessageIdOf(SessionRecord record)
+    {
+        var client = SHA256.HashData(Encoding.UTF8.GetBytes(record.Client.ToString()));
+        var kind = record.DisconnectedAt is null ? "presumed" : "ended";
+        return $"will/{Convert.ToHexStringLower(client, 0, 16)}/{record.Connection}/{kind}";
+    }
+}

@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Gossip.Mqtt.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Mqtt.Telemetry;
+
+/// <summary>Counts and logs what operators should see. Thread-safe.</summary>
+internal sealed class ListenerReports(ILogger logger, TimeProvider time)
+{
+    /// <summary>Clients must not be able to fill the log, so a warning repeats only this often.
+    /// </summary>
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Failed work is retried within seconds, so an older failure has ended.</summary>
+    private static readonly TimeSpan FailureAge = TimeSpan.FromSeconds(15);
+
+    private readonly ConcurrentDictionary<string, long> _refusals = new();
+    private readonly ConcurrentDictionary<string, long> _warnedAt = new();
+    private readonly ConcurrentDictionary<string, (long At, string Error)> _failures = new();
+
+    public ILogger Logger => logger;
+
+    public Total Received { get; } = new();
+
+    public Total Sent { get; } = new();
+
+    public Total WithoutCopy { get; } = new();
+
+    public Total Overflows { get; } = new();
+
+    public Total Overtaken { get; } = new();
+
+    public Total Wills { get; } = new();
+
+    public IReadOnlyDictionary<string, long> Refusals => _refusals;
+
+    public IEnumerable<string> Failures =>
+        from failure in _failures
+        where time.GetElapsedTime(failure.Value.At) < FailureAge
+        select $"The MQTT listener failed to {failure.Key}: {failure.Value.Error}";
+
+    public void ReportRefusal(object? client, Reason reason, string detail, Exception? error = null)
+    {
+        var name = JsonNamingPolicy.KebabCaseLower.ConvertName(reason.ToString());
+        _refusals.AddOrUpdate(name, 1, static (_, count) => count + 1);
+        var level = MayWarn(name) ? LogLevel.Warning : LogLevel.Debug;
+        logger.Refused(level, client, name, detail, error);
+    }
+
+    public void ReportFailure(string work, Exception error)
+    {
+        _failures[work] = (time.GetTimestamp(), error.Message);
+        if (MayWarn(work))
+        {
+            logger.WorkFailed(work, error);
+        }
+    }
+
+    private bool MayWarn(string subject) => _warnedAt.TryGetValue(subject, out var at)
+        ? time.GetElapsedTime(at) >= WarningInterval
+            && _warnedAt.TryUpdate(subject, time.GetTimestamp(), at)
+        : _warnedAt.TryAdd(subject, time.GetTimestamp());
+
+    internal sealed class Total
+    {
+        private long _value;
+
+        public long Value => Interlocked.Read(ref _value);
+
+        public void Add(long count) => Interlocked.Add(ref _value, count);
+    }
+}

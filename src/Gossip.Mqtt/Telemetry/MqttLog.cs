@@ -1,0 +1,36 @@
+using Gossip.Mqtt.Topics;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Mqtt.Telemetry;
+
+/// <summary>The log messages of a listener.</summary>
+internal static partial class MqttLog
+{
+    public const string Category = "Gossip.Mqtt";
+
+    [LoggerMessage(1020, LogLevel.Information, "MQTT clients can connect at {address}.")]
+    public static partial void Listening(this ILogger logger, string address);
+
+    [LoggerMessage(
+        EventId = 1021, Message = "The MQTT listener refused client {client} ({reason}). {detail}")]
+    public static partial void Refused(
+        this ILogger logger, LogLevel level, object? client, string reason, string detail,
+        Exception? error);
+
+    [LoggerMessage(1022, LogLevel.Warning,
+        "Retention deleted {entries} entries before the MQTT session {client} had passed them, so "
+        + "the client may have lost messages. To keep more, raise Keep or KeepBytes.")]
+    public static partial void Overtaken(this ILogger logger, ClientKey client, long entries);
+
+    [LoggerMessage(1023, LogLevel.Warning, "The MQTT listener failed to {work}, and will retry.")]
+    public static partial void WorkFailed(this ILogger logger, string work, Exception error);
+
+    [LoggerMessage(1024, LogLevel.Warning,
+        "This node cannot use the cursor of the MQTT session {client}, so the client gets all "
+        + "stored messages again. {detail}")]
+    public static partial void CursorUnusable(this ILogger logger, ClientKey client, string detail);
+
+    [LoggerMessage(1025, LogLevel.Information,
+        "The MQTT listener waits up to {timeout} for a peer that may have newer sessions.")]
+    public static partial void WaitingForPeers(this ILogger logger, TimeSpan timeout);
+}

@@ -1,0 +1,86 @@
+namespace Gossip.Mqtt.Topics;
+
+/// <summary>MQTT's rules for topic names and filters (sections 4.7 and 4.8 of version 5).</summary>
+internal static class TopicFilter
+{
+    private const string SharePrefix = "$share/";
+
+    public static bool IsValidName(ReadOnlySpan<char> name) =>
+        !name.IsEmpty && !name.ContainsAny('+', '#', '\0');
+
+    public static bool IsValid(ReadOnlySpan<char> filter)
+    {
+        foreach (var range in filter.Split('/'))
+        {
+            var level = filter[range];
+            var isValid = level is "#"
+                ? range.End.Value == filter.Length
+                : level is "" or "+" || IsValidName(level);
+            if (!isValid)
+            {
+                return false;
+            }
+        }
+
+        return !filter.IsEmpty;
+    }
+
+    public static bool IsShared(string filter) =>
+        filter.StartsWith(SharePrefix, StringComparison.Ordinal);
+
+    /// <summary>Removes <c>$share/NAME/</c>. The result is empty if that is malformed.</summary>
+    public static string WithoutShare(string filter) => !IsShared(filter) ? filter
+        : filter.Split('/', 3) is [_, var share, var rest] && IsValidName(share) ? rest
+        : "";
+
+    /// <summary>Whether a subscription gets a name. A leading wildcard does not match $.</summary>
+    public static bool Matches(string filter, string name) =>
+        !(name is ['$', ..] && filter is ['+' or '#', ..]) && Contains(filter, name);
+
+    /// <summary>Whether a filter includes a name, or all names of another filter.</summary>
+    public static bool Contains(string filter, string other) =>
+        filter == other || Compare(filter, other, isOverlapEnough: false);
+
+    /// <summary>Whether two filters have a name in common.</summary>
+    public static bool Overlaps(string filter, string other) =>
+        Compare(filter, other, isOverlapEnough: true);
+
+    /// <summary>Returns the text with which all names of a filter begin.</summary>
+    public static string PrefixOf(string filter)
+    {
+        var wildcard = filter.AsSpan().IndexOfAny('+', '#');
+
+        // The filter a/# also matches a.
+        return wildcard < 0 ? filter
+            : filter[wildcard] == '#' ? filter[..Math.Max(0, wildcard - 1)]
+            : filter[..wildcard];
+    }
+
+    private static bool Compare(
+        ReadOnlySpan<char> filter, ReadOnlySpan<char> other, bool isOverlapEnough)
+    {
+        var otherLevels = other.Split('/');
+        foreach (var range in filter.Split('/'))
+        {
+            var level = filter[range];
+            if (level is "#" || !otherLevels.MoveNext())
+            {
+                return level is "#";
+            }
+
+            var otherLevel = other[otherLevels.Current];
+            if (otherLevel is "#")
+            {
+                return isOverlapEnough;
+            }
+
+            var isWildcard = level is "+" || (isOverlapEnough && otherLevel is "+");
+            if (!isWildcard && !level.SequenceEqual(otherLevel))
+            {
+                return false;
+            }
+        }
+
+        return !otherLevels.MoveNext() || (isOverlapEnough && other[otherLevels.Current] is "#");
+    }
+}

@@ -1,0 +1,110 @@
+using System.Net.Sockets;
+using Gossip.Actors;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Mqtt.Transport;
+
+/// <summary>A Kestrel of the listener's own, which provides TCP, TLS and WebSocket.</summary>
+internal sealed class KestrelEndpoints(
+    MqttOptions options, TimeProvider time, PendingConnections pending,
+    Func<ClientLink, Task> serve) : IAsyncDisposable
+{
+    /// <summary>Connections that are left after this time are aborted.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly List<(string Scheme, ListenOptions Socket)> _bound = [];
+    private WebApplication? _server;
+
+    /// <summary>Returns the addresses with the ports that were bound.</summary>
+    /// <exception cref="GossipException">address-unusable.</exception>
+    public async Task<string[]> StartAsync(CancellationToken stop)
+    {
+        var builder =
+            WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
+        builder.Services.AddSingleton<IHostLifetime>(new NoLifetime());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure).UseSockets(sockets =>
+        {
+            // All clients of a failed node arrive at once.
+            sockets.Backlog = 4096;
+            sockets.MaxReadBufferSize = 64 * 1024;
+
+            // Sockets already complete on the thread pool, so another hop would only add latency.
+            sockets.UnsafePreferInlineScheduling = true;
+        });
+        _server = builder.Build();
+        _server.UseWebSockets(new() { KeepAliveInterval = TimeSpan.Zero });
+        _server.Run(new WebSocketEndpoint(serve, time).HandleAsync);
+        try
+        {
+            await _server.StartAsync(stop).ConfigureAwait(false);
+            return [.. _bound.Select(bound => $"{bound.Scheme}://{bound.Socket.IPEndPoint}")];
+        }
+        catch (Exception e) when (e is IOException or SocketException)
+        {
+            throw new GossipException(
+                GossipErrorCodes.AddressUnusable,
+                $"The MQTT listener cannot listen at {string.Join(", ", options.Listen)}: "
+                + $"{e.GetBaseException().Message}. Choose another address or port.",
+                e);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_server is not null)
+        {
+            using var timeout = new CancellationTokenSource(StopTimeout, time);
+            await _server.StopAsync(timeout.Token).ConfigureAwait(false);
+            await _server.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private void Configure(KestrelServerOptions kestrel)
+    {
+        kestrel.AddServerHeader = false;
+        foreach (var address in options.Listen.Select(text => ListenAddress.TryParse(text)!))
+        {
+            kestrel.Listen(address.EndPoint, socket => Configure(socket, address));
+        }
+    }
+
+    private void Configure(ListenOptions socket, ListenAddress address)
+    {
+        _bound.Add((address.Scheme, socket));
+        socket.Protocols = address.IsWebSocket ? HttpProtocols.Http1 : HttpProtocols.None;
+        socket.Use(next => connection => pending.GuardAsync(connection, next));
+        if (address.HasTls)
+        {
+            socket.UseHttps(new TlsHandshakeCallbackOptions
+            {
+                OnConnection = _ => new(options.Tls!()),
+                HandshakeTimeout = options.ConnectTimeout,
+            });
+        }
+
+        if (!address.IsWebSocket)
+        {
+            socket.Run(client => serve(new(client.Transport.Input, client.Transport.Output)
+            {
+                RemoteEndPoint = client.RemoteEndPoint,
+                Certificate = client.Features.Get<ITlsConnectionFeature>()?.ClientCertificate,
+                Ticket = client.Features.Get<PendingConnections.Ticket>(),
+            }));
+        }
+    }
+
+    /// <summary>Leaves the signals of the process to the application.</summary>
+    private sealed class NoLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,72 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Net.WebSockets;
+using Microsoft.AspNetCore.Http;
+
+namespace Gossip.Mqtt.Transport;
+
+/// <summary>Turns a WebSocket request on any path into a <see cref="ClientLink"/>.</summary>
+internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvider time)
+{
+    private const string SubProtocol = "mqtt";
+
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+
+    public async Task HandleAsync(HttpContext http)
+    {
+        if (!http.WebSockets.IsWebSocketRequest
+            || !http.WebSockets.WebSocketRequestedProtocols.Contains(SubProtocol))
+        {
+            http.Response.StatusCode = StatusCodes.Status400BadRequest;
+            await http.Response.WriteAsync("Open a WebSocket with the subprotocol mqtt.\n")
+                .ConfigureAwait(false);
+            return;
+        }
+
+        using var socket =
+            await http.WebSockets.AcceptWebSocketAsync(SubProtocol).ConfigureAwait(false);
+        using var closing = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+
+        // Canceling a read would abort the WebSocket before DISCONNECT is sent, hence the pipe.
+        var input = new Pipe();
+        var receiving = ReceiveAsync(socket, input.Writer, closing.Token);
+        var output = PipeWriter.Create(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
+        var client = http.Connection;
+        await serve(new(input.Reader, output)
+        {
+            RemoteEndPoint = new IPEndPoint(client.RemoteIpAddress!, client.RemotePort),
+            Certificate = client.ClientCertificate,
+            Origin = http.Request.Headers.Origin,
+            Ticket = http.Features.Get<PendingConnections.Ticket>(),
+        }).ConfigureAwait(false);
+
+        closing.CancelAfter(CloseTimeout);
+        await input.Reader.CompleteAsync().ConfigureAwait(false);
+        await Task.WhenAll(receiving, CloseAsync(socket, closing.Token))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private static async Task CloseAsync(WebSocket socket, CancellationToken stop) => await socket
+        .CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop).ConfigureAwait(false);
+
+    private static async Task ReceiveAsync(
+        WebSocket socket, PipeWriter input, CancellationToken stop)
+    {
+        try
+        {
+            while (await socket.ReceiveAsync(input.GetMemory(), stop).ConfigureAwait(false)
+                is { MessageType: WebSocketMessageType.Binary } received)
+            {
+                input.Advance(received.Count);
+                if ((await input.FlushAsync(stop).ConfigureAwait(false)).IsCompleted)
+                {
+                    return;
+                }
+            }
+        }
+        finally
+        {
+            await input.CompleteAsync().ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Upkeep;
+
+/// <summary>The periodic work for all connections, which therefore need no timers.</summary>
+internal sealed class ConnectionUpkeep(ClientRegistry clients, SessionStore store, LiveReader live)
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>At most 2,000 records a second leave the disk to the messages.</summary>
+    private const int SavesMax = 1000;
+
+    public void CloseSilent()
+    {
+        foreach (var session in clients.ListSessions())
+        {
+            var limit = session.Terms.KeepAlive * 1.5;
+            if (limit > TimeSpan.Zero && session.Control.Silence > limit)
+            {
+                session.Control.Refuse(Reason.KeepAliveTimeout, "It exceeded its keep-alive.");
+            }
+        }
+    }
+
+    public Task SaveProgressAsync(CancellationToken stop)
+    {
+        var records = clients.ListSessions().Where(session => session.IsSaveDue)
+            .OrderBy(session => session.SavedAt).Take(SavesMax)
+            .Select(session => session.NextRecordIfOpen(live.Place)).OfType<SessionRecord>()
+            .ToList();
+        return records.Count > 0 ? store.SaveAsync(records, stop) : Task.CompletedTask;
+    }
+}

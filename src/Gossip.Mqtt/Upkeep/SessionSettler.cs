@@ -1,0 +1,67 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+
+namespace Gossip.Mqtt.Upkeep;
+
+/// <summary>
+/// Publishes delayed wills, and ends the connections of listeners that have fallen silent.
+/// </summary>
+internal sealed class SessionSettler(
+    ListenerContext context, SessionStore store, WillPublisher wills, SessionDirectory directory,
+    ClientRegistry clients, ListenerSilence silence)
+{
+    /// <summary>So many sessions share their writes to disk.</summary>
+    private const int Concurrency = 256;
+
+    public TimeSpan HeartbeatInterval => context.Options.NodeTimeout / 10;
+
+    /// <summary>A listener without clients writes nothing.</summary>
+    public Task SendHeartbeatAsync(CancellationToken stop) =>
+        directory.Records.Any(record => record.IsOpen && record.Listener == context.Id)
+            ? store.SaveHeartbeatAsync(stop)
+            : Task.CompletedTask;
+
+    public async Task SettleDueAsync(CancellationToken stop)
+    {
+        silence.Advance();
+        foreach (var due in directory.Records.Where(IsDue).Chunk(Concurrency))
+        {
+            await Task.WhenAll(due.Select(record => SettleAsync(record, stop)))
+                .ConfigureAwait(false);
+        }
+    }
+
+    private bool IsDue(SessionRecord record)
+    {
+        if (!record.IsOpen || clients.Find(record.Client) is not null)
+        {
+            return false;
+        }
+
+        var abandonedFor = record.Listener == context.Id
+            ? TimeSpan.MaxValue
+            : silence.Of(record.Listener) - HeartbeatInterval - context.Options.NodeTimeout;
+        return record.IsDue(context.Now, abandonedFor);
+    }
+
+    private async Task SettleAsync(SessionRecord record, CancellationToken stop)
+    {
+        try
+        {
+            // The directory follows the store with a delay.
+            var stored = await store.FindAsync(record.Client, stop).ConfigureAwait(false);
+            if (stored?.Version == record.Version)
+            {
+                await wills.PublishAsync(record, stop).ConfigureAwait(false);
+                await store.SaveAsync([record.Settle(context.Now)], stop).ConfigureAwait(false);
+            }
+        }
+        catch (GossipException e)
+        {
+            // One will that cannot be stored must not hold up the others.
+            context.Reports.ReportFailure("publish a will", e);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
+
+namespace Gossip.Mqtt.Wire;
+
+/// <summary>Turns the bytes of one client into packets. The first must be CONNECT.</summary>
+internal sealed class PacketReader(int maxPacketBytes)
+{
+    /// <summary>Anybody can send a CONNECT, so it has little more room than the largest will.
+    /// </summary>
+    public const int ConnectBytesMax = 80 * 1024;
+
+    private const byte ConnectHeader = 0x10;
+    private const int FixedHeaderBytesMax = 5;
+
+    private bool _hasConnected;
+
+    public bool IsVersion5 { get; private set; }
+
+    /// <summary>Removes the next packet from a buffer; returns null if it is incomplete.</summary>
+    /// <exception cref="MqttRefusalException">The packet is malformed or too large.</exception>
+    public ClientPacket? TryRead(ref ReadOnlySequence<byte> buffer)
+    {
+        if (TryReadFixedHeader(buffer) is not var (header, start, length)
+            || buffer.Length < start + length)
+        {
+            return null;
+        }
+
+        var slice = buffer.Slice(start, length);
+        buffer = buffer.Slice(slice.End);
+        var body = slice.IsSingleSegment && MemoryMarshal.TryGetArray(slice.First, out var array)
+            ? array
+            : slice.ToArray();
+        if (!_hasConnected)
+        {
+            ReadVersion(body);
+        }
+
+        var syntax = new PacketSyntax(body, IsVersion5);
+        syntax.CheckBody(header);
+        var content = Codec.Decode(header, body, IsVersion5);
+        return new(content, start + length, syntax.Properties, syntax.WillProperties);
+    }
+
+    private (byte Header, int BodyStart, int BodyLength)? TryReadFixedHeader(
+        in ReadOnlySequence<byte> buffer)
+    {
+        if (buffer.IsEmpty)
+        {
+            return null;
+        }
+
+        Span<byte> bytes = stackalloc byte[(int)Math.Min(buffer.Length, FixedHeaderBytesMax)];
+        buffer.Slice(0, bytes.Length).CopyTo(bytes);
+        PacketSyntax.CheckHeader(bytes[0]);
+        MqttRefusalException.ThrowIf(
+            bytes[0] == ConnectHeader ? _hasConnected : !_hasConnected,
+            Reason.ProtocolError, "CONNECT must be the first packet, and must not be repeated.");
+        if (bytes.Length < FixedHeaderBytesMax && !bytes[1..].ContainsAnyInRange<byte>(0, 0x7F))
+        {
+            return null;
+        }
+
+        var fields = new FieldReader(bytes[1..]);
+        var length = fields.ReadVariableInteger();
+        var start = bytes.Length - fields.Remaining;
+        var limit = _hasConnected ? maxPacketBytes : Math.Min(maxPacketBytes, ConnectBytesMax);
+        return start + length <= limit ? (bytes[0], start, length) : throw new MqttRefusalException(
+            Reason.PacketTooLarge, $"A packet has {start + length} bytes; the limit is {limit}.");
+    }
+
+    private void ReadVersion(ReadOnlySpan<byte> connect)
+    {
+        var fields = new FieldReader(connect);
+        var isMqtt = fields.ReadBinary().SequenceEqual("MQTT"u8);
+        var level = fields.ReadByte();
+        MqttRefusalException.ThrowIf(
+            !isMqtt || level is not (4 or 5),
+            Reason.UnsupportedVersion, "Only MQTT 3.1.1 and 5 are supported.");
+        IsVersion5 = level == 5;
+        _hasConnected = true;
+    }
+}
