@@ -30,7 +30,7 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         await WaitForHealthAsync(app, "^Degraded.* 2501.*Row 2 .*'taken'.*message-id-conflict");
         Assert.Equal((2501, 1), (ReadMetric(app, "backlog"), ReadMetric(app, "failing")));
         Assert.InRange(ReadMetric(app, "age.seconds"), 1, 600);
-        Assert.Single(app.Log.With("message-id-conflict"));
+        Assert.Single(app.Log.With("will retry 1 row"));
 
         await db.Outbox.Where(row => row.MessageId == "taken").ExecuteDeleteAsync();
         await AssertPublishedAsync(app, ["direct", "before", "other key", "no key", .. behind]);

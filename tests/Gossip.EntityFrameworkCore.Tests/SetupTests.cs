@@ -160,8 +160,9 @@ public sealed class SetupTests
 
     private sealed class AuditContext(DbContextOptions<AuditContext> options) : DbContext(options)
     {
-        protected override void ConfigureConventions(ModelConfigurationBuilder conventions) =>
-            conventions.Properties<string>().HaveMaxLength(10);
+        protected override void ConfigureConventions(
+            ModelConfigurationBuilder configurationBuilder) =>
+            configurationBuilder.Properties<string>().HaveMaxLength(10);
 
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
             modelBuilder.HasDefaultSchema("audit").AddGossipTables("Audit");

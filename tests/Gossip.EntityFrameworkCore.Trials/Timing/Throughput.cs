@@ -13,7 +13,7 @@ internal sealed class Throughput(Shop shop, ShopInstance app, int seconds)
     private const int Rounds = 3;
 
     private int _orders;
-    private int _backlogMax;
+    private int _backlog;
 
     public static async Task<string> RunAsync(Shop shop, int seconds)
     {
@@ -27,13 +27,15 @@ internal sealed class Throughput(Shop shop, ShopInstance app, int seconds)
             plain.Add(await benchmark.MeasureAsync(
                 (db, order) => db.Add(new Invoice { OrderId = order.Id })));
             outbox.Add(await benchmark.MeasureAsync((db, order) => db.Publish("orders", order)));
+            Console.WriteLine(
+                $"Round {round}: {plain[^1]:F0}/s and {outbox[^1]:F0}/s. "
+                + $"{benchmark._backlog} rows were left when the callers stopped.");
         }
 
         return $"Two rows: {Median(plain):F0}/s. A row and a message: {Median(outbox):F0}/s. "
-            + $"Ratio: {Median(outbox) / Median(plain):F2}. "
-            + $"Largest backlog at the end of a round: {benchmark._backlogMax} rows.";
+            + $"Ratio: {Median(outbox) / Median(plain):F2}.";
 
-        // The first round warms up.
+        // Round 0 warms up.
         static double Median(List<double> rates) => rates.Skip(1).Order().ElementAt(Rounds / 2);
     }
 
@@ -43,7 +45,7 @@ internal sealed class Throughput(Shop shop, ShopInstance app, int seconds)
         var watch = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, Callers).Select(i => Task.Run(() => SaveAsync(i))));
         await using var reader = shop.Open();
-        _backlogMax = Math.Max(_backlogMax, await reader.Outbox.CountAsync());
+        _backlog = await reader.Outbox.CountAsync();
         await shop.WaitForRowsAsync(0);
         return (_orders - before) / watch.Elapsed.TotalSeconds;
 
