@@ -11,10 +11,10 @@ namespace Gossip.Mqtt.Delivery;
 internal sealed class SharedWorker(ListenerContext context, string group, string filter)
 {
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private static readonly ConsumerGroupOptions Options = new()
     {
-        Start = StartAt.Now,
         JoinTimeout = TimeSpan.FromMilliseconds(500),
         LeaveTimeout = TimeSpan.FromSeconds(2),
 
@@ -31,6 +31,7 @@ internal sealed class SharedWorker(ListenerContext context, string group, string
 
     private readonly List<long> _handled = [];
     private readonly List<long> _released = [];
+    private bool _existed;
 
     public SharedMembers Members { get; } = new(context);
 
@@ -43,7 +44,7 @@ internal sealed class SharedWorker(ListenerContext context, string group, string
     public void Start(Task previous)
     {
         var joining = JoinAsync(previous);
-        Joined = joining;
+        Joined = WaitForGroupAsync(joining);
         Ended = RunAsync(joining);
     }
 
@@ -53,8 +54,27 @@ internal sealed class SharedWorker(ListenerContext context, string group, string
     {
         await previous.ConfigureAwait(
             ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
-        return await context.Node.Groups.JoinAsync(context.Options.Topic, group, Options)
+        var (node, options, _, _) = context;
+        _existed = node.Groups.Find(options.Topic, group) is { Workers: [] };
+
+        // With StartAt.Now, a node that has just started alone would first wait for its peers.
+        var end = await node.ResolveStartAsync(options.Topic, StartAt.Now).ConfigureAwait(false);
+        var start = StartAt.After(await end.GetCursorAsync().ConfigureAwait(false));
+        return await node.Groups.JoinAsync(options.Topic, group, Options with { Start = start })
             .ConfigureAwait(false);
+    }
+
+    /// <summary>A new group exists only once a worker has finished joining it.</summary>
+    private async Task WaitForGroupAsync(Task<ConsumerGroupWorker> joining)
+    {
+        var topic = (await joining.ConfigureAwait(false)).Topic;
+        while (!_existed
+            && context.Node.Groups.Find(topic, group)?.Workers.Any(HasJoined) != true)
+        {
+            await Task.Delay(PollInterval, context.Time, _leaving.Token).ConfigureAwait(false);
+        }
+
+        static bool HasJoined(GroupWorkerStatus worker) => worker.State != "joining";
     }
 
     private async Task RunAsync(Task<ConsumerGroupWorker> joining)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gossip.Mqtt.Telemetry;
 
 namespace Gossip.Mqtt.Storage;
@@ -7,8 +8,11 @@ internal sealed class PeerWatch(ListenerContext context)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly Lock _gate = new();
-    private readonly HashSet<string> _expected = [];
+    /// <summary>How long a peer counts as absent if the node does not list it.</summary>
+    private static readonly TimeSpan Memory = TimeSpan.FromDays(1);
+
+    private readonly string _self = context.Node.Did.ToString();
+    private readonly ConcurrentDictionary<string, long> _seenAt = new();
     private long _lastDoubt;
 
     /// <summary>Waits until the node has what its peers have, or has been alone for a while.
@@ -21,6 +25,7 @@ internal sealed class PeerWatch(ListenerContext context)
             return;
         }
 
+        Check();
         await node.WaitForCatchUpAsync(options.ClientsTopic, stop).ConfigureAwait(false);
         await node.WaitForCatchUpAsync(options.Topic, stop).ConfigureAwait(false);
 
@@ -38,30 +43,27 @@ internal sealed class PeerWatch(ListenerContext context)
         }
     }
 
-    /// <summary>Notes a node that has served clients, even if it is not connected now.</summary>
+    /// <summary>Notes a node that may serve clients, even if it is not connected now.</summary>
     public void Expect(string did)
     {
-        lock (_gate)
+        if (did != _self)
         {
-            _expected.Add(did);
+            _seenAt[did] = context.Time.GetTimestamp();
         }
     }
 
-    /// <summary>Looks for absent peers. One that the node has forgotten no longer counts.</summary>
+    /// <summary>Looks for absent peers.</summary>
     public void Check()
     {
-        var connected = context.Node.ConnectedPeersOf(context.Options.ClientsTopic);
-        lock (_gate)
+        var connected = context.Node.ConnectedPeersOf(context.Options.ClientsTopic).ToList();
+        connected.ForEach(Expect);
+        foreach (var (did, seenAt) in _seenAt.Where(peer => !connected.Contains(peer.Key)))
         {
-            _expected.UnionWith(connected);
-            if (_expected.Count > connected.Count)
+            NoteDoubt();
+            if (context.Time.GetElapsedTime(seenAt) > Memory
+                && !context.Node.Peers().Any(peer => peer.Did == did))
             {
-                _expected.IntersectWith(context.Node.Peers().Select(peer => peer.Did ?? ""));
-            }
-
-            if (!_expected.IsSubsetOf(connected))
-            {
-                NoteDoubt();
+                _seenAt.TryRemove(did, out _);
             }
         }
     }
