@@ -28,6 +28,9 @@ public sealed class CaseTests
     [InlineData("batch --count 200", "plain_cpu_us ids_and_keys_cpu_us ratio")]
     [InlineData("typed-reading --count 200", "typed_cpu_ns by_hand_cpu_ns ratio")]
     [InlineData("groups --count 50 --against none", "messages_per_second duplicates memory_bytes")]
+    [InlineData(
+        "latest --count 500 --writes-per-key 3 --grace 1 --against none",
+        "gossip_per_second wire_bytes live_bytes stored_bytes disk_bytes")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]
     [InlineData(

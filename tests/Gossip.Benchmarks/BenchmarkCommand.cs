@@ -24,6 +24,8 @@ internal static class BenchmarkCommand
         ["batch"] = () => new IdentifiedBatches(),
         ["reconcile"] = () => new Reconcile(),
         ["verify"] = () => new Verify(),
+        ["latest"] = () => new LatestRates(),
+        ["latest-size"] = () => new LatestSize(),
         ["entities"] = () => new Entities(),
         ["groups"] = () => new ConsumerGroupRate(),
         ["repair"] = () => new Repair(),
@@ -90,7 +92,7 @@ internal static class BenchmarkCommand
     {
         Description =
             "Payloads: catch-up 100,000; restart 1,000,000; else the time ends it. reconcile, "
-            + "verify: entries. ageing: replacements, 300.",
+            + "verify: entries. ageing: replacements, 300. latest: keys, 100,000.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")
@@ -102,6 +104,18 @@ internal static class BenchmarkCommand
     private static readonly Option<bool> Histories = new("--histories")
     {
         Description = "catch-up: compare one writer with three, and few logs with many.",
+    };
+
+    private static readonly Option<int> WritesPerKey = new("--writes-per-key")
+    {
+        Description = "latest, latest-size: how often each key is written before a new node joins.",
+        DefaultValueFactory = _ => 100,
+    };
+
+    private static readonly Option<double> Grace = new("--grace")
+    {
+        Description = "latest, latest-size: seconds for which covered entries and deletions stay.",
+        DefaultValueFactory = _ => 60,
     };
 
     private static readonly Option<bool> OneByOne = new("--one-by-one")
@@ -128,7 +142,7 @@ internal static class BenchmarkCommand
 
     private static readonly Option<string> Against = new("--against")
     {
-        Description = "compare, groups: the other systems, by name.",
+        Description = "compare, groups, latest: the other systems, by name.",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")
@@ -152,7 +166,7 @@ internal static class BenchmarkCommand
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
             Publishers, Profile, Against, Data, PictureFile, Json, Kilobits, RoundTrip, Topics,
-            Histories,
+            Histories, WritesPerKey, Grace,
         };
         root.Validators.Add(result =>
         {
@@ -214,6 +228,7 @@ internal static class BenchmarkCommand
         {
             "scale" => Scale.NodesUnlessSaid,
             "budgets" => Budgets.NodesUnlessSaid,
+            "latest" or "latest-size" => 3,
             _ => 5,
         },
         Seconds = result.GetValue(Seconds) ?? result.GetValue(Case) switch
@@ -233,6 +248,8 @@ internal static class BenchmarkCommand
         Count = result.GetValue(Count),
         Concurrency = result.GetValue(Concurrency),
         ComparesHistories = result.GetValue(Histories),
+        WritesPerKey = result.GetValue(WritesPerKey),
+        Grace = TimeSpan.FromSeconds(result.GetValue(Grace)),
         IsOneByOne = result.GetValue(OneByOne),
         Publishers = result.GetValue(Publishers),
         Topics = Math.Max(1, result.GetValue(Topics)),

@@ -44,6 +44,12 @@ internal sealed record Settings
     /// <summary>Whether catch-up compares topics that were written in different ways.</summary>
     public bool ComparesHistories { get; init; }
 
+    /// <summary>How often each key of a latest-value topic is written.</summary>
+    public int WritesPerKey { get; init; }
+
+    /// <summary>How long a latest-value topic keeps covered entries and deletions.</summary>
+    public TimeSpan Grace { get; init; }
+
     /// <summary>The number of nodes that publish.</summary>
     public required int Publishers { get; init; }
 
