@@ -84,6 +84,9 @@ internal sealed class NodeApi(
             new GroupWorkRoutes(node, time, stopping).Map(routes);
             new ActorRoutes(node).Map(routes);
             new EntityRoutes(node, entities, options, pump).Map(routes);
+            var latest = new LatestTopicRoutes(node);
+            latest.Map(routes);
+            new LatestValueRoutes(latest, options, pump).Map(routes);
             new TrustRoutes(node, options).Map(routes);
             new PeerRoutes(node).Map(routes);
             new NodeRoutes(node, options, refusals, histograms, IsStopping).Map(routes);

@@ -11,6 +11,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(SelfShape))]
 [JsonSerializable(typeof(CarriedTopicShape))]
 [JsonSerializable(typeof(RecentEntryShape))]
+[JsonSerializable(typeof(LatestStatusShape))]
 [JsonSerializable(typeof(PeerShape))]
 [JsonSerializable(typeof(SiteShape))]
 [JsonSerializable(typeof(string))]

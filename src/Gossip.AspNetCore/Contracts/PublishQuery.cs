@@ -17,6 +17,7 @@ internal static class PublishQuery
     public const string Subject = "subject";
     public const string MessageId = "message-id";
     public const string TimeToLive = "ttl";
+    public const string Version = "version";
 
     /// <summary>Longest timeout: the same as for the node's own setting.</summary>
     private const double TimeoutMaxMilliseconds = 3_600_000;

@@ -14,6 +14,9 @@ internal sealed record PublishQueryString(
 
     public string? TimeToLive { get; init; }
 
+    /// <summary>The version of a write to a latest-value topic.</summary>
+    public long? Version { get; init; }
+
     /// <summary>Whether the whole input is one request, so that a retry is the same publish.
     /// </summary>
     public bool IsOneRequest => Key is not null || MessageId is not null;
@@ -32,6 +35,7 @@ internal sealed record PublishQueryString(
             (PublishQuery.MessageId, MessageId),
             (PublishQuery.Subject, Subject),
             (PublishQuery.TimeToLive, TimeToLive),
+            (PublishQuery.Version, Version is null ? null : $"{Version}"),
         };
         var query = string.Join('&', pairs
             .Where(pair => pair.Value is not null)

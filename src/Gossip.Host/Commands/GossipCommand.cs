@@ -106,6 +106,7 @@ internal static class GossipCommand
                 SubscriptionCommand.Create(),
                 GroupCommand.Create(time),
                 EraseCommand.Create(),
+                LatestCommand.Create(time),
                 KeyValueCommand.Create(time),
                 ActorCommand.Create(),
                 EntityCommand.Create(),

@@ -360,6 +360,35 @@ public sealed class BrowserTests(Browser browser) : IClassFixture<Browser>, IDis
         static string[] Orders(params int[] numbers) => [.. numbers.Select(i => $"order {i}")];
     }
 
+    [BrowserFact]
+    [Row("G8")]
+    public async Task The_keys_of_a_latest_value_topic_are_listed_as_text()
+    {
+        const string Markup = "<img src=x>";
+        await using var rig = await ApiRig.StartAsync(new());
+        var prices = await rig.Node.OpenLatestAsync("prices");
+        await prices.WriteAsync(
+            Enumerable.Range(10, 20).Select(i => LatestWrite.Put($"item/{i}", $"{i}.99")));
+        await prices.WriteAsync([LatestWrite.Put($"z{Markup}", Markup)]);
+        await prices.PutAsync(
+            "logo", new byte[] { 0xff, 1 }, new() { TimeToLive = TimeSpan.FromDays(1) });
+        var page = await browser.OpenAsync(rig.Server.Address);
+
+        await page.GetByLabel("Topic to browse").SelectOptionAsync("prices");
+        await ClickAsync(page, "Keys");
+
+        await Expect(page.Locator("#keys tbody tr")).ToHaveCountAsync(20);
+        await Expect(page.Locator("#keys .summary")).ToContainTextAsync("22 keys");
+        await Expect(page.Locator("#keys .kind")).ToBeHiddenAsync();
+        await ClickAsync(page, "Next");
+        await Expect(page.Locator("#keys tbody tr > *"))
+            .ToContainTextAsync(["logo", "binary, 2 bytes", $"z{Markup}", Markup]);
+        await prices.DeleteAsync("item/29");
+        await page.GetByLabel("Prefix").FillAsync("item/2");
+        await ClickAsync(page, "List keys");
+        await Expect(page.Locator("#keys tbody tr")).ToHaveCountAsync(9);
+    }
+
     private sealed class Thrower(string error) : TopicActor
     {
         protected override Task OnEntryAsync(DeliveredEntry entry, CancellationToken stop) =>

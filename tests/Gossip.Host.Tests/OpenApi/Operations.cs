@@ -15,7 +15,7 @@ internal static class Operations
         {
             ("Messages", Messages), ("Topics", Topics), ("Subscriptions", Subscriptions),
             ("Groups", Groups), ("Entities", Entities), ("Policies", Policies), ("Peers", Peers),
-            ("Node", Node),
+            ("Latest", Latest), ("Node", Node),
         }
         from operation in tag.Operations
         select operation with { Tag = tag.Name };
@@ -114,6 +114,35 @@ internal static class Operations
             "Closes one dead letter without handling its message."),
         With<GroupResetShape>($"POST {Group}/reset", "resetGroup", "Moves a group's position."),
         new($"DELETE {Group}", "deleteGroup", "Deletes a group that has no workers, on all nodes."),
+    ];
+
+    private static Operation[] Latest =>
+    [
+        new($"GET {Topic}/latest", "getLatestStatus", "Describes a latest-value topic."),
+        new($"POST {Topic}/latest/enable", "enableLatest", "Keeps only a topic's latest values.")
+        {
+            Details = "From then on, this node deletes superseded values and messages without a "
+                + "key. The other routes of latest values fail until this has been done.",
+        },
+        new($"POST {Topic}/latest/snapshot", "snapshotLatest", "Writes a snapshot now."),
+        new($"GET {Topic}/latest/values", "listLatest", "Lists a page of keys with their values."),
+        new($"GET {Topic}/latest/values/{{key}}", "getLatest", "Reads the value of a key."),
+        new($"PUT {Topic}/latest/values/{{key}}", "putLatest", "Writes the value of a key.")
+        {
+            Details = "The body is the value, and its Content-Type is kept as a header.",
+            Accepts = ["application/octet-stream"],
+            Answer = typeof(LatestReceiptShape),
+            Failure = (504, typeof(AcksMissingShape), "Too few peers stored the write in time."),
+        },
+        new($"DELETE {Topic}/latest/values/{{key}}", "deleteLatest", "Deletes a key.")
+        {
+            Answer = typeof(LatestReceiptShape),
+            Failure = (504, typeof(AcksMissingShape), "Too few peers stored the write in time."),
+        },
+        new($"GET {Topic}/latest/watch", "watchLatest", "Streams the values, then their changes.")
+        {
+            Events = [("change", typeof(LatestChangeShape))],
+        },
     ];
 
     private static Operation[] Entities =>

@@ -50,6 +50,10 @@ internal static class Parameters
         ["Last-Event-ID"] = "Resume after the event with this id.",
         ["public"] = "Join the public topic, although an owned topic has this label.",
         ["force"] = "Proceed even if no connected peer or reader has some of the messages.",
+        ["enableLatest force"] = "Proceed although the topic has messages without a key.",
+        ["accept-gap"] = "Proceed although this node lacks entries, whose values are then lost.",
+        ["version"] = "The version in Unix microseconds. The highest one wins. Default: now.",
+        ["wait"] = "First wait until the node has caught up with the topic once.",
         ["prefix"] = "Only keys that begin with this text.",
         ["after-key"] = "Start after this key, which is next in the previous page.",
         ["slot"] = "The last slot to skip: LOG#SEQ.",
@@ -61,7 +65,9 @@ internal static class Parameters
     };
 
     private static readonly string[] Integers = ["limit", "last"];
-    private static readonly string[] Flags = ["public", "skip", "follow", "force"];
+    private static readonly string[] Flags =
+        ["public", "skip", "follow", "force", "accept-gap", "wait"];
+
     private static readonly string[] Lists = ["header"];
     private static readonly string[] Required = ["entry", "slot"];
 

@@ -33,6 +33,8 @@ internal static class TopicRouteRules
     private const string Topic = "/topics/{name}";
     private const string Group = $"{Topic}/groups/{{group}}";
     private const string Letter = $"{Group}/dead-letters/{{message}}";
+    private const string Latest = $"{Topic}/latest";
+    private const string LatestValue = $"{Latest}/values/{{key}}";
 
     private static readonly (TopicRule Rule, string Method, string[] Patterns)[] Table =
     [
@@ -61,6 +63,9 @@ internal static class TopicRouteRules
             $"/dashboard{Topic}/messages", $"/dashboard{Topic}/messages/{{at}}",
             $"/dashboard{Group}/dead-letters",
         ]),
+        (TopicRule.InPath, "GET", [Latest, $"{Latest}/values", LatestValue, $"{Latest}/watch"]),
+        (TopicRule.InPath, "PUT", [LatestValue]),
+        (TopicRule.InPath, "DELETE", [LatestValue]),
         (TopicRule.InQuery, "GET", ["/trace", "/diagnosis", "/missing"]),
         (TopicRule.OfEntry, "GET", ["/entries/{id}"]),
         (TopicRule.List, "GET",

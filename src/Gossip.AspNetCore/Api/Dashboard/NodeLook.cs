@@ -26,6 +26,11 @@ internal sealed class NodeLook(
             view.Set($"topics/{topic.Name}", CarriedTopicShape.Of(topic), topic.Name.Value);
         }
 
+        foreach (var latest in node.LatestTopics)
+        {
+            view.Set($"latest/{latest.Topic}", LatestStatusShape.Of(latest), latest.Topic);
+        }
+
         foreach (var peer in node.Peers())
         {
             view.Set($"peers/{peer.Did}@{peer.Address}", PeerShape.Of(peer));

@@ -15,20 +15,28 @@ internal static class PublishBody
     public static async Task<ImmutableArray<Payload>> ReadAsync(
         HttpRequest request, GossipOptions options, CancellationToken stop)
     {
-        var type = request.ContentType;
-        var isBatch = IsBatch(type);
-        var bytesMax = isBatch ? (int)RequestBody.Limit(request) : options.Sizes.PayloadBytesMax;
-        if (request.ContentLength > bytesMax)
+        if (!IsBatch(request.ContentType))
         {
-            throw TooLarge(isBatch, bytesMax);
+            return [await ReadOneAsync(request, options, stop)];
         }
 
-        var bytes = await RequestBody.ReadAsync(request, bytesMax, stop)
-            ?? throw TooLarge(isBatch, bytesMax);
-        return isBatch
-            ? ParseLines(RequestBody.AsUtf8(bytes))
-            : [new(bytes, type is null ? [] : [KeyValuePair.Create("content-type", type)])];
+        var bytesMax = (int)RequestBody.Limit(request);
+        var bytes = await ReadBytesAsync(request, bytesMax, isBatch: true, stop);
+        return ParseLines(RequestBody.AsUtf8(bytes));
     }
+
+    /// <summary>Reads the body as one payload, whatever its type.</summary>
+    public static async Task<Payload> ReadOneAsync(
+        HttpRequest request, GossipOptions options, CancellationToken stop) => new(
+        await ReadBytesAsync(request, options.Sizes.PayloadBytesMax, isBatch: false, stop),
+        request.ContentType is { } type ? [KeyValuePair.Create("content-type", type)] : []);
+
+    private static async Task<byte[]> ReadBytesAsync(
+        HttpRequest request, int bytesMax, bool isBatch, CancellationToken stop) =>
+        request.ContentLength > bytesMax
+            ? throw TooLarge(isBatch, bytesMax)
+            : await RequestBody.ReadAsync(request, bytesMax, stop)
+                ?? throw TooLarge(isBatch, bytesMax);
 
     private static bool IsBatch(ReadOnlySpan<char> type) =>
         (type.IndexOf(';') is >= 0 and var end ? type[..end] : type).Trim()

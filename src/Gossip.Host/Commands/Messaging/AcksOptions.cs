@@ -42,10 +42,16 @@ internal sealed class AcksOptions
 
     public void AddTo(Command command)
     {
-        command.Options.Add(_acks);
-        command.Options.Add(_timeout);
+        AddWaitingTo(command);
         command.Options.Add(_messageId);
         command.Options.Add(_key);
+    }
+
+    /// <summary>Adds only --acks and --acks-timeout.</summary>
+    public void AddWaitingTo(Command command)
+    {
+        command.Options.Add(_acks);
+        command.Options.Add(_timeout);
         command.Validators.Add(result =>
         {
             if (result.GetResult(_timeout) is not null && result.GetResult(_acks) is null)

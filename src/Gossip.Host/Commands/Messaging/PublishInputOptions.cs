@@ -21,11 +21,8 @@ internal sealed class PublishInputOptions
     private readonly Option<string[]> _headers = Option<string[]>(
         "--header", "NAME=VALUE", "A header of all messages. Can be repeated.");
 
-    private readonly Option<string?> _type = Option<string?>(
-        "--content-type", "TYPE", "The content-type header of all messages.")
-        .Check(type => MediaTypeHeaderValue.TryParse(type, out _)
-            ? null
-            : $"--content-type must be a media type such as application/json, not '{type}'.");
+    private readonly Option<string?> _type =
+        CreateTypeOption("The content-type header of all messages.");
 
     private readonly Option<bool> _whole = Flag("--whole",
         "Publish the input as one message, byte for byte. Otherwise each line is a message, "
@@ -37,6 +34,12 @@ internal sealed class PublishInputOptions
         .Check(name => EncodingOf(name!) is null
             ? $"The encoding '{name}' is unknown. Use a name such as windows-1252 or utf-16."
             : null);
+
+    public static Option<string?> CreateTypeOption(string help) =>
+        Option<string?>("--content-type", "TYPE", help).Check(type =>
+            MediaTypeHeaderValue.TryParse(type, out _)
+                ? null
+                : $"--content-type must be a media type such as application/json, not '{type}'.");
 
     public void AddTo(Command command)
     {

@@ -1,6 +1,7 @@
 // Lists the keys of a topic with their values, a page at a time.
 import { $, el, say } from './dom.js';
 import { get } from './feed.js';
+import { listLatest, summarizeLatest } from './latest.js';
 import { count, plural } from './words.js';
 
 const PAGE = 20;
@@ -31,26 +32,34 @@ export class Keys {
     $('.next', root).addEventListener('click', () => this.#load([...this.starts, this.next]));
   }
 
-  /** Asks nothing yet, because the first request makes the node read the whole topic. */
-  open(topic) {
-    Object.assign(this, { topic, request: null, starts: [], next: null });
+  /**
+   * Latest values are in the node's memory, so they are listed at once. For other topics, the first
+   * request makes the node read the whole topic.
+   */
+  open(topic, model) {
+    const isLatest = model.values.has(`latest/${topic}`);
+    Object.assign(this, { topic, model, isLatest, request: null, starts: [], next: null });
+    $('.kind', this.root).hidden = isLatest;
     this.#show([], 'Listing keys starts the key-value store for this topic, as gossip kv does.');
+    this.draw(model);
+    if (isLatest) this.form.requestSubmit();
+  }
+
+  draw(model) {
+    const latest = model.values.get(`latest/${this.topic}`);
+    if (Boolean(latest) !== this.isLatest) return this.open(this.topic, model);
+    say($('.summary', this.root), latest ? summarizeLatest(latest) : '');
   }
 
   /** `starts` has the key after which each page begins, up to the wanted one. */
   async #load(starts) {
-    const path = `topics/${encodeURIComponent(this.topic)}/${this.kind}`;
     const query = new URLSearchParams(
       { prefix: this.prefix, 'after-key': starts.at(-1), limit: PAGE });
     say($('.status', this.root), 'Loading…');
-    const request = (this.request = list(this.topic, `${path}?${query}`));
-    const { keys = [], next, failure } = await request.catch((failure) => ({ failure }));
-    const rows = [];
-    const describe = values[this.kind];
-    for (const key of keys) {
-      if (request !== this.request) return;
-      rows.push([key, ...await valueOf(path, key, describe)]);
-    }
+    const request = (this.request = this.isLatest
+      ? listLatest(this.topic, query, this.model)
+      : listEntities(this.topic, this.kind, query, () => request === this.request));
+    const { rows = [], next, failure } = await request.catch((failure) => ({ failure }));
     if (request !== this.request) return;
     Object.assign(this, { starts, next });
     this.#show(rows, failure?.message ?? (rows.length ? '' : 'No keys were found.'));
@@ -66,6 +75,17 @@ export class Keys {
     $('.next', this.root).disabled = !this.next;
     say($('.status', this.root), status);
   }
+}
+
+async function listEntities(topic, kind, query, isWanted) {
+  const path = `topics/${encodeURIComponent(topic)}/${kind}`;
+  const { keys = [], next } = await list(topic, `${path}?${query}`);
+  const rows = [];
+  for (const key of keys) {
+    if (!isWanted()) break;
+    rows.push([key, ...await valueOf(path, key, values[kind])]);
+  }
+  return { rows, next };
 }
 
 /**

@@ -1,0 +1,84 @@
+using Gossip.Actors;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
+
+namespace Gossip.AspNetCore.Api;
+
+/// <summary>Routes with which an operator enables and maintains a latest-value topic.</summary>
+internal sealed class LatestTopicRoutes(GossipNode node)
+{
+    /// <summary>Enough to recognize a topic of ordinary messages without reading all of it.
+    /// </summary>
+    private const int EntriesChecked = 100;
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/topics/{name}/latest", Json(StatusAsync)).Needs(Scope.Read);
+        routes.MapPost("/topics/{name}/latest/enable", Json(EnableAsync))
+            .ReadsQuery("force")
+            .Needs(Scope.Admin);
+        routes.MapPost("/topics/{name}/latest/snapshot", Json(SnapshotAsync))
+            .ReadsQuery("accept-gap")
+            .Needs(Scope.Admin);
+    }
+
+    /// <summary>
+    /// Returns the values of a request's topic. It never opts the node in, because that makes the
+    /// node delete messages, which only an administrator may decide.
+    /// </summary>
+    public Task<ILatestValues<ReadOnlyMemory<byte>>> OpenAsync(HttpContext context)
+    {
+        var topic = RequestParameters.Topic(context);
+        return IsEnabled(topic)
+            ? node.OpenLatestAsync(topic.Value, null, context.RequestAborted)
+            : throw new ApiException(StatusCodes.Status409Conflict, "latest-not-enabled",
+                $"This node does not keep the latest values of topic '{topic}'. Add the topic to "
+                + "the setting latest-topics, or run: "
+                + ShellCommand.Format("gossip latest enable", [topic.Value]));
+    }
+
+    private bool IsEnabled(TopicName name) =>
+        node.Find(name) is { } topic && node.Latest.Find(topic.Id) is not null;
+
+    private async Task<LatestStatusShape> StatusAsync(HttpContext context)
+    {
+        var values = await OpenAsync(context);
+        return LatestStatusShape.Of(await values.GetStatusAsync(context.RequestAborted));
+    }
+
+    private async Task<LatestStatusShape> EnableAsync(HttpContext context)
+    {
+        var topic = node.GetTopic(RequestParameters.Topic(context)).Name;
+        if (!RequestParameters.Flag(context, "force") && !IsEnabled(topic)
+            && await HasOrdinaryMessagesAsync(topic, context.RequestAborted))
+        {
+            throw new GossipException(
+                GossipErrorCodes.ForceRequired,
+                $"Topic '{topic}' has messages without a key, which a latest-value topic deletes. "
+                + "Use another topic, or accept this with force=true or with: "
+                + ShellCommand.Format("gossip latest enable", [topic.Value], " --force"));
+        }
+
+        await node.OpenLatestAsync(topic.Value, null, context.RequestAborted);
+        return await StatusAsync(context);
+    }
+
+    private async Task<bool> HasOrdinaryMessagesAsync(TopicName topic, CancellationToken stop)
+    {
+        var newest = await node.ReaderOf(topic)
+            .ReadBeforeAsync(node.NewestOf(topic) + 1, EntriesChecked, stop);
+        return newest.SelectMany(entry => entry.Payloads).Any(payload =>
+            payload.HeaderOf(LatestHeaders.Key) is null
+            && payload.HeaderOf(SnapshotPart.Header) is null);
+    }
+
+    private async Task<LatestStatusShape> SnapshotAsync(HttpContext context)
+    {
+        var values = await OpenAsync(context);
+        await values.SnapshotAsync(
+            RequestParameters.Flag(context, "accept-gap"), CancellationToken.None);
+        return await StatusAsync(context);
+    }
+}

@@ -1,0 +1,144 @@
+using System.Globalization;
+using Gossip.Actors;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
+
+namespace Gossip.AspNetCore.Api;
+
+/// <summary>Routes that read, write and watch the values of a latest-value topic.</summary>
+internal sealed class LatestValueRoutes(
+    LatestTopicRoutes topics, GossipOptions options, ServerSentEventWriter pump)
+{
+    private const string Values = "/topics/{name}/latest/values";
+    private const string Value = Values + "/{key}";
+    private const int PageDefault = 100;
+    private const int PageMax = 1000;
+
+    /// <summary>A page ends once it has this much, so that large values need little memory.
+    /// </summary>
+    private const int PageBytes = 1024 * 1024;
+
+    private static readonly string[] WriteParameters =
+    [
+        PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.MessageId, PublishQuery.Subject,
+        PublishQuery.PartitionKey, PublishQuery.Version,
+    ];
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet(Values, Json(ListAsync))
+            .ReadsQuery("prefix", "after-key", "limit", "wait")
+            .Needs(Scope.Read);
+        routes.MapGet(Value, Json(GetAsync)).ReadsQuery("wait").Needs(Scope.Read);
+        routes.MapPut(Value, PutAsync)
+            .ReadsBody()
+            .ReadsQuery([.. WriteParameters, PublishQuery.TimeToLive])
+            .Needs(Scope.Publish);
+        routes.MapDelete(Value, DeleteAsync).ReadsQuery(WriteParameters).Needs(Scope.Publish);
+        routes.MapGet("/topics/{name}/latest/watch", WatchAsync)
+            .ReadsQuery("prefix", "wait")
+            .Needs(Scope.Read);
+    }
+
+    private async Task<LatestValueShape> GetAsync(HttpContext context)
+    {
+        var values = await OpenForReadingAsync(context);
+        var key = RequestParameters.LastSegment(context);
+        return await values.GetAsync(key, context.RequestAborted) is { } value
+            ? LatestValueShape.Of(value)
+            : throw ApiException.Missing(
+                "latest-key-unknown", $"Topic '{values.Topic}' has no value for the key '{key}'.");
+    }
+
+    private async Task<LatestPageShape> ListAsync(HttpContext context)
+    {
+        var limit = RequestParameters.Limit(context, PageDefault, PageMax);
+        var values = await OpenForReadingAsync(context);
+        var found = await values.ListAsync(
+            PrefixOf(context), context.Request.Query["after-key"], limit + 1,
+            context.RequestAborted);
+        var page = new List<LatestValueShape>();
+        var bytes = 0;
+        foreach (var value in found)
+        {
+            if (page.Count == limit || bytes >= PageBytes)
+            {
+                return new([.. page], page[^1].Key);
+            }
+
+            page.Add(LatestValueShape.Of(value));
+            bytes += value.Value.Length + value.Headers.Sum(h => h.Key.Length + h.Value.Length);
+        }
+
+        return new([.. page], null);
+    }
+
+    private async Task WatchAsync(HttpContext context)
+    {
+        var values = await OpenForReadingAsync(context);
+        await pump.RunAsync(
+            context, "the current values, then their changes",
+            stop => values.WatchAsync(PrefixOf(context), stop),
+            change => $"event: change\ndata: {ApiJson.Text(LatestChangeShape.Of(change))}\n\n");
+    }
+
+    private async Task PutAsync(HttpContext context)
+    {
+        var body = await PublishBody.ReadOneAsync(context.Request, options, context.RequestAborted);
+        var message = OutgoingMessage.Of(body.Data) with { Headers = body.Headers.ToDictionary() };
+        await StoreAsync(context, message, LatestWrite.Put);
+    }
+
+    private Task DeleteAsync(HttpContext context) =>
+        StoreAsync(context, OutgoingMessage.Of(ReadOnlyMemory<byte>.Empty), LatestWrite.Delete);
+
+    private async Task StoreAsync(
+        HttpContext context, OutgoingMessage message,
+        Func<string, OutgoingMessage, LatestWrite> createWrite)
+    {
+        var key = RequestParameters.LastSegment(context);
+        var how = PublishQuery.Read(context.Request.Query);
+        var write = createWrite(key, message with { MessageId = how.MessageId }) with
+        {
+            Version = VersionOf(context),
+        };
+        var values = await topics.OpenAsync(context);
+        try
+        {
+            // Not cancelled with the request: a disconnect must not leave the commit undecided.
+            var receipts = await values.WriteAsync(
+                [write], how with { MessageId = null }, CancellationToken.None);
+            await WriteAsync(
+                context, StatusCodes.Status200OK,
+                new LatestReceiptShape(key, receipts[0].Id, [.. receipts[0].Holders]));
+        }
+        catch (AcknowledgementException missing)
+        {
+            await WriteAsync(
+                context, StatusCodes.Status504GatewayTimeout,
+                ResponseMapper.Shape(missing, how.Acks));
+        }
+    }
+
+    private async Task<ILatestValues<ReadOnlyMemory<byte>>> OpenForReadingAsync(HttpContext context)
+    {
+        var values = await topics.OpenAsync(context);
+        return !RequestParameters.Flag(context, "wait")
+            || await values.WaitForCatchUpAsync(context.RequestAborted)
+            ? values
+            : throw new GossipException(
+                GossipErrorCodes.NotCaughtUp,
+                $"This node lacks entries of '{values.Topic}', so its values may be outdated. "
+                + "Try again later, or read without waiting.");
+    }
+
+    private static string PrefixOf(HttpContext context) =>
+        (string?)context.Request.Query["prefix"] ?? "";
+
+    private static long? VersionOf(HttpContext context) =>
+        (string?)context.Request.Query[PublishQuery.Version] is not { } text ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var version)
+            ? version
+            : throw ApiException.Invalid("latest-version-invalid",
+                $"The parameter version must be a time in Unix microseconds, not '{text}'.");
+}
