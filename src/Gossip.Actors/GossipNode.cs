@@ -36,6 +36,11 @@ public sealed partial class GossipNode : IAsyncDisposable
         Groups = new(this, node.Context, node.Storage, node.Topics, node.Groups);
         _groupMeter = new(this, _meter.Series);
         Checkpoints = new(this);
+        DelayedMessages = new(
+            this, node.Context, node.Topics, node.Outputs.Facts, node.TopicAdministration,
+            node.MessageIds, node.Outgoing);
+        node.Outgoing.Schedules = DelayedMessages;
+        node.Status.ScheduleProblems = () => DelayedMessages.Problems;
     }
 
     /// <summary>
@@ -132,6 +137,7 @@ public sealed partial class GossipNode : IAsyncDisposable
 
             setup.Complete(node);
             _ = node.Checkpoints.RunAsync(running.Context.Stopping);
+            _ = node.DelayedMessages.RunAsync(running.Outputs.Facts.OfferedSchedules);
             return node;
         }
         catch (Exception e)

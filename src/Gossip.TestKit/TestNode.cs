@@ -72,6 +72,11 @@ public sealed class TestNode : IGossipPublisher, IGossipSubscriber
         Node.PublishBatchAsync(topic, messages, options, cancellationToken);
 
     /// <inheritdoc/>
+    public Task<bool> CancelDelayedAsync(
+        string topic, string messageId, CancellationToken cancellationToken = default) =>
+        Node.CancelDelayedAsync(topic, messageId, cancellationToken);
+
+    /// <inheritdoc/>
     public IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
         string topic,
         SubscribeOptions? options = null,

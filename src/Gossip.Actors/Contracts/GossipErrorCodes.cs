@@ -34,6 +34,7 @@ public static class GossipErrorCodes
     public const string CursorOtherNode = "cursor-other-node";
     public const string DeadLetterUnavailable = "dead-letter-unavailable";
     public const string DeadLetterUnknown = "dead-letter-unknown";
+    public const string DelayInvalid = "delay-invalid";
     public const string DirectoryInUse = "directory-in-use";
     public const string DirectoryNotEmpty = "directory-not-empty";
     public const string DirectoryUnusable = "directory-unusable";

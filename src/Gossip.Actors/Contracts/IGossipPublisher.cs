@@ -101,4 +101,18 @@ public interface IGossipPublisher
             ? receipts
             : throw new AcknowledgementException(missing.Receipts, peers) { Published = receipts };
     }
+
+    /// <summary>
+    /// Cancels a message that was published with a <see cref="PublishOptions.Delay"/>. A node that
+    /// does not learn of the cancellation in time still publishes the message.
+    /// </summary>
+    /// <param name="topic">The topic to which the message would be published.</param>
+    /// <param name="messageId">The message id, which is also the id in its receipt.</param>
+    /// <param name="cancellationToken">Ends the wait. The message may still be canceled.</param>
+    /// <returns>False if no such message was waiting at this node.</returns>
+    /// <exception cref="GossipException">This node may not write, or the store failed.</exception>
+    Task<bool> CancelDelayedAsync(
+        string topic, string messageId, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(CancelDelayedAsync)}.");
 }

@@ -86,7 +86,7 @@ public sealed record OutgoingMessage
         PartitionKey = PartitionKey ?? UnlessInHeaders(Buckets.KeyHeader, call.PartitionKey),
         Subject = Subject ?? UnlessInHeaders(Payload.SubjectHeader, call.Subject),
         TimeToLive = TimeToLive ?? UnlessInHeaders(MessageExpiry.Header, call.TimeToLive),
-        Delay = Delay ?? call.Delay,
+        Delay = Delay ?? UnlessInHeaders(Payload.DueHeader, call.Delay),
         Headers = HeadersWith(call.Headers),
     };
 

@@ -72,6 +72,13 @@ public sealed record PublishOptions
 
     internal static PublishOptions Default { get; } = new();
 
+    /// <summary>The only options with which a topic of schedules can be written.</summary>
+    internal static PublishOptions ForSchedules { get; } = new() { WritesSchedules = true };
+
+    internal bool WritesSchedules { get; private init; }
+
+    internal bool HasDelay => Delay > TimeSpan.Zero;
+
     /// <summary>
     /// Whether the key may be repeated with other content. A topic actor that is replayed may
     /// compute other bytes.

@@ -15,11 +15,23 @@ public sealed record PublishReceipt(string Topic, string Id, MessagePosition Pos
     /// </summary>
     public IReadOnlyList<string> Holders { get; init; } = [];
 
-    internal static PublishReceipt Of(TopicName topic, Receipt receipt) =>
-        new(topic.Value, MessageOrigin.IdOf(receipt), new(receipt.Position, receipt.Index))
+    /// <summary>
+    /// When a delayed message will be published; null for a message that is in its topic. A delayed
+    /// message has no <see cref="Position"/> yet, and its <see cref="Id"/> is its message id, which
+    /// <see cref="IGossipPublisher.CancelDelayedAsync"/> takes.
+    /// </summary>
+    public DateTimeOffset? DueAt { get; init; }
+
+    internal static PublishReceipt Of(TopicName topic, Receipt receipt)
+    {
+        var id = receipt.Schedule?.MessageId ?? MessageOrigin.IdOf(receipt);
+        var index = receipt.Schedule is null ? receipt.Index : 0;
+        return new(topic.Value, id, new(receipt.Position, index))
         {
             Holders = receipt.Holders.IsEmpty ? [] : [.. receipt.Holders.Select(h => h.ToString())],
+            DueAt = receipt.Schedule?.DueAt,
         };
+    }
 
     internal static PublishReceipt[] Of(TopicName topic, ImmutableArray<Receipt> receipts) =>
         [.. receipts.Select(receipt => Of(topic, receipt))];

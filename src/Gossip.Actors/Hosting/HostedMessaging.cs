@@ -36,6 +36,10 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
         node => node.PublishBatchAsync(topic, messages, options, cancellationToken),
         cancellationToken);
 
+    public Task<bool> CancelDelayedAsync(
+        string topic, string messageId, CancellationToken cancellationToken = default) => CallAsync(
+        node => node.CancelDelayedAsync(topic, messageId, cancellationToken), cancellationToken);
+
     public async IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
         string topic, SubscribeOptions? options = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)

@@ -185,6 +185,9 @@ public abstract record Effect
     /// <summary>Reports the entries that a commit delivered, for metrics.</summary>
     public sealed record ReportDelivered(ImmutableArray<DeliveryPosition> Entries) : Effect;
 
+    /// <summary>Joins the schedules that a cluster member has for a carried topic.</summary>
+    internal sealed record JoinSchedules(TopicId Topic) : Effect;
+
     /// <summary>Returns receive credit to a link: a message is stored or refused.</summary>
     public sealed record Credit(Link Link, int Bytes) : Effect;
 

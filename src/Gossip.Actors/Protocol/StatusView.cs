@@ -131,6 +131,9 @@ public sealed record PolicyView(
     /// <summary>Whether the policy lets this node read the topic.</summary>
     internal bool MayRead { get; init; }
 
+    /// <inheritdoc cref="Permissions.RotatedWriters"/>
+    internal ImmutableArray<Did> RotatedWriters { get; init; } = [];
+
     /// <summary>Whether this node is the one that writes checkpoints of entities.</summary>
     internal bool IsCheckpointer { get; init; }
 
@@ -163,6 +166,7 @@ public sealed record PolicyView(
             IsCheckpointer = permissions.Checkpointer?.Equals(self)
                 ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
             MayRead = permissions.Readers.Allow(self),
+            RotatedWriters = [.. permissions.RotatedWriters],
             IsAnyRevocationVoid = permissions.IsAnyRevocationVoid,
             CheckpointGrants = [.. permissions.CheckpointGrants],
             MayCheckpoint = permissions.WritesUnder(self) is { } under

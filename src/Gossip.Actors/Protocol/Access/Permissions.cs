@@ -98,6 +98,16 @@ internal sealed class Permissions
         : ReadAccess.Of(Governors.Where(HoldsOwners)
             .Concat(Invited.Where(i => i.Writes).Select(i => i.Author)));
 
+    /// <summary>The earlier keys of the current <see cref="Writers"/>.</summary>
+    public IEnumerable<Did> RotatedWriters => _keySuccession.IsEmpty || IsUnreadable ? [] :
+        from grant in _invitations.Where(i => i.Value.Writes && !IsRevoked(i.Key))
+            .Select(i => (Invitation: i.Key, i.Value.Author))
+            .Concat(Delegations.Where(seat => IsSeated(seat) && Holders(seat).Any(HoldsOwners))
+                .Select(seat => (seat.Invitation, seat.Author)))
+        from key in _keySuccession.Authors(grant.Invitation, grant.Author)
+        where _keySuccession.IsRotated(grant.Invitation, key)
+        select key;
+
     /// <summary>Identities that may write policy now.</summary>
     public IEnumerable<Did> Governors =>
         Delegations.Where(IsSeated).SelectMany(Holders).Distinct();

@@ -24,6 +24,10 @@ public sealed record Payload(
     /// <summary>Holds the id by which a publisher identifies a message.</summary>
     internal const string MessageIdHeader = "message-id";
 
+    /// <summary>Holds the time of a delayed message until it is published, like an expiry.
+    /// </summary>
+    internal const string DueHeader = "gossip-due";
+
     /// <summary>The first header of the W3C Trace Context.</summary>
     internal const string TraceParent = "traceparent";
 

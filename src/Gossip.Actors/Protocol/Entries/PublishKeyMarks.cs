@@ -39,7 +39,7 @@ internal static class PublishKeyMarks
 
     /// <summary>
     /// Returns the hash by which a retry is recognized. It ignores the order of headers, and the
-    /// trace context and the expiry, which differ for each attempt.
+    /// trace context and the times that the node adds, which differ for each attempt.
     /// </summary>
     public static Hash ContentOf(ReadOnlySpan<Payload> payloads)
     {
@@ -65,7 +65,7 @@ internal static class PublishKeyMarks
         for (var i = 0; i < headers.Length; i++)
         {
             if (headers[i].Key is not (Payload.TraceParent or Payload.TraceState
-                or MessageExpiry.Header or LatestHeaders.Version))
+                or Payload.DueHeader or MessageExpiry.Header or LatestHeaders.Version))
             {
                 order[count++] = i;
             }

@@ -9,4 +9,10 @@ public sealed record Receipt(EntryId Entry, Dot Dot, int Index, long Position)
     /// Peers that are known to hold it; filled only for publishes that wait for peers.
     /// </summary>
     public ImmutableArray<Did> Holders { get; init; } = [];
+
+    /// <summary>Is set for a delayed message, whose entry is then that of its schedule.</summary>
+    internal ScheduleReceipt? Schedule { get; init; }
 }
+
+/// <summary>Says in which topic a delayed message waits, under which id, and until when.</summary>
+internal sealed record ScheduleReceipt(TopicId Topic, string MessageId, DateTimeOffset DueAt);

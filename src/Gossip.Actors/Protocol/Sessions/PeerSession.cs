@@ -402,7 +402,7 @@ public sealed class PeerSession(
         if (_state is State.Established(var peer, var names))
         {
             _topics.Offer(carried.Topic, peer.Did, names, outbox);
-            _topics.OfferDeadLetters(carried.Topic, peer.Did, names, outbox);
+            _topics.OfferCompanions(carried.Topic, peer.Did, names, outbox);
             PingBeforeOffers(names, outbox);
         }
     }

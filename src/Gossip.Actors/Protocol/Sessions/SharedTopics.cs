@@ -27,8 +27,12 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     private readonly SortedSet<TopicId> _unoffered = [];
     private readonly Dictionary<TopicId, HashSet<Entry>> _offered = [];
 
-    /// <summary>The dead-letter topics that are carried here, by their source.</summary>
-    private readonly Dictionary<TopicId, SortedSet<TopicId>> _deadLetters = [];
+    /// <summary>The <see cref="CompanionTopics"/> that are carried here, by their source.</summary>
+    private readonly Dictionary<TopicId, SortedSet<TopicId>> _companions = [];
+
+    /// <summary>The topics whose schedules the peer may offer, by the token that it would send.
+    /// </summary>
+    private readonly Dictionary<Hash, TopicId> _scheduleTokens = [];
 
     /// <inheritdoc cref="GossipMessage.Hello.HasGroups"/>
     public bool HasGroups { get; set; }
@@ -91,10 +95,10 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     public void Carry(Signal.TopicCarried carried)
     {
         _carried[carried.Topic] = carried;
-        if (GroupId.SourceOf(carried.Name) is { } source)
+        if (CompanionTopics.SourceOf(carried.Name) is { } source)
         {
-            _deadLetters.TryAdd(source, []);
-            _deadLetters[source].Add(carried.Topic);
+            _companions.TryAdd(source, []);
+            _companions[source].Add(carried.Topic);
         }
 
         if (!carried.Policy.IsEmpty || carried.Notices is { IsEmpty: false })
@@ -111,7 +115,8 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         if (_carried.Remove(topic) && names is not null)
         {
             Withdraw(topic, peer, names, outbox);
-            OfferDeadLetters(topic, peer, names, outbox);
+            OfferCompanions(topic, peer, names, outbox);
+            ExpectSchedules(topic, peer, names, outbox);
         }
     }
 
@@ -164,8 +169,8 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     public void Offer(TopicId topic, Did peer, TopicTokens names, Outbox outbox)
     {
         var carried = _carried[topic];
-        if (!MayRead(carried, peer)
-            || (GroupId.SourceOf(carried.Name) is { } source && !MayReadDeadLetters(source, peer)))
+        ExpectSchedules(topic, peer, names, outbox);
+        if (!MayRead(carried, peer) || !IsAllowedBySource(carried.Name, peer))
         {
             Withdraw(topic, peer, names, outbox);
             return;
@@ -188,10 +193,10 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
     }
 
-    /// <summary>Offers or withdraws a topic's dead letters, after its access changed.</summary>
-    public void OfferDeadLetters(TopicId source, Did peer, TopicTokens names, Outbox outbox)
+    /// <summary>Offers or withdraws a topic's companions, after its access changed.</summary>
+    public void OfferCompanions(TopicId source, Did peer, TopicTokens names, Outbox outbox)
     {
-        foreach (var topic in _deadLetters.GetValueOrDefault(source) ?? Enumerable.Empty<TopicId>())
+        foreach (var topic in _companions.GetValueOrDefault(source) ?? Enumerable.Empty<TopicId>())
         {
             Offer(topic, peer, names, outbox);
         }
@@ -214,6 +219,11 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         }
 
         _tokens.Add(token.Hash);
+        if (!isCarried && _scheduleTokens.TryGetValue(token.Hash, out var source))
+        {
+            outbox.Add(new Effect.JoinSchedules(source));
+        }
+
         if (isCarried && !_subscribed.Contains(topic))
         {
             _waiting.Add(topic);
@@ -304,6 +314,39 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
 
     private bool MayRead(Signal.TopicCarried carried, Did peer) =>
         carried.Readers.Allow(peer) && Locality.IsWithin(carried.Scope);
+
+    private bool IsAllowedBySource(TopicName topic, Did peer) =>
+        GroupId.SourceOf(topic) is { } source ? MayReadDeadLetters(source, peer)
+        : CompanionTopics.SourceOfSchedules(topic) is not { } target
+            || SharesSchedules(target, peer);
+
+    /// <summary>
+    /// A node publishes the schedules that it holds under its own key. So it exchanges them only
+    /// with instances of its own cluster that could publish the messages themselves.
+    /// </summary>
+    private bool SharesSchedules(TopicId topic, Did peer) => Locality.IsMember
+        && _carried.TryGetValue(topic, out var carried) && MayRead(carried, peer)
+        && CompanionTopics.SourceOf(carried.Name) is null
+        && (carried.Name.IsPublic || carried.Writers.Allow(peer));
+
+    /// <summary>Makes this node join a topic's schedules as soon as the peer has some.</summary>
+    private void ExpectSchedules(TopicId topic, Did peer, TopicTokens names, Outbox outbox)
+    {
+        if (!Locality.IsMember)
+        {
+            return;
+        }
+
+        var token = names.Peek(CompanionTopics.SchedulesOf(topic).Id).Hash;
+        if (!SharesSchedules(topic, peer))
+        {
+            _scheduleTokens.Remove(token);
+        }
+        else if (_scheduleTokens.TryAdd(token, topic) && _tokens.Contains(token))
+        {
+            outbox.Add(new Effect.JoinSchedules(topic));
+        }
+    }
 
     /// <summary>
     /// Until the policy of a topic with an owner has arrived, everybody counts as its reader, and

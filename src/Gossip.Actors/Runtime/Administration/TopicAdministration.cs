@@ -56,6 +56,11 @@ internal sealed class TopicAdministration(
         }
     }
 
+    /// <summary>Joins a topic that no member has offered, so that no catch-up is awaited.</summary>
+    /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
+    public Task JoinAsNewAsync(TopicRef topic, CancellationToken stop) => topics.ChangeAsync(
+        topic.Id, () => StoreAndCarryAsync(topic, null, TopicOrigin.Created, stop), stop);
+
     /// <summary>Creates a topic that this node owns; its first entry names it.</summary>
     public async Task<TopicRef> CreateAsync(
         string label, PolicyTerms terms, long entriesMax, CancellationToken stop)
@@ -140,8 +145,13 @@ internal sealed class TopicAdministration(
         && (await storage.AskAsync(_ => removal.LeftAsync(node.Stopping)).ConfigureAwait(false))
             .Contains(topic);
 
+    private Task<bool> StoreAndCarryAsync(
+        TopicRef topic, TopicCommit? first, CancellationToken stop) => StoreAndCarryAsync(
+        topic, first, first?.OwnIncarnation is null ? TopicOrigin.Joined : TopicOrigin.Created,
+        stop);
+
     private async Task<bool> StoreAndCarryAsync(
-        TopicRef topic, TopicCommit? first, CancellationToken stop)
+        TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
     {
         if (topics.Count >= WireLimits.TopicsMax && !topics.Has(topic.Id))
         {
@@ -152,7 +162,6 @@ internal sealed class TopicAdministration(
         }
 
         await storage.DoAsync(store => store.JoinAsync(topic, first, stop)).ConfigureAwait(false);
-        var origin = first?.OwnIncarnation is null ? TopicOrigin.Joined : TopicOrigin.Created;
         return await CarryAsync(topic, origin).ConfigureAwait(false);
     }
 

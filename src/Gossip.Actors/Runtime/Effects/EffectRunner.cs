@@ -53,6 +53,9 @@ internal sealed class EffectRunner
             case Effect.Decline(var call, var code, var reason):
                 Calls.Fail(call, new GossipException(code, reason));
                 return true;
+            case Effect.JoinSchedules(var topic):
+                _facts.OfferedSchedules.Writer.TryWrite(topic);
+                return true;
             case Effect.Credit(var link, var bytes):
                 _connections.GiveBack(link, bytes);
                 return true;

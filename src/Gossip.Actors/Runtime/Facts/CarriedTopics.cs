@@ -97,10 +97,11 @@ internal sealed class CarriedTopics
 
     public TopicScope ScopeOf(TopicId id) => ReportOf(id).Scope;
 
-    /// <summary>The writers that the owner has admitted; for dead letters, to their source.
+    /// <summary>The writers that the owner has admitted; for a companion, to its source.
     /// </summary>
     public ReadAccess WritersOf(TopicId id) =>
-        _topics.GetValueOrDefault(GroupId.SourceOf(NameOf(id)) ?? id)?.Writers ?? ReadAccess.Nobody;
+        _topics.GetValueOrDefault(CompanionTopics.SourceOf(NameOf(id)) ?? id)?.Writers
+        ?? ReadAccess.Nobody;
 
     /// <summary>Whether the policy of any topic names this key.</summary>
     public bool Invites(Did peer) => _topics.Any(topic => topic.Value.Invited?.Allow(peer) == true);

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Threading.Channels;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
 
@@ -38,6 +40,13 @@ internal sealed class NodeFacts
     /// and has worked without them.
     /// </summary>
     public ConcurrentDictionary<TopicId, bool> FirstCopies { get; } = new();
+
+    /// <summary>
+    /// The topics for which a member has delayed messages. Its reader waits for nothing else, and
+    /// it has room for all topics of a node.
+    /// </summary>
+    public Channel<TopicId> OfferedSchedules { get; } =
+        Channel.CreateBounded<TopicId>(WireLimits.TopicsMax);
 
     /// <summary>Whether any topic has a message.</summary>
     public bool HasDeliveredAny => _deliveries.Any(topic => topic.Value.Position > 0);

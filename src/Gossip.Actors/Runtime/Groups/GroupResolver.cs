@@ -27,10 +27,11 @@ internal sealed class GroupResolver(
         string topic, string group, CancellationToken stop)
     {
         CheckName(group);
-        if (GroupId.SourceOf(TopicText.Validate(topic)) is not null)
+        if (CompanionTopics.SourceOf(TopicText.Validate(topic)) is not null)
         {
             throw new ArgumentException(
-                "A dead-letter topic cannot have consumer groups. Subscribe to it instead.",
+                "A topic of dead letters or delayed messages cannot have consumer groups. "
+                + "Subscribe to it instead.",
                 nameof(topic));
         }
 

@@ -97,7 +97,7 @@ internal sealed class LatestTopics(
 
     private async Task ThrowIfUnsuitableAsync(TopicRef topic, CancellationToken stop)
     {
-        PublishValidator.Check(topic.Name);
+        PublishValidator.Check(topic.Name, writesSchedules: true);
         if (!topics.Has(topic.Id))
         {
             throw CallErrors.TopicLeft;

@@ -15,16 +15,24 @@ internal sealed class TopicLeaving(
     TopicAdministration administration, GroupParts groups, StoredActorNames actorNames,
     OnDemandActors onDemand, RemovalChecks checks, LatestTopics latest)
 {
-    /// <summary>Leaves a topic and the dead-letter topics of its consumer groups.</summary>
+    /// <summary>Leaves a topic with its dead letters and its delayed messages.</summary>
     /// <exception cref="GossipException">
     /// topic-unknown, removal-refused, topic-in-use, force-required, store-…, stopped.
     /// </exception>
     public async Task<TopicRemoval> LeaveAsync(TopicRef topic, bool force, CancellationToken stop)
     {
-        TopicRef[] deadLetters =
-            [.. topics.All.Where(other => GroupId.SourceOf(other.Name) == topic.Id)];
-        await checks.CheckLeaveAsync([topic, .. deadLetters], force, stop).ConfigureAwait(false);
-        return await LeaveInTurnAsync([topic, .. deadLetters], force, stop).ConfigureAwait(false);
+        if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source && topics.Has(source))
+        {
+            throw new GossipException(
+                "removal-refused",
+                $"Topic '{topic.Name}' cannot be left, because it has the delayed messages of "
+                + $"'{topics.NameOf(source)}'. Cancel them, or leave that topic.");
+        }
+
+        TopicRef[] companions =
+            [.. topics.All.Where(other => CompanionTopics.SourceOf(other.Name) == topic.Id)];
+        await checks.CheckLeaveAsync([topic, .. companions], force, stop).ConfigureAwait(false);
+        return await LeaveInTurnAsync([topic, .. companions], force, stop).ConfigureAwait(false);
     }
 
     /// <summary>Restores the labels of the owned topics that earlier runs have left.</summary>

@@ -19,6 +19,9 @@ internal sealed class NodeStatusReader(
     public IEnumerable<string> CounterNames =>
         readModel.Counters.AddRange(otherCounters()).Keys;
 
+    /// <summary>Describes the delayed messages that cannot be published.</summary>
+    public Func<IEnumerable<string>> ScheduleProblems { get; set; } = () => [];
+
     public NodeStatus Read()
     {
         var shown = readModel;
@@ -47,7 +50,8 @@ internal sealed class NodeStatusReader(
                     .Take(PeerWarningsMax).Select(problem => $"{problem}"),
             ],
             TopicWarnings = readiness.TopicWarnings.AddRange(latest.Statuses
-                .Select(topic => topic.Problem).Prepend(fleet.Warning).OfType<string>()),
+                .Select(topic => topic.Problem).Prepend(fleet.Warning).OfType<string>()
+                .Concat(ScheduleProblems())),
             NotListening = (listener as LateListener)?.Fault,
             ConsumerFault = ConsumerFault(),
             AbsentActors = [.. actors.Stored.Absent],

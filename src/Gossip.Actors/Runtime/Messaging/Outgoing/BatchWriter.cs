@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -101,9 +102,10 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     /// <summary>Adds the ids, which count towards the limits, and validates the call.</summary>
     private OutgoingBatch Complete(TopicName topic, OutgoingBatch batch, bool isOneEntry = false)
     {
-        PublishValidator.Check(topic);
+        PublishValidator.Check(topic, batch.Options.WritesSchedules);
         PublishValidator.Check(batch.Options);
         AddIds(topic, batch);
+        MarkDelayed(batch);
         var payloads = OutgoingPayload.PayloadsOf(batch.Messages).AsSpan();
         if (isOneEntry)
         {
@@ -118,6 +120,27 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
         }
 
         return batch;
+    }
+
+    /// <summary>A delayed message always has an id, by which it is stored and canceled.</summary>
+    private static void MarkDelayed(OutgoingBatch batch)
+    {
+        // A topic actor publishes with a key, and must not fail at a header that it passes on.
+        if (batch.Options.Key is not null || batch.Options.WritesSchedules)
+        {
+            return;
+        }
+
+        foreach (var message in batch.Messages)
+        {
+            message.IsDelayed = message.Payload.HeaderOf(Payload.DueHeader) is { } due
+                && MessageExpiry.Parse(due) is not null;
+            if (message is { IsDelayed: true, IdSource: IdSource.None })
+            {
+                var id = RandomNumberGenerator.GetHexString(32, lowercase: true);
+                message.SetId(id, IdSource.Caller);
+            }
+        }
     }
 
     private static void AddIds(TopicName topic, OutgoingBatch batch)

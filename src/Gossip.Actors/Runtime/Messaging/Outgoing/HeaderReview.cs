@@ -98,10 +98,11 @@ internal sealed class HeaderReview(ILogger logger)
             return $"The {header.Key} of a message is empty, so it is left out.";
         }
 
-        if (header.Key == MessageExpiry.Header && MessageExpiry.Parse(header.Value) is null)
+        if (header.Key is MessageExpiry.Header or Payload.DueHeader
+            && MessageExpiry.Parse(header.Value) is null)
         {
-            return $"The header '{MessageExpiry.Header}' of a message is not a time in Unix "
-                + "milliseconds, so the message never expires.";
+            return $"The header '{header.Key}' of a message is not a time in Unix "
+                + "milliseconds, so it has no effect.";
         }
 
         // The subject of the call has been checked already.

@@ -13,7 +13,8 @@ internal static class OutgoingHeaders
     public static Payload Add(Payload payload, PublishOptions options, DateTimeOffset now)
     {
         var added = (options.Headers?.Count ?? 0) + (options.PartitionKey is null ? 0 : 1)
-            + (options.Subject is null ? 0 : 1) + (options.TimeToLive is null ? 0 : 1);
+            + (options.Subject is null ? 0 : 1) + (options.TimeToLive is null ? 0 : 1)
+            + (options.HasDelay ? 1 : 0);
         if (added == 0)
         {
             return payload;
@@ -32,9 +33,17 @@ internal static class OutgoingHeaders
 
         AddIfMissing(Buckets.KeyHeader, options.PartitionKey);
         AddIfMissing(Payload.SubjectHeader, options.Subject);
+        var due = After(now, options.Delay ?? TimeSpan.Zero);
+        if (options.HasDelay)
+        {
+            // Rounded up to milliseconds, because the message must not be early.
+            due = After(due, TimeSpan.FromTicks(TimeSpan.TicksPerMillisecond - 1));
+            AddIfMissing(Payload.DueHeader, MessageExpiry.Format(due));
+        }
+
         if (options.TimeToLive is { } timeToLive)
         {
-            AddIfMissing(MessageExpiry.Header, MessageExpiry.Format(After(now, timeToLive)));
+            AddIfMissing(MessageExpiry.Header, MessageExpiry.Format(After(due, timeToLive)));
         }
 
         return payload with { Headers = all.DrainToImmutable() };
@@ -48,7 +57,7 @@ internal static class OutgoingHeaders
         }
     }
 
-    /// <summary>Never overflows. A negative duration is refused later, by the validator.</summary>
+    /// <summary>Never overflows, and counts a negative duration as zero.</summary>
     private static DateTimeOffset After(DateTimeOffset start, TimeSpan duration) =>
         start.AddTicks(Math.Clamp(duration.Ticks, 0, (DateTimeOffset.MaxValue - start).Ticks));
 
@@ -58,6 +67,7 @@ internal static class OutgoingHeaders
     private static bool IsReplaced(string name, PublishOptions options) =>
         (name == Buckets.KeyHeader && options.PartitionKey is not null)
         || (name == MessageExpiry.Header && options.TimeToLive is not null)
+        || (name == Payload.DueHeader && options.HasDelay)
         || (name == Payload.SubjectHeader && options.Subject is not null);
 
     private static GossipException NullValue(string name) =>

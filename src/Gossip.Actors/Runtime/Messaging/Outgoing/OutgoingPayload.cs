@@ -23,6 +23,9 @@ internal sealed class OutgoingPayload(Payload payload, PublishOptions options)
 
     public IdSource IdSource { get; private set; }
 
+    /// <summary>Whether it goes to the <see cref="IScheduleStore"/> and not to its topic.</summary>
+    public bool IsDelayed { get; set; }
+
     /// <summary>Whether a content type was replaced that the caller may have chosen.</summary>
     public bool HadFalseContentType { get; init; }
 

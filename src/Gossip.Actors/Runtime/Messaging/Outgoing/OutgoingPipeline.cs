@@ -19,6 +19,9 @@ internal sealed class OutgoingPipeline(
     /// <summary>Callers use it first, so that an invalid call does not join a topic.</summary>
     public BatchWriter Writer => writer;
 
+    /// <summary>Is set before the first publish. It writes through this pipeline itself.</summary>
+    public IScheduleStore? Schedules { get; set; }
+
     /// <summary>Returns a message as it would be committed now.</summary>
     /// <exception cref="GossipException">The message could not be published.</exception>
     public SerializedMessage Serialize(TopicName topic, OutgoingMessage message)
@@ -111,6 +114,13 @@ internal sealed class OutgoingPipeline(
             .ConfigureAwait(false);
 
         // A commit goes on without its caller, and its ids must stay locked until it has ended.
+        var delayed =
+            Array.FindAll(messages, m => m is { IsDelayed: true, Receipt: null, Original: null });
+        if (delayed.Length > 0)
+        {
+            await Schedules!.StoreAsync(topic, delayed).ConfigureAwait(false);
+        }
+
         var unknown = Array.FindAll(messages, m => m is { Receipt: null, Original: null });
         var written = await CommitAsync(topic.Id, unknown, options, CancellationToken.None, stop)
             .ConfigureAwait(false);

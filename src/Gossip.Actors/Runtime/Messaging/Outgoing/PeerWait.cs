@@ -40,23 +40,27 @@ internal sealed class PeerWait(
         ImmutableArray<Receipt> held;
         if (receipts is [var only])
         {
-            held = [only with { Holders = await FindHoldersAsync(only.Dot).ConfigureAwait(false) }];
+            held = [only with { Holders = await FindHoldersAsync(only).ConfigureAwait(false) }];
         }
         else
         {
-            var entries = receipts.Select(receipt => receipt.Dot).Distinct().ToArray();
+            var entries = receipts.DistinctBy(receipt => receipt.Entry).ToArray();
             var found = await Task.WhenAll(entries.Select(FindHoldersAsync)).ConfigureAwait(false);
-            var holders = entries.Zip(found).ToDictionary();
-            held = [.. receipts.Select(receipt => receipt with { Holders = holders[receipt.Dot] })];
+            var holders = entries.Select(receipt => receipt.Entry).Zip(found).ToDictionary();
+            held = [.. receipts.Select(each => each with { Holders = holders[each.Entry] })];
         }
 
         return held.All(receipt => receipt.Holders.Length >= peers)
             ? held
             : throw new AcknowledgementException(held, peers);
 
-        Task<ImmutableArray<Did>> FindHoldersAsync(Dot dot) => dot.Log.Author == node.Self.Did
-            ? acks.WaitAsync(topic, dot, peers, timeout, stop)
-            : PollAsync(topic, dot, peers, timeout, stop);
+        Task<ImmutableArray<Did>> FindHoldersAsync(Receipt receipt)
+        {
+            var storedIn = receipt.Schedule?.Topic ?? topic;
+            return receipt.Dot.Log.Author == node.Self.Did
+                ? acks.WaitAsync(storedIn, receipt.Dot, peers, timeout, stop)
+                : PollAsync(storedIn, receipt.Dot, peers, timeout, stop);
+        }
     }
 
     private async Task<ImmutableArray<Did>> PollAsync(

@@ -60,8 +60,16 @@ internal static class PublishValidator
     }
 
     /// <exception cref="GossipException">topic-reserved.</exception>
-    public static void Check(TopicName topic)
+    public static void Check(TopicName topic, bool writesSchedules = false)
     {
+        if (!writesSchedules && CompanionTopics.SourceOfSchedules(topic) is not null)
+        {
+            throw new GossipException(
+                "topic-reserved",
+                $"'{topic}' is reserved for the delayed messages of another topic. Publish to that "
+                + "topic with a delay.");
+        }
+
         if (topic == SystemTopic.Trust)
         {
             throw new GossipException(
@@ -71,7 +79,7 @@ internal static class PublishValidator
     }
 
     /// <exception cref="GossipException">
-    /// acks-timeout-invalid, message-id-invalid, subject-invalid, ttl-invalid.
+    /// acks-timeout-invalid, delay-invalid, message-id-invalid, subject-invalid, ttl-invalid.
     /// </exception>
     public static void Check(PublishOptions options)
     {
@@ -86,6 +94,14 @@ internal static class PublishValidator
             && SubjectPattern.RefusalOf(subject, isPattern: false) is { } refusal)
         {
             throw new GossipException("subject-invalid", refusal);
+        }
+
+        if (options is { HasDelay: true, Key: not null })
+        {
+            throw new GossipException(
+                "delay-invalid",
+                "A delayed message cannot have a publish key, because another node may publish it. "
+                + "Use a message id instead.");
         }
 
         if (options.TimeToLive <= TimeSpan.Zero)

@@ -1,0 +1,128 @@
+using System.Collections.Immutable;
+using System.Threading.Channels;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Delayed;
+
+/// <summary>
+/// Stores and cancels the schedules of delayed messages. Each topic has them in a latest-value
+/// topic of its own, from which a <see cref="ScheduleRunner"/> publishes them. Thread-safe.
+/// </summary>
+internal sealed class DelayedMessages : IScheduleStore
+{
+    private readonly GossipNode _node;
+    private readonly MessageIdIndex _published;
+    private readonly OutgoingPipeline _outgoing;
+    private readonly SchedulePermissions _permissions;
+    private readonly ScheduleTopics _topics;
+
+    /// <summary>Keeps this node from publishing a message while it is being canceled.</summary>
+    private readonly MessageIdLocks _locks = new();
+
+    public DelayedMessages(
+        GossipNode node, NodeContext context, CarriedTopics topics, NodeFacts facts,
+        TopicAdministration administration, MessageIdIndex published, OutgoingPipeline outgoing)
+    {
+        _node = node;
+        _published = published;
+        _outgoing = outgoing;
+        _permissions = new(topics, facts);
+        _topics = new(
+            node, context, topics, administration,
+            (topic, values) => new(node, facts, _permissions, _locks, topic, values));
+    }
+
+    /// <summary>Describes the delayed messages that this node fails to publish.</summary>
+    public IEnumerable<string> Problems => _topics.Problems;
+
+    /// <inheritdoc cref="ScheduleTopics.RunAsync"/>
+    public Task RunAsync(ChannelReader<TopicId> offered) => _topics.RunAsync(offered);
+
+    public async Task StoreAsync(TopicRef topic, OutgoingPayload[] messages)
+    {
+        _permissions.ThrowUnlessWriter(topic, _node.Did);
+        var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
+        var payloads = MessageTracing.Stamp(OutgoingPayload.PayloadsOf(messages));
+        var writes = new LatestWrite[messages.Length];
+        foreach (var (index, payload) in payloads.Index())
+        {
+            var id = payload.HeaderOf(Payload.MessageIdHeader)!;
+            writes[index] = await values.GetAsync(id).ConfigureAwait(false) is { } waiting
+                ? Repeat(new(waiting), messages[index])
+                : Schedule.CreateWrite(payload, index);
+        }
+
+        var schedules = CompanionTopics.SchedulesOf(topic.Id);
+        var receipts = await WriteAsync(schedules, writes).ConfigureAwait(false);
+        foreach (var (message, write, receipt) in messages.Zip(writes, receipts))
+        {
+            var due = MessageExpiry.Parse(write.Message.Headers![Payload.DueHeader])!.Value;
+            message.Receipt = receipt with
+            {
+                Position = 0,
+                Schedule = new(schedules.Id, write.Key!, due),
+            };
+        }
+    }
+
+    /// <inheritdoc cref="IGossipPublisher.CancelDelayedAsync"/>
+    public async Task<bool> CancelAsync(TopicRef topic, string id, CancellationToken stop)
+    {
+        _permissions.ThrowUnlessWriter(topic, _node.Did);
+        var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
+        UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
+        using var held = await _locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
+        var isWaiting = await values.GetAsync(id, stop).ConfigureAwait(false) is { } value
+            && !(await _published.FindAsync(topic, hashes, false, stop).ConfigureAwait(false))[0]
+                .Any(found => found.Content == ContentOf(new(value)));
+
+        // The deletion is written in any case, because the schedule may still be on its way here.
+        await WriteAsync(CompanionTopics.SchedulesOf(topic.Id), [LatestWrite.Delete(id)])
+            .ConfigureAwait(false);
+        return isWaiting;
+    }
+
+    /// <summary>Returns a page of the waiting messages in the order of their ids.</summary>
+    public async Task<Schedule[]> ListAsync(
+        TopicRef topic, string? after, int limit, CancellationToken stop)
+    {
+        var name = CompanionTopics.SchedulesOf(topic.Id).Name;
+        if (_node.Find(name) is null)
+        {
+            return [];
+        }
+
+        var values = await _node.OpenLatestAsync(name.Value, null, stop).ConfigureAwait(false);
+        var page = await values.ListAsync("", after, limit, stop).ConfigureAwait(false);
+        return [.. page.Select(value => new Schedule(value))];
+    }
+
+    /// <summary>
+    /// Unlike a public write, this returns the entries for which peers are awaited, and takes no
+    /// message ids from a running handler. The caller has just read the keys, so it is up to date.
+    /// </summary>
+    private Task<ImmutableArray<Receipt>> WriteAsync(TopicRef schedules, LatestWrite[] writes)
+    {
+        var open = _node.Latest.Find(schedules.Id) ?? throw CallErrors.TopicLeft;
+        var batch = _outgoing.Writer.WriteEach(
+            schedules.Name, open.Stamper.Stamp(writes), PublishOptions.ForSchedules, handler: null);
+        return _outgoing.PublishAsync(schedules, batch, CancellationToken.None);
+    }
+
+    /// <summary>A retry writes the first schedule again, to have an entry that peers can confirm.
+    /// </summary>
+    private static LatestWrite Repeat(Schedule first, OutgoingPayload retry) =>
+        first.DueAt is not null && (retry.IdSource == IdSource.Handler
+            || ContentOf(first) == IdentifiedMessage.ContentOf(retry.Payload))
+            ? first.CreateRewrite()
+            : throw new GossipException(
+                "message-id-conflict",
+                $"A delayed message with the id '{first.MessageId}' and other content is waiting. "
+                + "Nothing was published. Cancel it first, or use a new message id.");
+
+    private static UInt128 ContentOf(Schedule schedule) =>
+        IdentifiedMessage.ContentOf(schedule.Message);
+}
