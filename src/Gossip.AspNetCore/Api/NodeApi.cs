@@ -70,6 +70,7 @@ internal sealed class NodeApi(
         app.UseEndpoints(routes =>
         {
             new TopicRoutes(node, options, IsStopping).Map(routes);
+            new DelayedRoutes(node).Map(routes);
             new RemovalRoutes(node).Map(routes);
             new PolicyRoutes(node).Map(routes);
             new FleetRoutes(node).Map(routes);

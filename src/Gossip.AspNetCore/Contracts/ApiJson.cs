@@ -20,6 +20,8 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(ClosuresShape))]
 [JsonSerializable(typeof(ReceiptsShape))]
 [JsonSerializable(typeof(AcksMissingShape))]
+[JsonSerializable(typeof(DelayedPageShape))]
+[JsonSerializable(typeof(CancellationShape))]
 [JsonSerializable(typeof(PageShape))]
 [JsonSerializable(typeof(StreamShape))]
 [JsonSerializable(typeof(TopicChangeShape))]

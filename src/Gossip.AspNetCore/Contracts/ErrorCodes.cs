@@ -19,7 +19,7 @@ internal static class ErrorCodes
                 + "cursor-invalid entry-ambiguous entry-invalid "
                 + "message-invalid message-type-unknown message-unreadable "
                 + "method-unknown options-invalid payload-header-invalid payloads-none "
-                + "message-id-invalid site-invalid subject-invalid ttl-invalid "
+                + "message-id-invalid site-invalid subject-invalid ttl-invalid delay-invalid "
                 + "latest-key-invalid latest-version-invalid "
                 + "policy-terms subscription-name topic-label topic-missing topic-reserved"),
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),

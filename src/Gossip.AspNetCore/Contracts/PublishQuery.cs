@@ -17,6 +17,7 @@ internal static class PublishQuery
     public const string Subject = "subject";
     public const string MessageId = "message-id";
     public const string TimeToLive = "ttl";
+    public const string Delay = "delay";
     public const string Version = "version";
 
     /// <summary>Longest timeout: the same as for the node's own setting.</summary>
@@ -35,6 +36,7 @@ internal static class PublishQuery
             Subject = One(query, Subject),
             MessageId = One(query, MessageId),
             TimeToLive = ReadDuration(query, TimeToLive),
+            Delay = ReadDuration(query, Delay),
         };
         return options.AcksTimeout is null || options.Acks.PeerCount > 0
             ? options

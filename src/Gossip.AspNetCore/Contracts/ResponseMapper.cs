@@ -31,7 +31,8 @@ internal static class ResponseMapper
     internal static ReceiptShape Shape(Receipt receipt, Acks acks) => new(
         $"{receipt.Entry}:{receipt.Index}", $"{receipt.Entry}", Name(receipt.Dot.Log),
         receipt.Dot.Seq, receipt.Index, receipt.Position,
-        acks == Acks.Local ? null : [.. receipt.Holders.Select(holder => $"{holder}")]);
+        acks == Acks.Local ? null : [.. receipt.Holders.Select(holder => $"{holder}")],
+        receipt.Schedule?.MessageId, receipt.Schedule?.DueAt.ToUnixTimeMilliseconds());
 
     public static EntryShape Shape(DeliveredEntry delivered) =>
         Shape(delivered, delivered.Payloads);

@@ -25,11 +25,14 @@ internal sealed record PayloadShape(
 
 /// <summary>
 /// Receipt for one payload; its id is <c>entry:index</c>. Holders are the peers known to hold the
-/// entry, for a publish that waited for peers.
+/// entry, for a publish that waited for peers. A delayed message has a MessageId, a DueAt in Unix
+/// milliseconds and the position 0, and its entry is that of its schedule.
 /// </summary>
 internal sealed record ReceiptShape(
     string Id, string Entry, string Log, long Seq, int Index, long Position,
-    [property: JsonIgnore(Condition = WhenWritingNull)] string[]? Holders = null);
+    [property: JsonIgnore(Condition = WhenWritingNull)] string[]? Holders = null,
+    [property: JsonIgnore(Condition = WhenWritingNull)] string? MessageId = null,
+    [property: JsonIgnore(Condition = WhenWritingNull)] long? DueAt = null);
 
 internal sealed record ReceiptsShape(ReceiptShape[] Receipts);
 

@@ -14,6 +14,8 @@ internal sealed record PublishQueryString(
 
     public string? TimeToLive { get; init; }
 
+    public string? Delay { get; init; }
+
     /// <summary>The version of a write to a latest-value topic.</summary>
     public long? Version { get; init; }
 
@@ -35,6 +37,7 @@ internal sealed record PublishQueryString(
             (PublishQuery.MessageId, MessageId),
             (PublishQuery.Subject, Subject),
             (PublishQuery.TimeToLive, TimeToLive),
+            (PublishQuery.Delay, Delay),
             (PublishQuery.Version, Version is null ? null : $"{Version}"),
         };
         var query = string.Join('&', pairs

@@ -105,6 +105,7 @@ internal static class GossipCommand
                 TopicsCommand.Create(),
                 SubscriptionCommand.Create(),
                 GroupCommand.Create(time),
+                DelayedCommand.Create(),
                 EraseCommand.Create(),
                 LatestCommand.Create(time),
                 KeyValueCommand.Create(time),

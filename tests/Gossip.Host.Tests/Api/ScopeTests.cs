@@ -12,6 +12,7 @@ public sealed class ScopeTests
 {
     private static readonly string[] Expected =
     [
+        "DELETE /topics/{name}/delayed/{id}: Publish",
         "DELETE /topics/{name}/groups/{group}: Admin",
         "DELETE /topics/{name}/keys/{key}: Publish",
         "DELETE /topics/{name}/latest/values/{key}: Publish",
@@ -42,6 +43,7 @@ public sealed class ScopeTests
         "GET /subscriptions: Read",
         "GET /topics/{name}/counters/{key}: Read",
         "GET /topics/{name}/counters: Read",
+        "GET /topics/{name}/delayed: Read",
         "GET /topics/{name}/entities/{type}/{id}: Read",
         "GET /topics/{name}/entries: Read",
         "GET /topics/{name}/groups/{group}/dead-letters: Read",

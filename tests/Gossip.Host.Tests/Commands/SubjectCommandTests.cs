@@ -6,7 +6,7 @@ using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
-/// <summary>Checks message ids, subjects and filters in the commands and over HTTP.</summary>
+/// <summary>Checks ids, delays, subjects and filters in the commands and over HTTP.</summary>
 [Slow]
 [Row("G25")]
 public sealed class SubjectCommandTests : IDisposable
@@ -29,6 +29,30 @@ public sealed class SubjectCommandTests : IDisposable
         Assert.Equal((409, "message-id-conflict"), await PostAsync(rig, "entries?message-id=x/1"));
         Assert.Equal((400, "message-id-invalid"), await PostAsync(rig, "entries?message-id="));
         Assert.Equal((400, "subject-invalid"), await PostAsync(rig, "entries?subject=a.*"));
+    }
+
+    [Fact]
+    public async Task A_delayed_message_is_listed_until_it_is_canceled_or_published()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        string[] api = ["--api", rig.Server.Address];
+        string[] cancel = ["delayed", "cancel", "news", "x/1", .. api];
+        string[] publish = ["publish", "news", "--message"];
+
+        Assert.Matches(
+            "^scheduled 1 message for .*Z; id x/1\n$",
+            await RunAsync(rig, [.. publish, "a", "--delay", "1d", "--message-id", "x/1"]));
+        var (_, listed, _) = await InProcess.RunAsync(["delayed", "list", "news", .. api]);
+        Assert.Contains("x/1", listed, StringComparison.Ordinal);
+        var (first, _, _) = await InProcess.RunAsync(cancel);
+        var (second, _, _) = await InProcess.RunAsync(cancel);
+        Assert.Equal((ExitCode.Done, ExitCode.Failed), (first, second));
+
+        await RunAsync(rig, [.. publish, "b", "--delay", "10ms", "--ttl", "1d"]);
+        var message = await rig.Node.SubscribeAsync<string>("news").FirstAsync();
+        Assert.Equal("b", message.Value);
+        Assert.NotNull(message.ExpiresAt);
+        Assert.Equal((400, "delay-invalid"), await PostAsync(rig, "entries?delay=5"));
     }
 
     [ShellFact("true")]

@@ -51,6 +51,8 @@ internal static class Operations
                 (StreamEvents.CaughtUp, null),
             ],
         },
+        new($"GET {Topic}/delayed", "listDelayed", "Lists a page of the delayed messages."),
+        new($"DELETE {Topic}/delayed/{{id}}", "cancelDelayed", "Cancels a delayed message."),
         new("GET /entries/{id}", "getEntry", "Reads one entry."),
         new("POST /entries/{id}/erase", "eraseEntry", "Erases an entry's messages on all nodes."),
     ];

@@ -29,6 +29,9 @@ internal static class Parameters
         ["partition-key"] = "The partition key of messages that have none of their own.",
         ["publish subject"] = "The subject of messages that have none of their own.",
         ["ttl"] = "The time to live, such as 30s or 2h. After it, readers pass over the message.",
+        ["delay"] = "Publish the messages after this time, such as 30s or 2h.",
+        ["cancelDelayed {id}"] = "The messageId in the receipt of the delayed message.",
+        ["after-id"] = "Start after this message id, which is next in the previous page.",
         ["message-id"] = "Makes a retry of one message safe on any member of the cluster.",
         ["subject"] = "Only messages whose subject matches this pattern, such as orders.*.placed. "
             + "Repeat it for several patterns.",

@@ -44,7 +44,7 @@ internal static class TopicRouteRules
             $"{Topic}/subscriptions", $"{Topic}/groups", Group, $"{Group}/dead-letters",
             $"{Topic}/keys/{{key}}", $"{Topic}/counters/{{key}}", $"{Topic}/sets/{{key}}",
             $"{Topic}/watch/{{key}}", $"{Topic}/entities/{{type}}/{{id}}",
-            $"{Topic}/keys", $"{Topic}/counters", $"{Topic}/sets",
+            $"{Topic}/keys", $"{Topic}/counters", $"{Topic}/sets", $"{Topic}/delayed",
         ]),
         (TopicRule.InPath, "POST",
         [
@@ -65,7 +65,7 @@ internal static class TopicRouteRules
         ]),
         (TopicRule.InPath, "GET", [Latest, $"{Latest}/values", LatestValue, $"{Latest}/watch"]),
         (TopicRule.InPath, "PUT", [LatestValue]),
-        (TopicRule.InPath, "DELETE", [LatestValue]),
+        (TopicRule.InPath, "DELETE", [LatestValue, $"{Topic}/delayed/{{id}}"]),
         (TopicRule.InQuery, "GET", ["/trace", "/diagnosis", "/missing"]),
         (TopicRule.OfEntry, "GET", ["/entries/{id}"]),
         (TopicRule.List, "GET",

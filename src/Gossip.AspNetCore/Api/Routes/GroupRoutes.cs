@@ -37,10 +37,11 @@ internal sealed class GroupRoutes(GossipNode node, TimeProvider time)
     {
         var topic = TopicOf(context, node);
         var group = (string)context.Request.RouteValues["group"]!;
-        if (!TopicPattern.IsPattern(topic) && GroupId.SourceOf(new(topic)) is not null)
+        if (!TopicPattern.IsPattern(topic) && CompanionTopics.SourceOf(new(topic)) is not null)
         {
             throw ApiException.Invalid(
-                "topic-invalid", "A dead-letter topic cannot have consumer groups.");
+                "topic-invalid",
+                "A topic of dead letters or delayed messages cannot have consumer groups.");
         }
 
         return GroupId.IsName(group)

@@ -26,6 +26,9 @@ internal static class PublishCommand
         var timeToLive = DurationOption.Create("--ttl",
             "The time to live of all messages, such as 30s or 2h. After it, subscriptions and "
             + "consumer groups pass over them.");
+        var delay = DurationOption.Create("--delay",
+            "Publish the messages after this time, such as 30s or 2h. Until then, gossip delayed "
+            + "lists and cancels them.");
         var terms = new AcksOptions();
         var command = new Command("publish",
             CommandHelp.Of(
@@ -40,6 +43,7 @@ internal static class PublishCommand
         command.Options.Add(subject);
         command.Options.Add(partitionKey);
         command.Options.Add(timeToLive);
+        command.Options.Add(delay);
         terms.AddTo(command);
         return command.Asks(async call =>
         {
@@ -54,6 +58,7 @@ internal static class PublishCommand
                     PartitionKey = result.GetValue(partitionKey),
                     Subject = result.GetValue(subject),
                     TimeToLive = result.GetValue(timeToLive),
+                    Delay = result.GetValue(delay),
                 },
                 call.Terminal, time);
             return await run.RunAsync(input, call.Stop);
@@ -79,6 +84,7 @@ internal static class PublishCommand
         private string _entry = "";
         private long _positionBefore;
         private int _repeated;
+        private ReceiptShape? _scheduled;
 
         public async Task<int> RunAsync(PublishInput input, CancellationToken stop)
         {
@@ -168,6 +174,7 @@ internal static class PublishCommand
             _entry = receipts.Receipts is [.., var last] ? last.Entry : _entry;
             _repeated += receipts.Receipts
                 .Count(receipt => receipt.Position > 0 && receipt.Position <= _positionBefore);
+            _scheduled ??= Array.Find(receipts.Receipts, receipt => receipt.DueAt is not null);
             Print(receipts.Receipts);
             var elapsed = time.GetElapsedTime(_started);
             if (elapsed - _told >= ProgressInterval)
@@ -212,6 +219,12 @@ internal static class PublishCommand
                 terminal.Print(CommandJson.Text(new PublishSummary(
                     "published", topic, _payloads, _entries, seconds, isComplete)));
             }
+            else if (isComplete && _scheduled is { DueAt: { } due })
+            {
+                terminal.Print(
+                    $"scheduled {Plural.Messages(_payloads - _repeated)} for {Terminal.Time(due)}"
+                    + (_payloads == 1 ? $"; id {_scheduled.MessageId}" : "") + DescribeHolders());
+            }
             else if (isComplete)
             {
                 var what = $"{Plural.Messages(_payloads)} in {Plural.Entries(_entries)}";
@@ -222,10 +235,12 @@ internal static class PublishCommand
                         : $"published {Plural.Messages(_payloads - _repeated)}, {seconds:F3} s; "
                             + $"this {terms.RetryName} already published {_repeated} more")
                     + (_entries == 1 ? $"; entry {_entry}" : "")
-                    + (_holders.Length == 0 ? ""
-                        : $"; also stored on {string.Join(", ", _holders)}"));
+                    + DescribeHolders());
             }
         }
+
+        private string DescribeHolders() =>
+            _holders.Length == 0 ? "" : $"; also stored on {string.Join(", ", _holders)}";
 
         private string SoFar(bool isUndecided) =>
             $"Before that, the node acknowledged {Plural.Messages(_payloads)}"

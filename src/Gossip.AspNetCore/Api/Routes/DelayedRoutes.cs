@@ -1,0 +1,49 @@
+using Gossip.Actors;
+using Gossip.Actors.Delayed;
+using Gossip.Actors.Protocol;
+using Gossip.AspNetCore.Contracts;
+using static Gossip.AspNetCore.Api.JsonAnswer;
+
+namespace Gossip.AspNetCore.Api;
+
+/// <summary>Routes that list and cancel the delayed messages of a topic.</summary>
+internal sealed class DelayedRoutes(GossipNode node)
+{
+    private const int PageDefault = 100;
+    private const int PageMax = 1000;
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/topics/{name}/delayed", Json(ListAsync))
+            .ReadsQuery("after-id", "limit")
+            .Needs(Scope.Read);
+        routes.MapDelete("/topics/{name}/delayed/{id}", Json(CancelAsync)).Needs(Scope.Publish);
+    }
+
+    private static DelayedMessageShape Shape(Schedule schedule)
+    {
+        var message = schedule.Message;
+        return new(
+            schedule.MessageId, schedule.DueAt?.ToUnixTimeMilliseconds() ?? 0, schedule.Author,
+            message.HeaderOf(Payload.SubjectHeader), message.Data.Length);
+    }
+
+    private async Task<DelayedPageShape> ListAsync(HttpContext context)
+    {
+        var limit = RequestParameters.Limit(context, PageDefault, PageMax);
+        var found = await node.DelayedMessages.ListAsync(
+            node.GetTopic(RequestParameters.Topic(context)), context.Request.Query["after-id"],
+            limit + 1, context.RequestAborted);
+        return new(
+            [.. found.Take(limit).Select(Shape)],
+            found.Length > limit ? found[limit - 1].MessageId : null);
+    }
+
+    private async Task<CancellationShape> CancelAsync(HttpContext context)
+    {
+        // Unlike the library, a request must not make the node join the topic.
+        var topic = node.GetTopic(RequestParameters.Topic(context));
+        var id = RequestParameters.LastSegment(context);
+        return new(id, await node.CancelDelayedAsync(topic.Name.Value, id, CancellationToken.None));
+    }
+}

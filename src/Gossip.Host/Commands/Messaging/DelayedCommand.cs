@@ -1,0 +1,88 @@
+using System.CommandLine;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Client;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using static Gossip.Host.Commands.Inputs;
+
+namespace Gossip.Host.Commands;
+
+/// <summary><c>gossip delayed</c>: lists and cancels the messages that wait for their time.
+/// </summary>
+internal static class DelayedCommand
+{
+    public static Command Create() => new("delayed",
+        CommandHelp.Of(
+            "Lists and cancels delayed messages.",
+            "To delay a message, use gossip publish with --delay.",
+            "gossip delayed list reminders"))
+    {
+        List(), Cancel(),
+    };
+
+    private static Argument<string> Topic() =>
+        Argument("TOPIC", "The topic to which the messages will be published.");
+
+    private static Command List()
+    {
+        var topic = Topic();
+        return new Command("list", CommandHelp.Of(
+            "Prints the messages that wait, earliest first.",
+            "With --json, it prints one object for each page, in the order of the ids.",
+            "gossip delayed list reminders"))
+        {
+            topic,
+        }.Asks(async call =>
+        {
+            var path = NodeClient.Path(call.Result.GetValue(topic)!, "/delayed?limit=1000");
+            var messages = new List<DelayedMessageShape>();
+            for (var after = ""; after is not null;)
+            {
+                var shown = await call.ShowAsync<DelayedPageShape>(
+                    new(HttpMethod.Get, $"{path}&after-id={Uri.EscapeDataString(after)}"),
+                    page => messages.AddRange(page.Messages));
+                after = shown.Next;
+            }
+
+            if (!call.Terminal.IsJson)
+            {
+                call.Terminal.Table(
+                    messages.OrderBy(message => message.DueAt),
+                    ("DUE", m => Terminal.Time(m.DueAt)),
+                    ("ID", m => m.MessageId),
+                    ("BYTES", m => m.Bytes),
+                    ("SUBJECT", m => m.Subject));
+            }
+
+            return ExitCode.Done;
+        });
+    }
+
+    private static Command Cancel()
+    {
+        var topic = Topic();
+        var id = Argument("ID", "The message id, which gossip publish prints.")
+            .Check(text => text is "" or "." or ".."
+                ? $"The id '{text}' cannot be used in a URL."
+                : null);
+        return new Command("cancel", CommandHelp.Of(
+            "Cancels a delayed message.",
+            "Exits with 1 if no such message is waiting at this node. A node that does not learn "
+            + "of the cancellation in time still publishes the message.",
+            "gossip delayed cancel reminders order-17"))
+        {
+            topic, id,
+        }.Asks(async call =>
+        {
+            var path = NodeClient.Path(
+                call.Result.GetValue(topic)!,
+                $"/delayed/{Uri.EscapeDataString(call.Result.GetValue(id)!)}");
+            var result = await call.ShowAsync<CancellationShape>(
+                new(HttpMethod.Delete, path),
+                answer => call.Terminal.Print(answer.Canceled
+                    ? $"canceled {answer.MessageId}"
+                    : $"{answer.MessageId} is not waiting here; it may have been published"));
+            return result.Canceled ? ExitCode.Done : ExitCode.Failed;
+        });
+    }
+}
