@@ -25,6 +25,7 @@ public static class MessagingSample
 
         await publisher.PublishAsync("orders", "no order", stop);
         var first = await PublishingPage.PublishAsync(publisher, output);
+        await PublishingPage.ExpireAndDelayAsync(publisher);
 
         var resumed = await subscriber
             .SubscribeAsync<OrderEvent>("orders", SubscribingPage.Resume(first), stop)

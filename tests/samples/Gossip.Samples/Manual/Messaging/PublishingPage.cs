@@ -50,6 +50,23 @@ public static class PublishingPage
         return receipt.Position;
     }
 
+    public static async Task ExpireAndDelayAsync(IGossipPublisher publisher)
+    {
+        await publisher.PublishAsync("doors", "open", new PublishOptions
+        {
+            TimeToLive = TimeSpan.FromSeconds(30),
+        });
+
+        await publisher.PublishAsync("reminders", "Please pay order 17.", new PublishOptions
+        {
+            Delay = TimeSpan.FromDays(3),
+            MessageId = "unpaid/17",
+        });
+
+        // When the payment arrives, on any instance:
+        await publisher.CancelDelayedAsync("reminders", "unpaid/17");
+    }
+
     public static async Task IdentifyAsync(IGossipPublisher publisher, OrderPlaced order)
     {
         await publisher.PublishAsync("orders", order, new PublishOptions
