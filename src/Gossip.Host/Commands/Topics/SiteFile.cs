@@ -45,8 +45,12 @@ internal sealed partial class SiteFile
         .Where(line => line.Site.Nodes.Any(did => refusal.Contains(did, StringComparison.Ordinal)))
         .Select(line => At(line.Number, refusal)).FirstOrDefault(refusal);
 
+    /// <summary>Returns the name first, whichever column it is in.</summary>
     private static string[] FieldsOf(string line) =>
-        [.. Field().Matches(line).Select(field => field.Value).TakeWhile(text => text[0] != '#')];
+    [
+        .. Field().Matches(line).Select(field => field.Value).TakeWhile(text => text[0] != '#')
+            .OrderBy(text => text.StartsWith("did:", StringComparison.Ordinal)),
+    ];
 
     [GeneratedRegex("""[^\s,;|"'“”‘’]+""")]
     private static partial Regex Field();
@@ -54,7 +58,7 @@ internal sealed partial class SiteFile
     /// <summary>Only known titles are skipped, so that a bad first line is still reported.
     /// </summary>
     [GeneratedRegex(
-        @"^(sep=|(site|name|site[ _-]?name)([ _-](nodes?|dids?|keys?)([ _-]?\d)?)+)$",
+        @"^(sep=|((site|name|node|did|key)s?[ _\d-]*){2,})$",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Heading();
 
@@ -77,7 +81,7 @@ internal sealed partial class SiteFile
             throw CommandException.Usage(
                 string.Join('\n', errors.Take(ErrorsShownMax))
                 + $"\nNothing was changed, because of {Plural.Of(errors.Count, "error")}. Each "
-                + "line must have the name of a site and then its DIDs, or begin with #.");
+                + "line must have the name of a site and its DIDs only, or begin with #.");
         }
     }
 }
