@@ -48,6 +48,7 @@ function draw() {
   events($('#events'), model);
   entries.draw(model);
   sites.draw(model);
+  say($('#network-title'), `Connections of this node${model.sites.length ? ', without sites' : ''}`);
   nodes.draw(model);
   consumers.draw(model);
   deadLetters.draw(model);

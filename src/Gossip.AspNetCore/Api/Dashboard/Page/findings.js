@@ -5,6 +5,7 @@ import { capital, count, list, plural, span } from './words.js';
 
 const LONG = 10 * 60_000;
 const MANY = 20;
+const GROUPS_MAX = 5;
 
 /** A node that is down comes before the problems of consumers, which it may have caused. */
 export function findings(model) {
@@ -50,7 +51,7 @@ function unfit(model) {
 
 /** The node's own report covers the stuck consumers that have no finding of their own. */
 function consumers(model) {
-  const found = [...parked(model), ...unreadable(model), ...groups(model)];
+  const found = [...parked(model), ...unreadable(model), ...firstGroups(model)];
   const { consumerFault } = model.node;
   return found.length || !consumerFault ? found : [{
     level: 'needs',
@@ -93,6 +94,17 @@ const groups = (model) => model.all('groups/')
     commands: deadLetters ? ['letters'] : [],
     target: { topic, name, deadLetterTopic },
   }));
+
+/** On a hub, one faulty handler affects a group in the topic of every site. */
+function firstGroups(model) {
+  const all = groups(model);
+  return all.length <= GROUPS_MAX ? all : [...all.slice(0, GROUPS_MAX), {
+    level: 'needs',
+    key: 'more groups',
+    title: `${plural(all.length - GROUPS_MAX, 'more group needs', 'more groups need')} attention.`,
+    detail: 'They are listed under Consumers.',
+  }];
+}
 
 function fleet(model) {
   const detail = model.values.get('fleet-warning');
