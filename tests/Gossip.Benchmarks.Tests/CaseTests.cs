@@ -21,6 +21,7 @@ public sealed class CaseTests
     [InlineData("restart --count 3000", "entries seconds memory_bytes")]
     [InlineData("verify --count 3000", "entries damaged seconds cpu_seconds memory_bytes_max")]
     [InlineData("repair --count 2000", "entries differences seconds metadata_bytes_max")]
+    [InlineData("fleet --count 2", "memory_bytes_per_site idle_bytes_per_second_per_site")]
     [InlineData("idle", "memory_bytes_per_node cpu_percent_per_node idle_bytes_per_second")]
     [InlineData(
         "compare --count 50 --against pubsub,baseline",

@@ -19,6 +19,8 @@ internal static class BenchmarkCommand
         ["many-logs"] = () => new ManyLogs(),
         ["ageing"] = () => new Ageing(),
         ["idle"] = () => new Idle(),
+        ["fleet"] = () => new FleetCost(),
+        ["fleet-failover"] = () => new FleetFailover(),
         ["micro"] = () => new Micro(),
         ["typed-reading"] = () => new TypedReading(),
         ["batch"] = () => new IdentifiedBatches(),
@@ -48,7 +50,7 @@ internal static class BenchmarkCommand
 
     private static readonly Option<double?> Seconds = new("--seconds")
     {
-        Description = "How long the measured part lasts: 10; compare 3, slow-link 60.",
+        Description = "How long the measured part lasts: 10; compare 3, slow-link and fleet 60.",
     };
 
     private static readonly Option<double?> WarmUp = new("--warm-up")
@@ -92,7 +94,8 @@ internal static class BenchmarkCommand
     {
         Description =
             "Payloads: catch-up 100,000; restart 1,000,000; else the time ends it. reconcile, "
-            + "verify: entries. ageing: replacements, 300. latest: keys, 100,000.",
+            + "verify: entries. ageing: replacements, 300. latest: keys, 100,000. "
+            + "Sites: fleet 500, fleet-failover 50.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")
@@ -234,6 +237,7 @@ internal static class BenchmarkCommand
         Seconds = result.GetValue(Seconds) ?? result.GetValue(Case) switch
         {
             "slow-link" => SlowLink.DefaultSeconds,
+            "fleet" => FleetCost.DefaultSeconds,
             "compare" => Compare.DefaultSeconds,
             _ => 10,
         },
