@@ -32,6 +32,7 @@ public sealed class KeyBehaviourTests : IDisposable
 
     private static readonly KeyRow[] Rows =
     [
+        .. HubRows.All,
         .. MachineRows.All, .. NodeRows.All, .. ActorRows.All, .. EntityRows.All, .. TrustRows.All,
         .. GuestRows.All, .. ReputationRows.All, .. LimitRows.All, .. RetentionRows.All,
         .. MeshRows.All,

@@ -1,0 +1,59 @@
+using Gossip.Actors;
+using Gossip.Tests.Nodes;
+
+namespace Gossip.Tests.Fleets;
+
+/// <summary>What a hub reports about its sites.</summary>
+public sealed class SiteStatusTests
+{
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
+
+    [Fact]
+    public async Task A_site_has_the_backlog_of_its_topic_and_the_time_of_its_own_last_message()
+    {
+        await using var cluster = new Cluster();
+        var hub = await cluster.StartHubAsync();
+        var oslo = await cluster.EnrolAsync("oslo", hub);
+        await using var idle = await hub.Groups.JoinAsync(FleetTopics.Site("oslo"), "ledger");
+
+        await hub.PublishAsync(FleetTopics.Site("oslo"), "command");
+        var silent = await hub.WaitForSiteAsync("oslo", s => s is { Backlog.Messages: 1, Lag: 0 });
+        await oslo.PublishManyAsync(FleetTopics.OwnSite, ["a", "b"]);
+
+        Assert.Null(silent.LastMessage);
+        Assert.Equal(SiteState.Connected, silent.State);
+        await hub.WaitForSiteAsync("oslo", s => s is { Backlog.Messages: 3, LastMessage: { } });
+    }
+
+    [Fact]
+    public async Task An_offline_site_is_remembered_and_is_no_alarm_until_the_configured_time()
+    {
+        using var log = new LoggedWarnings();
+        await using var cluster = new Cluster { Logs = log };
+        var hub = await cluster.StartHubAsync(
+            "hub", o => o with { Times = o.Times with { PartitionThreshold = Moment } });
+        var oslo = await cluster.EnrolAsync("oslo", hub);
+        await cluster.KillAsync(oslo);
+        var offline = await hub.WaitForSiteAsync("oslo", site => site.State == SiteState.Offline);
+
+        // Enrolling another site takes far longer than the threshold of a partition.
+        await cluster.EnrolAsync("bergen", hub);
+        Assert.Empty(hub.Status().Partitions);
+        Assert.Empty(hub.Status().TopicWarnings);
+        Assert.Empty(await hub.CheckAsync());
+        Assert.Empty(log.With($"{oslo.Did} has been unreachable"));
+
+        await hub.Fleet.RemoveAsync("bergen");
+        await cluster.StopAsync(hub);
+        hub = await cluster.StartHubAsync(new() { OfflineWarning = Moment });
+
+        var overdue = await hub.WaitForSiteAsync("oslo", site => site.State == SiteState.Overdue);
+        Assert.InRange(
+            overdue.LastConnected!.Value, offline.LastConnected!.Value,
+            TimeProvider.System.GetUtcNow());
+        Assert.EndsWith("offline-warning: oslo.", Assert.Single(hub.Status().TopicWarnings));
+        Assert.Empty(await hub.CheckAsync());
+        await Cluster.UntilAsync(
+            () => Task.FromResult(log.With("offline-warning: oslo.") is [_]), () => "no warning");
+    }
+}
