@@ -85,7 +85,9 @@ internal static class SnapshotCodec
             writes[i] = previous = write;
         }
 
-        return reader.IsWellFormed
+        // A log that is not covered is listed only for the sake of its writes.
+        var uncovered = logs.Where(log => log.Value == 0).Select(log => log.Key);
+        return reader.IsWellFormed && !uncovered.Except(writes.Select(w => w.Dot.Log)).Any()
             ? new(VectorClock.Of(logs.Where(log => log.Value > 0)), writes)
             : null;
     }

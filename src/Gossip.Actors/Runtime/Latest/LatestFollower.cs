@@ -97,7 +97,7 @@ internal sealed class LatestFollower(
 
     private async Task ReadAsync()
     {
-        var removals = parts.Watermarks.RemovalsOf(topic);
+        var removals = parts.Watermarks.RemovalsOf(topic) + parts.Watermarks.LossesOf(topic);
         var delivery = parts.Facts.DeliveryOf(topic) ?? throw CallErrors.Busy;
         try
         {

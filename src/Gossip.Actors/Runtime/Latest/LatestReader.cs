@@ -45,7 +45,7 @@ internal sealed class LatestReader
     /// <summary>Applies all that was delivered when the topic made a report.</summary>
     /// <param name="delivery">The report.</param>
     /// <param name="policy">The policy of an owned topic.</param>
-    /// <param name="removals">Changes whenever entries are erased, withdrawn or restored.</param>
+    /// <param name="removals">Changes when entries are erased, withdrawn, lost or restored.</param>
     /// <param name="stop">Cancels the read.</param>
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public async Task ReadAsync(

@@ -38,6 +38,9 @@ internal sealed class DeliveryWatermarks
     public long RemovalsOf(TopicId topic) =>
         _marks.GetValueOrDefault(topic) is { } mark ? mark.Disturbances + mark.Erasures : 0;
 
+    /// <summary>Grows whenever the store has lost recent writes of a topic.</summary>
+    public long LossesOf(TopicId topic) => GapsOf(topic).Last;
+
     /// <summary>The last position of a topic that can be read.</summary>
     public long Of(TopicId topic) => _marks.GetValueOrDefault(topic)?.Position ?? 0;
 
