@@ -75,6 +75,7 @@ public abstract class Scenario
             ["policy"] = new PolicyChanges(),
             ["entities"] = new EntityPartitions(),
             ["agreement"] = new Agreement(),
+            ["latest"] = new LatestScenario(),
             ["forgetting"] = new Forgetting(),
             ["groups"] = new GroupScenario(hasFaults: false),
             ["groups-faults"] = new GroupScenario(hasFaults: true),
