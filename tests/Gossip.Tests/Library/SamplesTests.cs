@@ -40,6 +40,7 @@ public sealed partial class SamplesTests
         { "events", "Received an entry of the seed" },
         { "fleets", "oslo sold 42" },
         { "hosting", "2 words in the host" },
+        { "latest-values", "1 fruit, 120 cents\nthen fruit/plum" },
         { "manual", """
             2 lines in the cart
             """ },

@@ -27,6 +27,7 @@ public static class Samples
         ["events"] = EventsSample.RunAsync,
         ["fleets"] = Manual.FleetsPage.RunAsync,
         ["hosting"] = HostingSample.RunAsync,
+        ["latest-values"] = Manual.LatestValuesPage.RunAsync,
         ["manual"] = Manual.ManualSample.RunAsync,
         ["mediator"] = MediatorSample.RunAsync,
         ["messaging"] = Manual.Messaging.MessagingSample.RunAsync,
