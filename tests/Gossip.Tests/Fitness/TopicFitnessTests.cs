@@ -47,6 +47,20 @@ public sealed class TopicFitnessTests
     }
 
     [Fact]
+    public void Entries_behind_deleted_ones_are_awaited_for_a_limited_time()
+    {
+        var seen = With(Fetched with { HasDeletedAwaited = true }) with
+        {
+            GapSearchTime = TimeSpan.FromSeconds(3),
+        };
+        Assert.True(Judge(100, seen).IsFirstWait);
+        Assert.True(Judge(117, seen).IsFirstWait);
+        Assert.True(Judge(118, seen)
+            is { IsFirstWait: false, IsIncomplete: true, IsProblem: true });
+        Assert.Equal(TopicCondition.Current, Judge(119, With(Fetched)).Condition);
+    }
+
+    [Fact]
     public void The_timeout_runs_only_after_the_sender_has_disconnected()
     {
         Assert.True(Judge(1000, With(Ahead))

@@ -13,7 +13,7 @@ internal sealed class TopicSync(
     private readonly SortedDictionary<Link, Did> _subscribers = [];
     private readonly SortedDictionary<(Link Link, bool IsOurs), RoundCatchUp> _catchUps = [];
     private readonly UnavailableSlotSearch _unavailable =
-        new(2 * options.Times.RoundInterval, topic);
+        new(UnavailableSlotSearch.PatienceOf(options), topic);
 
     private Signal.PeerRestrictions _restrictions = Signal.PeerRestrictions.None;
     private int _turn;
@@ -140,6 +140,13 @@ internal sealed class TopicSync(
         rows.ToList().ForEach(digest => Pulls.Offer(new(link, digest, IsHead: false), now, outbox));
         Review(TrackRevoked(rows), now, outbox);
         _unavailable.Note(link, rows, now);
+        if (_unavailable.Patience < options.Times.RoundInterval
+            && rows.Any(digest => digest.Holdings.Floor > 1))
+        {
+            // Otherwise the search would begin only with the next round.
+            outbox.After(_unavailable.Patience, new Signal.PullDue(topic.Id));
+        }
+
         var catchUp = new RoundCatchUp(topic, Pulls, link, round, rows);
         _catchUps[(link, round.IsOurs)] = catchUp;
         catchUp.Judge([.. catchUp.Open]);

@@ -15,6 +15,8 @@ internal sealed class UnavailableSlotSearch(TimeSpan patience, TopicState topic)
     /// </summary>
     private const int WaitsMax = 5;
 
+    private static readonly TimeSpan SitePatience = TimeSpan.FromSeconds(2);
+
     private readonly SortedDictionary<Link, SortedSet<LogId>> _trimmed = [];
 
     /// <summary>Logs with a gap that may never be filled, and since when.</summary>
@@ -30,6 +32,15 @@ internal sealed class UnavailableSlotSearch(TimeSpan patience, TopicState topic)
 
     /// <summary>Time in which peers that offer the missing slots may still serve them.</summary>
     public TimeSpan Patience => patience;
+
+    /// <summary>
+    /// Allows for two rounds with other peers. A site has rare rounds and only its hub to ask, so
+    /// that would just delay its messages.
+    /// </summary>
+    public static TimeSpan PatienceOf(GossipOptions options) =>
+        options.Preset == GossipPreset.Site && options.Times.RoundInterval > SitePatience
+            ? SitePatience
+            : 2 * options.Times.RoundInterval;
 
     public void Forget(Link link) => _trimmed.Remove(link);
 

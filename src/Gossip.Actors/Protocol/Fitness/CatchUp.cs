@@ -10,6 +10,7 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     private readonly HashSet<Did> _unfinished = [];
 
     private TimeSpan _quietSince = quietSince;
+    private TimeSpan? _gapSince;
     private bool _hasMetSource;
 
     /// <summary>The position that entities must reach, once all is delivered.</summary>
@@ -32,6 +33,15 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
             if (awaited != FitnessCause.None)
             {
                 return awaited;
+            }
+
+            if (seen.Members.Any(member => member.HasDeletedAwaited))
+            {
+                // Any peer can prolong the search for those entries, so the wait has a limit.
+                _gapSince ??= now;
+                return now - _gapSince < timeout + seen.GapSearchTime
+                    ? FitnessCause.Applying
+                    : FitnessCause.GapRemains;
             }
 
             _goal = seen.IsDelivering ? null : seen.Position;

@@ -59,6 +59,9 @@ internal enum FitnessCause
 
     /// <summary>The member from which it was fetching has disconnected.</summary>
     Interrupted,
+
+    /// <summary>It is still asking peers for old entries that its members have deleted.</summary>
+    GapRemains,
     Lagging,
     Blocked,
     StoreFails,

@@ -9,6 +9,10 @@ internal sealed class PeerBacklog(Did peer, TopicVersions topic)
     /// <summary>A stack, so that a check costs little while the top one is still lacking.</summary>
     private Stack<LogDigest>? _wanted;
 
+    /// <summary>The last slot of each log that the peer has deleted, until this node is past it.
+    /// </summary>
+    private List<Dot>? _deleted;
+
     private TimeSpan? _lacksSince;
     private TimeSpan? _fetchedAsOf;
 
@@ -16,6 +20,8 @@ internal sealed class PeerBacklog(Did peer, TopicVersions topic)
     {
         DropHeld();
         _wanted = new(digests.Where(IsLacking));
+        _deleted = [.. digests.Where(theirs => theirs.Holdings.Floor > 1)
+            .Select(theirs => new Dot(theirs.Log, theirs.Holdings.Floor - 1))];
         _lacksSince ??= now;
     }
 
@@ -29,8 +35,19 @@ internal sealed class PeerBacklog(Did peer, TopicVersions topic)
     public MemberCopy Describe()
     {
         DropHeld();
-        return new(peer) { HasTopic = true, FetchedAsOf = _fetchedAsOf, LacksSince = _lacksSince };
+        _deleted?.RemoveAll(last => HeldOf(last.Log)?.Head >= last.Seq);
+        return new(peer)
+        {
+            HasTopic = true,
+            FetchedAsOf = _fetchedAsOf,
+            LacksSince = _lacksSince,
+            HasDeletedAwaited =
+                _deleted?.Exists(last => HeldOf(last.Log)?.Islands.IsEmpty == false) == true,
+        };
     }
+
+    private Holdings? HeldOf(LogId log) =>
+        topic.Rows.TryGetValue(log, out var mine) ? mine.Holdings : null;
 
     private void DropHeld()
     {

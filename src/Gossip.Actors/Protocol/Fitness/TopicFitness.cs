@@ -69,7 +69,9 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
         }
 
         var awaited = _catchUp.IsDone ? FitnessCause.None : _catchUp.Advance(seen, now);
-        var hasTimedOut = awaited is FitnessCause.NoAnswer or FitnessCause.Interrupted;
+        var hasTimedOut =
+            awaited is FitnessCause.NoAnswer or FitnessCause.Interrupted
+                or FitnessCause.GapRemains;
         HasCaughtUp |= _catchUp.IsDone;
         if (!HasCaughtUp)
         {

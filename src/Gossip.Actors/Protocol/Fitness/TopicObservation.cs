@@ -26,6 +26,9 @@ internal sealed record TopicObservation
     /// <summary>The stored entries that wait for others.</summary>
     public ImmutableArray<BlockedView> Blocked { get; init; } = [];
 
+    /// <summary>How long it usually takes at most to give up entries that no peer has.</summary>
+    public TimeSpan GapSearchTime { get; init; }
+
     /// <summary>The last position that was delivered.</summary>
     public long Position { get; init; }
 
@@ -49,6 +52,12 @@ internal readonly record struct MemberCopy(Did Did)
 
     /// <summary>Since when this node lacks entries that the member has shown.</summary>
     public TimeSpan? LacksSince { get; init; }
+
+    /// <summary>
+    /// Whether fetched entries wait for earlier ones that the member has deleted. They are
+    /// delivered when another peer has sent those, or when this node has given them up.
+    /// </summary>
+    public bool HasDeletedAwaited { get; init; }
 
     public bool IsUnfetched => HasTopic && FetchedAsOf is null;
 

@@ -48,7 +48,8 @@ internal sealed partial class ConditionLog(NodeContext node)
 
     private static bool NeedsAttention(FitnessCause cause) => cause
         is FitnessCause.NoPolicy or FitnessCause.NotInvited or FitnessCause.NoAnswer
-        or FitnessCause.Interrupted or FitnessCause.Lagging or FitnessCause.Blocked;
+        or FitnessCause.Interrupted or FitnessCause.Lagging or FitnessCause.Blocked
+        or FitnessCause.GapRemains;
 
     [LoggerMessage(700, LogLevel.Information, "{condition}")]
     private static partial void LogProgress(ILogger logger, string condition);

@@ -45,6 +45,10 @@ internal static class ConditionText
                 + "messages has disconnected. Start that peer again, and do not replace other "
                 + "nodes until this one has caught up. If the peer's data is lost, restart this "
                 + "node to accept that.",
+            FitnessCause.GapRemains =>
+                $"This node cannot deliver all of {topics} yet, because it is still asking peers "
+                + "for old messages that its members have deleted. If this lasts, look for a slow "
+                + "peer with: gossip peers",
             FitnessCause.Lagging =>
                 $"This node has been behind its peers in {topics} for more than "
                 + $"{TopicFitness.BehindAfter.TotalSeconds} seconds. That is normal after an "

@@ -81,6 +81,8 @@ internal sealed class TopicObserver(
             LacksPolicy = !name.IsPublic && policy?.Owner is null,
             LacksInvitation = policy is { Owner: not null, MayRead: false },
             IsDelivering = delivery?.IsDelivering == true,
+            GapSearchTime = UnavailableSlotSearch.PatienceOf(node.Options)
+                + node.Options.Times.RoundInterval,
             Blocked = delivery?.Blocked ?? [],
             Position = delivery?.Position ?? 0,
             EntityPosition = isNew ? FindEntityPosition(tracked, around) : null,
