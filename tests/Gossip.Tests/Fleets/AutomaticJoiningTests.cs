@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Nodes.HubAndSites;
 
@@ -118,6 +119,20 @@ public sealed class AutomaticJoiningTests
 
         await ExpectAsync(site, common, "prices");
         Assert.Equal(1201, (await site.TopicsAsync()).Max(topic => topic.Policy?.Members.Length));
+    }
+
+    [Fact]
+    public void A_founding_entry_needs_its_signature_and_the_right_network()
+    {
+        using var key = P256Signer.Generate();
+        var (topic, first) =
+            TopicCreation.Of(new(key.Self, 1, "test", ""), key, 1, new("plans", new(), 0), 1);
+        var options = new GossipOptions { Network = "test", JoinOffersFrom = [key.Self] };
+        var forged = Forge.Resign(first.Entries[0], new byte[64]);
+
+        Assert.Equal(topic, OfferedTopic.Of(new(first.Entries), options, key, 1)?.Topic);
+        Assert.Null(OfferedTopic.Of(new([forged]), options, key, 1));
+        Assert.Null(OfferedTopic.Of(new(first.Entries), options with { Network = "x" }, key, 1));
     }
 
     private static Did NewKey()
