@@ -275,7 +275,10 @@ public sealed class LayersTests : IDisposable
             ("x=merkle,y=bloom", "[\"x=merkle\", \"y=bloom\"]"),
         _ when key.IsList && key.LastWord == "topic-scopes" =>
             ("x=cluster,y=global", "[\"x=cluster\", \"y=global\"]"),
-        _ when key.IsList && key.LastWord == "members" => (Member, $"[\"{Member}\"]"),
+        _ when key.IsList && key.LastWord is "members" or "join-offers-from" =>
+            (Member, $"[\"{Member}\"]"),
+        _ when key.LastWord == "second-hub" => (Member, $"\"{Member}\""),
+        _ when key.LastWord == "preset" => ("site", "site"),
         _ when key.IsList && key.LastWord == "origins" =>
             ("http://x:1,https://y", "[\"http://x:1\", \"https://y\"]"),
         _ when key.IsList => ("x:1,y:2", "[\"x:1\", \"y:2\"]"),

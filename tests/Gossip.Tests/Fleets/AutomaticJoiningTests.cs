@@ -68,6 +68,7 @@ public sealed class AutomaticJoiningTests
         await JoinedAsync(site, await fleet.CreateAsync("third", site.Did));
 
         Assert.Null(site.Find(left.Name));
+        Assert.Empty(fleet.Log.With("could not be joined"));
         await site.JoinAsync(left);
         await PublishAsync(fleet.Hub, left, "welcome back");
         await ExpectAsync(site, left, "welcome back");
