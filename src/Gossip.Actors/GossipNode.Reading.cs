@@ -34,7 +34,9 @@ public sealed partial class GossipNode : IGossipSubscriber
         options ??= new();
         if (PatternOf(topic) is { } pattern)
         {
-            return SubscribeToPatternAsync<T>(pattern, options, cancellationToken);
+            return options.StopAtEnd
+                ? throw new ArgumentException("A pattern of topics cannot use StopAtEnd.")
+                : SubscribeToPatternAsync<T>(pattern, options, cancellationToken);
         }
 
         var named = TopicText.Parse(topic);

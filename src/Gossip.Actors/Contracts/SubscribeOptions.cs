@@ -17,7 +17,8 @@ public sealed record SubscribeOptions
 
     /// <summary>
     /// Whether the sequence ends after the messages that the node held when reading began, instead
-    /// of waiting for more. It may include some later ones. It cannot be combined with a name.
+    /// of waiting for more. It may include some later ones. If the node shuts down before that, the
+    /// sequence fails with stopped. It cannot be combined with a name or a pattern of topics.
     /// </summary>
     public bool StopAtEnd { get; init; }
 

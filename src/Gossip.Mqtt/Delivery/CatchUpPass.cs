@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -60,6 +61,7 @@ internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
     {
         var start = _starts.Values.Aggregate(Bookmark.Earlier);
         _reached = await messages.ForAnySessionAsync(start, stop).ConfigureAwait(false);
+        var readable = await messages.ResolveAsync(StartAt.Now, stop).ConfigureAwait(false);
         var count = 0;
         await foreach (var message in
             messages.ReadAsync(_reached, stopAtEnd: true, stop).ConfigureAwait(false))
@@ -79,8 +81,9 @@ internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
             }
         }
 
-        // The remaining messages have expired or were deleted.
-        _reached = _end;
+        // The remaining messages have expired or were deleted, unless the live reader got them from
+        // the store just before the node reported them. In that case, the next pass reads them.
+        _reached = _end.IsAfter(readable.Position) ? _reached : _end;
     }
 
     private void Offer(PlacedMessage message)

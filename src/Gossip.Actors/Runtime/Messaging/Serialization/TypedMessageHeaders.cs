@@ -16,9 +16,17 @@ internal static class TypedMessageHeaders
     /// <summary>Returns the first value of each header, marked if the body was deserialized.
     /// </summary>
     public static Dictionary<string, string> Of<T>(
-        IEnumerable<KeyValuePair<string, string>> headers, T value) =>
-        headers.DistinctBy(header => header.Key)
-            .ToDictionary(value is string or byte[] or ReadOnlyMemory<byte> ? null : Mark);
+        IEnumerable<KeyValuePair<string, string>> headers, T value)
+    {
+        var first = new Dictionary<string, string>(
+            value is string or byte[] or ReadOnlyMemory<byte> ? null : Mark);
+        foreach (var (name, text) in headers)
+        {
+            first.TryAdd(name, text);
+        }
+
+        return first;
+    }
 
     public static bool AreMarked(IReadOnlyDictionary<string, string>? headers) =>
         headers is Dictionary<string, string> dictionary && dictionary.Comparer == Mark;

@@ -109,7 +109,7 @@ internal sealed class MessageSubscription<T> : IAsyncDisposable
                 }
             }
         }
-        catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped)
+        catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped && !_options.StopAtEnd)
         {
             return null;
         }
