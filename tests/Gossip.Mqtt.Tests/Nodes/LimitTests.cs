@@ -1,0 +1,119 @@
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
+
+namespace Gossip.Mqtt.Tests;
+
+public sealed class LimitTests
+{
+    [Fact]
+    public async Task Stalled_subscribers_delay_nobody_and_later_get_everything_in_order()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var neverAcknowledges = await brokers.SubscriberAsync(0, "1", "a");
+        var neverReads = await brokers.SubscriberAsync(0, "0", "a", qos: 0);
+        var healthy = await brokers.SubscriberAsync(0, "healthy", "a");
+        var texts = Enumerable.Range(0, 3000).Select(n => $"{n,8000}").ToList();
+
+        var publisher = await brokers.ConnectAsync(0, "p");
+        await Task.WhenAll(publisher.PublishAllAsync("a", texts), healthy.ExpectTextsAsync(texts));
+
+        Assert.NotEqual(0, brokers[0].Status().QueueOverflows);
+        await neverAcknowledges.ExpectTextsAsync(texts);
+        await neverReads.ExpectTextsAsync(texts);
+    }
+
+    [Fact]
+    public async Task A_bad_packet_closes_only_its_own_connection()
+    {
+        await using var brokers = await Brokers.StartAsync(
+            1, Brokers.Defaults with { MaxPayloadBytes = 4, MaxNameBytes = 2 });
+        var bystander = await brokers.SubscriberAsync(0, "bystander", "#");
+        (string Hex, int Reason)[] packets =
+        [
+            ("30040001FF00", 0x81), ("30FFFFFF7F", 0x95), ("3009000161000102030405", 0x95),
+            ("300400012300", 0x90), ("3006000361616100", 0x90), ("300700016103230000", 0x94),
+            ("3006000003230001", 0x82),
+        ];
+
+        foreach (var (hex, reason) in packets)
+        {
+            using var client = await brokers.ConnectAsync(0, "bad");
+            await client.SendBytesAsync(Convert.FromHexString(hex));
+            await client.ExpectDisconnectAsync(reason);
+        }
+
+        await brokers.PublishAsync(0, "ok", "fine");
+        await bystander.ExpectTextsAsync("fine");
+        Assert.Equal(packets.Length, brokers[0].Status().Refusals.Values.Sum());
+    }
+
+    [Fact]
+    public async Task A_flood_of_silent_connections_does_not_keep_a_client_out()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(1, Brokers.Defaults with { MaxConnections = 2 });
+        var subscriber = await brokers.SubscriberAsync(0, "s", "a");
+        for (var i = 0; i < 264; i++)
+        {
+            await brokers.OpenAsync(0);
+        }
+
+        await Brokers.UntilAsync(() =>
+            brokers[0].Status().Refusals.GetValueOrDefault("connection-rate-exceeded") == 200);
+        await brokers.PublishAsync(0, "a", "through");
+        await subscriber.ExpectTextsAsync("through");
+    }
+
+    [Fact]
+    public async Task A_connection_without_connect_is_closed()
+    {
+        await using var brokers = await Brokers.StartAsync(
+            1, Brokers.Defaults with { ConnectTimeout = TimeSpan.FromMilliseconds(100) });
+
+        Assert.Null(await (await brokers.OpenAsync(0)).ReadAsync());
+        Assert.Equal(1, brokers[0].Status().Refusals["connect-timeout"]);
+    }
+
+    [Fact]
+    public async Task Limits_are_announced_and_refuse_only_what_exceeds_them()
+    {
+        await using var brokers = await Brokers.StartAsync(1, Brokers.Defaults with
+        {
+            MaxConnections = 1,
+            MaxSubscriptions = 2,
+            MaxSharedSubscriptions = 1,
+            MaxKeepAlive = TimeSpan.FromSeconds(60),
+            MaxSessionExpiry = TimeSpan.FromSeconds(90),
+        });
+        var client = await brokers.SubscriberAsync(0, "c", "$share/1/a");
+
+        Assert.True(client.ConnAck is { ServerKeepAlive: 60, SessionExpiryInterval: 90 });
+        Assert.Equal(0x97, await client.SubscribeAsync("$share/2/a"));
+        Assert.Equal(1, await client.SubscribeAsync("a"));
+        Assert.Equal(0x97, await client.SubscribeAsync("b"));
+        Assert.Equal(0, await client.SubscribeAsync("a", qos: 0));
+        var surplus = await brokers.ConnectAsync(0, "surplus");
+        Assert.Equal(MqttConnectReasonCode.QuotaExceeded, surplus.ConnAck.ReasonCode);
+        Assert.Single(brokers[0].Status().Problems);
+        Assert.True((await brokers.ConnectAsync(0, "c")).ConnAck.IsSessionPresent);
+    }
+
+    [Fact]
+    public async Task A_message_that_is_too_large_for_a_client_does_not_block_the_next()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var small = await brokers.ConnectAsync(0, "small", Restrict);
+        await small.SubscribeAsync("a");
+
+        await brokers.PublishAsync(0, "a", new string('x', 256 * 1024));
+        await brokers.PublishAsync(0, "a", "fits");
+
+        await small.ExpectTextsAsync("fits");
+
+        static void Restrict(MqttConnectPacket connect)
+        {
+            connect.MaximumPacketSize = 64;
+            connect.ReceiveMaximum = 1;
+        }
+    }
+}

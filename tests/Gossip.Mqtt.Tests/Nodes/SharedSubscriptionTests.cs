@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Tests;
+
+public sealed class SharedSubscriptionTests
+{
+    private const string Filter = "$share/workers/jobs/+";
+
+    [Fact]
+    public async Task Members_at_two_nodes_divide_the_messages_from_the_present_on()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers.PublishAsync(0, "jobs/a", "too early");
+        await brokers.Cluster.WaitForConvergenceAsync();
+        var got = new ConcurrentBag<(int Node, string Text)>();
+        _ = CollectAsync(0, await brokers.SubscriberAsync(0, "a", Filter));
+        _ = CollectAsync(1, await brokers.SubscriberAsync(1, "b", Filter));
+        await Brokers.UntilAsync(() => brokers.Cluster.Nodes.All(node =>
+            node.Node.Groups.List() is [{ Workers: [{ Buckets: > 0 } a, { Buckets: > 0 } b] }]
+            && a.Buckets + b.Buckets == 64));
+        var texts = Enumerable.Range(1000, 500).Select(n => $"{n}").ToList();
+
+        await brokers.PublishAsync(0, "other", "not wanted");
+        await (await brokers.ConnectAsync(0, "p")).PublishAllAsync("jobs/a", texts);
+
+        var group = brokers.Cluster[0].Node.Groups.List()[0];
+        await brokers.Cluster.WaitForGroupAsync("mqtt", group.Name);
+        Assert.Equal(texts, got.Select(item => item.Text).Order());
+        Assert.Equal(2, got.DistinctBy(item => item.Node).Count());
+
+        async Task CollectAsync(int node, RawClient member)
+        {
+            while (await member.ReadAsync() is MqttPublishPacket job)
+            {
+                got.Add((node, RawClient.TextOf(job)));
+                var id = job.PacketIdentifier;
+                await member.SendAsync(new MqttPubAckPacket { PacketIdentifier = id });
+            }
+        }
+    }
+
+    [Fact]
+    public async Task The_message_of_a_stalled_member_goes_to_another()
+    {
+        await using var brokers = await Brokers.StartAsync(
+            1, Brokers.Defaults with { SharedAckTimeout = TimeSpan.FromSeconds(1) });
+        var stalled = await brokers.SubscriberAsync(0, "stalled", Filter);
+        await brokers.PublishAsync(0, "jobs/a", "job");
+        await stalled.ExpectAsync<MqttPublishPacket>();
+
+        var other = await brokers.SubscriberAsync(0, "other", Filter);
+
+        await stalled.ExpectDisconnectAsync(0x97);
+        await other.ExpectTextsAsync("job");
+    }
+
+    [Fact]
+    public async Task A_group_lasts_as_long_as_a_session_has_its_subscription()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var groups = brokers.Cluster[0].Node.Groups;
+        await (await brokers.SubscriberAsync(0, "sleeper", Filter)).DisconnectAsync();
+        await brokers.PublishAsync(0, "jobs/a", "kept");
+        var visitor = await brokers.SubscriberAsync(0, "visitor", "$share/brief/x");
+        await brokers.PublishAsync(0, "x", "started");
+        await visitor.ExpectTextsAsync("started");
+        Assert.Equal(2, groups.List().Count);
+
+        await brokers.ConnectAsync(0, "visitor", connect => connect.CleanSession = true);
+
+        await Brokers.UntilAsync(() => groups.List().Count == 1);
+        await (await brokers.ConnectAsync(0, "sleeper")).ExpectTextsAsync("kept");
+    }
+}

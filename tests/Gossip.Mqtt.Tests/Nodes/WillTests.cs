@@ -1,0 +1,146 @@
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
+
+namespace Gossip.Mqtt.Tests;
+
+public sealed class WillTests
+{
+    private static readonly MqttOptions Impatient =
+        Brokers.Defaults with { NodeTimeout = TimeSpan.FromSeconds(1) };
+
+    [Fact]
+    public async Task Only_a_broken_connection_publishes_its_will_which_replaces_the_status()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var watcher = await brokers.SubscriberAsync(1, "watcher", "status");
+        await (await AnnounceAsync(brokers, 0)).DisconnectAsync();
+        var moving = await AnnounceAsync(brokers, 0);
+        await brokers.Cluster.WaitForConvergenceAsync();
+        var moved = await AnnounceAsync(brokers, 1);
+        await moving.ExpectDisconnectAsync(0x8E);
+
+        moved.Dispose();
+
+        await watcher.ExpectTextsAsync("online", "online", "online", "offline");
+        await ExpectStatusAsync(brokers, 1, "offline");
+        Assert.Equal(0, brokers[0].Status().WillsPublished);
+    }
+
+    [Fact]
+    public async Task A_reconnect_cancels_a_delayed_will_and_silence_triggers_it()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var watcher = await brokers.SubscriberAsync(0, "watcher", "status");
+        (await AnnounceAsync(brokers, 0, delay: 1000)).Dispose();
+        await AnnounceAsync(brokers, 0, delay: 1000);
+
+        var silent = await brokers.ConnectAsync(0, "device", connect =>
+        {
+            AddWill(connect, delay: 1);
+            connect.KeepAlivePeriod = 1;
+        });
+
+        await silent.ExpectDisconnectAsync(0x8D);
+        await watcher.ExpectTextsAsync("online", "online", "offline");
+    }
+
+    [Fact]
+    public async Task The_other_nodes_publish_the_will_of_a_crashed_node_as_one_message()
+    {
+        await using var brokers = await Brokers.StartAsync(3);
+        var watcher = await brokers.SubscriberAsync(1, "watcher", "status");
+        await AnnounceAsync(brokers, 0);
+        await watcher.ExpectTextsAsync("online");
+        await watcher.DisconnectAsync();
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.CrashAsync(0);
+
+        brokers.Cluster.Partition(1);
+        foreach (var node in new[] { 1, 2 })
+        {
+            await brokers[node].DisposeAsync();
+            await brokers.StartListenerAsync(node, Impatient);
+        }
+
+        await Brokers.UntilAsync(
+            () => brokers[1].Status().WillsPublished + brokers[2].Status().WillsPublished == 2);
+        brokers.Cluster.Heal();
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PublishAsync(1, "status", "end");
+
+        await (await brokers.ConnectAsync(1, "watcher")).ExpectTextsAsync("offline", "end");
+        await ExpectStatusAsync(brokers, 2, "offline");
+    }
+
+    [Fact]
+    public async Task A_listener_keeps_writing_the_heartbeat_that_its_records_name()
+    {
+        await using var brokers = await Brokers.StartAsync(1, Impatient);
+        var records = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
+        await AnnounceAsync(brokers, 0);
+
+        var beats = await records.WatchAsync("listener/").Take(15).ToListAsync().AsTask()
+            .WaitAsync(Brokers.Patience);
+
+        var device = await records.GetAsync("client//device");
+        var listener = SessionRecordFormat.TryDecode(device!.Value)!.Listener;
+        Assert.All(beats, beat => Assert.Equal(listener, SessionStore.ListenerOf(beat.Key)));
+        Assert.Equal(0, brokers[0].Status().WillsPublished);
+    }
+
+    [Fact]
+    public async Task A_false_will_closes_the_connection_so_that_the_client_announces_itself()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var device = await AnnounceAsync(brokers, 0);
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await brokers[1].DisposeAsync();
+        await brokers.StartListenerAsync(1, Impatient);
+        await Brokers.UntilAsync(() => brokers[1].Status().WillsPublished == 1);
+        await brokers[1].DisposeAsync();
+
+        await brokers.HealAsync();
+
+        await device.ExpectDisconnectAsync(0x98);
+        await AnnounceAsync(brokers, 0);
+        await ExpectStatusAsync(brokers, 0, "online");
+    }
+
+    [Fact]
+    public async Task A_late_will_loses_to_the_status_from_the_other_side_of_a_partition()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var abandoned = await AnnounceAsync(brokers, 0);
+        await brokers.PartitionAsync();
+        await AnnounceAsync(brokers, 1);
+        abandoned.Dispose();
+        await Brokers.UntilAsync(() => brokers[0].Status().WillsPublished == 1);
+
+        await brokers.HealAsync();
+
+        await ExpectStatusAsync(brokers, 0, "online");
+    }
+
+    private static async Task<RawClient> AnnounceAsync(Brokers brokers, int node, uint delay = 0)
+    {
+        var device = await brokers.ConnectAsync(node, "device", connect => AddWill(connect, delay));
+        await device.PublishAsync("status", "online", retain: true);
+        return device;
+    }
+
+    private static void AddWill(MqttConnectPacket connect, uint delay)
+    {
+        connect.WillFlag = true;
+        connect.WillRetain = true;
+        connect.WillTopic = "status";
+        connect.WillMessage = "offline"u8.ToArray();
+        connect.WillQoS = MqttQualityOfServiceLevel.AtLeastOnce;
+        connect.WillDelayInterval = delay;
+    }
+
+    private static async Task ExpectStatusAsync(Brokers brokers, int node, string status) =>
+        await (await brokers.SubscriberAsync(node, "reader", "status")).ExpectTextsAsync(status);
+}
