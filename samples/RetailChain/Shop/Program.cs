@@ -1,0 +1,43 @@
+using Gossip.Actors;
+using Gossip.Actors.Hosting;
+using Gossip.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using RetailChain;
+using RetailChain.Shop;
+
+// The settings are beside the program, and the data is in the working directory.
+var builder = WebApplication.CreateBuilder(
+    new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
+var settings = builder.Configuration.GetRequiredSection("Shop").Get<ShopSettings>()!;
+
+builder.Services.AddSingleton(settings);
+builder.Services.AddDbContext<ShopContext>(db => db.UseSqlite("Data Source=shop.db"));
+builder.Services.AddGossipOutbox<ShopContext>();
+builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
+    .AddRetailMessages()
+
+    // A new shop waits until it has the current prices. From then on, it also sells offline.
+    .AddLatest<Price>(FleetTopics.Common, new() { WaitForCatchUp = true })
+    .WithConsumerGroup<AfterSales, ReceiptIssued>(FleetTopics.OwnSite, "shop-receipts")
+    .WithConsumerGroup<AfterSales, ReminderDue>(FleetTopics.OwnSite, "shop-reminders");
+builder.Services.AddHostedService<FileReceiver>();
+builder.Services.AddRequestTimeouts();
+
+var app = builder.Build();
+await using (var scope = app.Services.CreateAsyncScope())
+{
+    await scope.ServiceProvider.GetRequiredService<ShopContext>().Database.EnsureCreatedAsync();
+}
+
+app.UseRequestTimeouts();
+app.MapGet("/prices/{product}", Till.GetPriceAsync).WithRequestTimeout(settings.Timeout);
+app.MapPost("/sales", Till.SellAsync).WithRequestTimeout(settings.Timeout);
+app.MapGet("/sales", (ShopContext db) => db.Sales.ToListAsync());
+app.MapGet("/customers/{customer}/points", Till.GetPointsAsync);
+app.MapGet("/files/{name}", (string name) =>
+    FileReceiver.PathOf(name) is var path && File.Exists(path)
+        ? Results.File(path)
+        : Results.NotFound());
+app.MapHealthChecks("/health");
+app.MapGossip("/gossip");
+await app.RunAsync();

@@ -1,0 +1,49 @@
+using Gossip.Actors;
+using Gossip.EntityFrameworkCore;
+
+namespace RetailChain.Shop;
+
+public sealed record Purchase(string Customer, string Product);
+
+/// <summary>The requests of the shop's customers.</summary>
+public static class Till
+{
+    public static async Task<IResult> GetPriceAsync(
+        string product, ILatestValues<Price> prices, CancellationToken token) =>
+        await prices.GetAsync(product, token) is { } price
+            ? Results.Ok(price.Value)
+            : Results.NotFound();
+
+    public static async Task<IResult> SellAsync(
+        Purchase purchase, ILatestValues<Price> prices, ShopContext db, CancellationToken token)
+    {
+        var (customer, product) = purchase;
+        if (string.IsNullOrEmpty(customer) || string.IsNullOrEmpty(product)
+            || await prices.GetAsync(product, token) is not { } price)
+        {
+            return Results.BadRequest("A sale needs a customer, and a product that has a price.");
+        }
+
+        // The sale and its message are saved in one transaction.
+        var sale = new Sale(Guid.CreateVersion7(), customer, product, price.Value.Amount);
+        db.Sales.Add(sale);
+        db.Publish(FleetTopics.OwnSite, new SaleRecorded(sale.Id, customer, sale.Amount));
+        await db.SaveChangesAsync(token);
+        return Results.Ok(sale);
+    }
+
+    public static async Task<IResult> GetPointsAsync(
+        string customer, GossipNode node, ShopSettings settings, CancellationToken token)
+    {
+        try
+        {
+            return Results.Ok(await node.RequestAsync<PointsReply>(
+                FleetTopics.OwnSite, new PointsRequest(customer), settings.Timeout, token));
+        }
+        catch (Exception e)
+            when (e is TimeoutException or GossipException { Code: GossipErrorCodes.PolicyMissing })
+        {
+            return Results.Problem(e.Message, statusCode: StatusCodes.Status504GatewayTimeout);
+        }
+    }
+}

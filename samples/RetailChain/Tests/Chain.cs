@@ -1,0 +1,84 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Net.Sockets;
+
+namespace RetailChain.Tests;
+
+/// <summary>A head office and three shops, which the tests share.</summary>
+public sealed class Chain : IAsyncLifetime
+{
+    public static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
+
+    private readonly string _hubAddress = FreeAddress();
+
+    public Application Office =>
+        field ??= new("RetailChain.HeadOffice", $"--Gossip:Listen={_hubAddress}");
+
+    public Dictionary<string, Application> Shops { get; } = [];
+
+    public async Task InitializeAsync()
+    {
+        await Office.StartAsync();
+        await SetPriceAsync("tea", 3.50m);
+        foreach (var name in new[] { "oslo", "bergen", "tromso" })
+        {
+            await StartShopAsync(name);
+            await AddToFleetAsync(name);
+        }
+
+        foreach (var shop in Shops.Values)
+        {
+            await Wait.UntilAsync(() => shop.GetAsync("/prices/tea"));
+        }
+    }
+
+    public async Task<Application> StartShopAsync(string name)
+    {
+        Shops[name] = new(
+            "RetailChain.Shop",
+            $"--Gossip:Bootstrap:0={_hubAddress}",
+            $"--Gossip:JoinOffersFrom:0={Office.Did}",
+            $"--Shop:ReminderDelay={ReminderDelay}");
+        await Shops[name].StartAsync();
+        return Shops[name];
+    }
+
+    /// <summary>Makes the request of <c>gossip fleet add</c>.</summary>
+    public Task AddToFleetAsync(string name) => Office.PostAsync(
+        "/gossip/fleet/sites",
+        new { sites = new[] { new { name, nodes = new[] { Shops[name].Did } } } });
+
+    public async Task SetPriceAsync(string product, decimal amount) =>
+        (await Office.Http.PutAsJsonAsync($"/prices/{product}", new { amount }))
+            .EnsureSuccessStatusCode();
+
+    public async Task WhileOfficeIsDownAsync(Func<Task> act)
+    {
+        Office.Kill();
+        try
+        {
+            await act();
+        }
+        finally
+        {
+            await Office.StartAsync();
+        }
+    }
+
+    public Task DisposeAsync()
+    {
+        foreach (var application in Shops.Values.Append(Office))
+        {
+            application.Dispose();
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private static string FreeAddress()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        return $"{listener.LocalEndpoint}";
+    }
+}
