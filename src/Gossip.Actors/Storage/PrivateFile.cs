@@ -42,15 +42,32 @@ public static class PrivateFile
     internal static string ReadVerbatim(string path, int bytesMax) =>
         Encoding.UTF8.GetString(ReadBytes(path, bytesMax));
 
-    private static ReadOnlySpan<byte> ReadBytes(string path, int bytesMax)
+    /// <summary>
+    /// Compares a file with what was read earlier, without allocating memory for its content. It
+    /// checks the permissions as <see cref="Read"/> does.
+    /// </summary>
+    internal static bool HasContent(string path, ReadOnlySpan<byte> expected)
     {
         using var file = File.OpenHandle(path);
-        if (!OperatingSystem.IsWindows())
+        using var stream = OpenIfPrivate(path, file);
+        Span<byte> buffer = stackalloc byte[16 * 1024];
+        while (stream.Read(buffer) is > 0 and var read)
         {
-            RefuseExposed(path, File.GetUnixFileMode(file), FileOwner.Of(file));
+            if (!expected.StartsWith(buffer[..read]))
+            {
+                return false;
+            }
+
+            expected = expected[read..];
         }
 
-        using var stream = new FileStream(file, FileAccess.Read, bufferSize: 0);
+        return expected.IsEmpty;
+    }
+
+    internal static ReadOnlySpan<byte> ReadBytes(string path, int bytesMax)
+    {
+        using var file = File.OpenHandle(path);
+        using var stream = OpenIfPrivate(path, file);
 
         // Some files are read every second, so the buffer is only as large as the content.
         var bytes = new ArrayBufferWriter<byte>();
@@ -119,6 +136,16 @@ public static class PrivateFile
             var groupRead = File.GetUnixFileMode(replaced) & UnixFileMode.GroupRead;
             File.SetUnixFileMode(file, File.GetUnixFileMode(file) | groupRead);
         }
+    }
+
+    private static FileStream OpenIfPrivate(string path, SafeFileHandle file)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            RefuseExposed(path, File.GetUnixFileMode(file), FileOwner.Of(file));
+        }
+
+        return new(file, FileAccess.Read, bufferSize: 0);
     }
 
     private static void RefuseExposed(string path, UnixFileMode file, FileOwner? owner)

@@ -20,14 +20,18 @@ internal enum Scope
 
     /// <summary>As read, but cannot create, read as, move or take over a subscription.</summary>
     View = 8,
+
+    /// <summary>Connecting to the MQTT listener. It permits nothing over HTTP.</summary>
+    Mqtt = 16,
 }
 
 /// <summary>Declares the scope that a route needs; a route without one is refused.</summary>
 internal static class Scopes
 {
-    public const string Names = "view, read, publish, admin";
+    public const string Names = "view, read, publish, admin, mqtt";
 
-    private static readonly Scope[] All = [Scope.View, Scope.Read, Scope.Publish, Scope.Admin];
+    private static readonly Scope[] All =
+        [Scope.View, Scope.Read, Scope.Publish, Scope.Admin, Scope.Mqtt];
 
     public static void Needs(this IEndpointConventionBuilder route, Scope scope) =>
         route.WithMetadata(new Need(scope));

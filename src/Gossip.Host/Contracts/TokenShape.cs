@@ -6,6 +6,10 @@ namespace Gossip.Host.Contracts;
 internal sealed record TokenShape(
     string Name, string[] Scopes,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Token,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string[]? Topics);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string[]? Topics,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] MqttRightsShape? Mqtt);
+
+internal sealed record MqttRightsShape(
+    string[] Publish, string[] Subscribe, string[] DenyPublish, string[] DenySubscribe);
 
 internal sealed record TokensShape(TokenShape[] Tokens);

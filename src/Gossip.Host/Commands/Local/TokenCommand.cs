@@ -17,7 +17,7 @@ internal static class TokenCommand
 
     public static Command Create() => new("token",
         CommandHelp.Of(
-            "Manages tokens for the HTTP API.",
+            "Manages tokens for the HTTP API and for MQTT clients.",
             "The token file contains names, token scopes and hashes, but never a token. A node "
             + "that is started with it (--tokens) requires a token from every client, also on "
             + "loopback, and notices changes to it within a second.",
@@ -32,7 +32,8 @@ internal static class TokenCommand
         var scope = Option<string>("--scope", "SCOPE,…",
             $"What the token allows: {Scopes.Names}. No scope includes another, except that read "
             + "includes view. A token with view only looks: unlike read, it cannot use or change "
-            + "named subscriptions and consumer groups.");
+            + "named subscriptions and consumer groups. A token with mqtt is the password of an "
+            + "MQTT client.");
         scope.Required = true;
         var topics = Option<string[]>("--topic", "TOPIC,…",
             "Limit the token to these topics, by their full names. You can repeat this option. "
@@ -42,36 +43,91 @@ internal static class TokenCommand
         var output = Option<string?>("--out", "FILE",
             "Write the token to a new file for --token-file, readable only by you, instead of "
             + "printing it.");
-        return new Command("create", CommandHelp.Of(
+        var names = Option<string?>("--names", "FILE",
+            "Create a token for each name in this file, which has one on each line, and print "
+            + "each name with its token.");
+        var filters = new MqttFilterOptions();
+        var command = new Command("create", CommandHelp.Of(
             "Creates a token and prints it once.",
             "gossip token create --scope read,publish --name billing"))
         {
-            tokens, scope, topics, name, output,
-        }.Does((result, terminal, _) =>
+            tokens, scope, topics, name, names, output,
+        };
+        filters.AddTo(command);
+        return command.Does((result, terminal, _) =>
         {
             var file = new TokenFile(result.GetValue(tokens)!);
-            var text = AccessToken.Draw();
-            var token = new AccessToken(
-                Name(result.GetValue(name), file),
-                Scopes.Parse(result.GetValue(scope)!) ?? throw CommandException.Usage(
-                    $"--scope must be one or more of {Scopes.Names}, not "
-                    + $"'{result.GetValue(scope)}'."),
-                AccessToken.HashOf(text))
+            var scopes = Scopes.Parse(result.GetValue(scope)!) ?? throw CommandException.Usage(
+                $"--scope must be one or more of {Scopes.Names}, not '{result.GetValue(scope)}'.");
+            var rights = new AccessToken("", scopes, [])
             {
                 Topics = TopicsIn(result.GetValue(topics) ?? []),
+                Mqtt = filters.Read(result, scopes),
             };
             var path = result.GetValue(output);
+            if (result.GetValue(names) is { } list)
+            {
+                if (path is not null || result.GetValue(name) is not null)
+                {
+                    throw CommandException.Usage("--names cannot be used with --name or --out.");
+                }
+
+                CreateAll(ReadNames(list), rights, file, terminal);
+                return Task.FromResult(ExitCode.Done);
+            }
+
+            var (token, text) = Draw(Name(result.GetValue(name), file), rights);
             Keep(path, text, () => file.Add(token));
             Print(terminal, token, path is null ? text : null, file.Path, path);
             return Task.FromResult(ExitCode.Done);
         });
     }
 
+    private static (AccessToken Token, string Text) Draw(string name, AccessToken rights)
+    {
+        var text = AccessToken.Draw();
+        return (rights with { Name = name, Hash = AccessToken.HashOf(text) }, text);
+    }
+
+    private static void CreateAll(
+        string[] names, AccessToken rights, TokenFile file, Terminal terminal)
+    {
+        var drawn = Array.ConvertAll(names, name => Draw(name, rights));
+        file.AddAll([.. drawn.Select(one => one.Token)]);
+        foreach (var (token, text) in drawn)
+        {
+            terminal.Print(
+                terminal.IsJson ? CommandJson.Text(Shape(token, text)) : $"{token.Name} {text}");
+        }
+    }
+
+    private static string[] ReadNames(string path)
+    {
+        try
+        {
+            string[] names = [.. File.ReadLines(path)
+                .Select(line => line.Trim()).Where(line => line.Length > 0).Distinct()
+                .Select(name => CheckName(name, $"Each name in {path}"))];
+            return names.Length > 0 ? names : throw CommandException.Usage($"{path} has no names.");
+        }
+        catch (Exception e) when (
+            e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw CommandException.Usage($"The file of --names cannot be read: {e.Message}");
+        }
+    }
+
+    private static string CheckName(string name, string source) => AccessToken.IsName(name)
+        ? name
+        : throw CommandException.Usage(
+            $"{source} must have 1 to {AccessToken.NameCharactersMax} letters, digits, '.', "
+            + $"'_' or '-', not '{name}'.");
+
     private static Command List()
     {
         var tokens = Tokens();
         return new Command("list", CommandHelp.Of(
-            "Lists the names, scopes and topics of the tokens.",
+            "Lists the names, scopes, topics and MQTT filters of the tokens.",
             "gossip token list")) { tokens }
             .Does((result, terminal, _) =>
             {
@@ -85,7 +141,7 @@ internal static class TokenCommand
                 {
                     terminal.Table(
                         all, ("NAME", t => t.Name), ("SCOPES", t => Scopes.Show(t.Scopes)),
-                        ("TOPICS", t => t.Topics is null ? "(all)" : string.Join(',', t.Topics)));
+                        ("TOPICS", DescribeTopics));
                 }
 
                 return Task.FromResult(ExitCode.Done);
@@ -120,6 +176,12 @@ internal static class TokenCommand
         });
     }
 
+    private static string DescribeTopics(AccessToken token)
+    {
+        var topics = token.Topics ?? (token.Scopes == Scope.Mqtt ? [] : ["(all)"]);
+        return $"{string.Join(',', topics)} {token.FormatFilters()}".Trim();
+    }
+
     /// <summary>Returns null, which means all topics, only if the option is absent.</summary>
     private static string[]? TopicsIn(string[] options)
     {
@@ -134,11 +196,7 @@ internal static class TokenCommand
     {
         if (asked is not null)
         {
-            return AccessToken.IsName(asked)
-                ? asked
-                : throw CommandException.Usage(
-                    $"--name must have 1 to {AccessToken.NameCharactersMax} letters, digits, '.', "
-                    + $"'_' or '-', not '{asked}'.");
+            return CheckName(asked, "--name");
         }
 
         var taken = File.Exists(file.Path) ? file.Read().Select(token => token.Name) : [];
@@ -192,14 +250,19 @@ internal static class TokenCommand
         terminal.Note(
             $"token '{token.Name}' allows {Scopes.Show(token.Scopes)} "
             + (token.Topics is null ? "" : $"in {string.Join(", ", token.Topics)} ")
+            + (token.Mqtt is null ? "" : $"({token.FormatFilters()}) ")
             + $"on nodes that run with --tokens {tokens}; "
             + (output is null
                 ? "it is shown only once, so save it in a file that only you can read (0600)"
+                : token.Scopes == Scope.Mqtt ? $"the client's password is in {output}"
                 : $"use it with --token-file {output}"));
     }
 
     private static TokenShape Shape(AccessToken token, string? text) =>
-        new(token.Name, Scopes.Show(token.Scopes).Split(','), text, token.Topics?.ToArray());
+        new(token.Name, Scopes.Show(token.Scopes).Split(','), text, token.Topics?.ToArray(),
+            token.Mqtt is var (publish, subscribe, denyPublish, denySubscribe)
+                ? new([.. publish], [.. subscribe], [.. denyPublish], [.. denySubscribe])
+                : null);
 
     private static Option<string> Tokens() =>
         Option("--tokens", "FILE", "The token file.", Default);

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Configuration;
 using ScopeNames = Gossip.AspNetCore.Contracts.Scopes;
 
 namespace Gossip.Host.Server;
@@ -19,11 +20,13 @@ internal sealed record AccessToken(string Name, Scope Scopes, byte[] Hash)
 
     private const int RandomBytes = 32;
 
-    /// <summary>An earlier release refuses a line with this, and so does not ignore it.</summary>
-    private const string TopicsPrefix = "topics=";
+    private const string TopicsList = "topics";
 
     /// <summary>The full names of the only topics that it may use; null for all topics.</summary>
     public IReadOnlyList<string>? Topics { get; init; }
+
+    /// <summary>The rights of a token with the scope mqtt; null for other tokens.</summary>
+    public MqttFilters? Mqtt { get; init; }
 
     public static string Draw() =>
         Prefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(RandomBytes));
@@ -35,27 +38,62 @@ internal sealed record AccessToken(string Name, Scope Scopes, byte[] Hash)
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
 
     /// <summary>
-    /// Parses <c>name scope[,scope] sha256-in-hex [topics=topic[,topic]]</c>; null when malformed.
+    /// Parses <c>name scope[,scope] sha256-in-hex</c>, followed by lists such as
+    /// <c>topics=topic[,topic]</c>; null when malformed. An unknown scope or list is malformed, so
+    /// that no release ignores a restriction that a later one wrote.
     /// </summary>
     public static AccessToken? Parse(string line)
     {
         var words = line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-        string[]? topics = null;
-        if (words is [_, _, _, var last] && last.StartsWith(TopicsPrefix, StringComparison.Ordinal))
+        if (words is not [var name, var scopeNames, var hex, .. var rest]
+            || !IsName(name)
+            || hex.Length != 2 * SHA256.HashSizeInBytes || !hex.All(char.IsAsciiHexDigit)
+            || ScopeNames.Parse(scopeNames) is not { } scopes
+            || ParseLists(rest) is not { } lists)
         {
-            (topics, words) = (last[TopicsPrefix.Length..].Split(','), words[..^1]);
+            return null;
         }
 
-        return words is [var name, var scopes, { Length: 2 * SHA256.HashSizeInBytes } hex]
-            && IsName(name)
-            && hex.All(char.IsAsciiHexDigit)
+        lists.Remove(TopicsList, out var topics);
+        var mqtt = scopes.HasFlag(Scope.Mqtt) ? MqttFilters.FromLists(RemoveFilters) : null;
+        return lists.Count == 0
             && topics?.Any(topic => TopicName.Refusal(topic) is not null) != true
-            && ScopeNames.Parse(scopes) is { } parsed
-                ? new(name, parsed, Convert.FromHexString(hex)) { Topics = topics }
+            && mqtt?.FindInvalid() is null
+                ? new(name, scopes, Convert.FromHexString(hex)) { Topics = topics, Mqtt = mqtt }
                 : null;
+
+        string[] RemoveFilters(string list) => lists.Remove(list, out var filters)
+            ? Array.ConvertAll(filters, Uri.UnescapeDataString)
+            : [];
     }
+
+    /// <summary>Returns the MQTT filters as they are written in the token file.</summary>
+    public string FormatFilters() => string.Join(' ', (Mqtt?.ToLists() ?? [])
+        .Select(list => $"{list.Name}={string.Join(',', list.Filters.Select(Escape))}"));
 
     public override string ToString() =>
         $"{Name} {ScopeNames.Show(Scopes)} {Convert.ToHexStringLower(Hash)}"
-        + (Topics is null ? "" : $" {TopicsPrefix}{string.Join(',', Topics)}");
+        + (Topics is null ? "" : $" {TopicsList}={string.Join(',', Topics)}")
+        + $" {FormatFilters()}".TrimEnd();
+
+    private static Dictionary<string, string[]>? ParseLists(string[] words)
+    {
+        var lists = new Dictionary<string, string[]>(StringComparer.Ordinal);
+        foreach (var word in words)
+        {
+            if (word.Split('=', 2) is not [var name, var elements]
+                || !lists.TryAdd(name, elements.Split(',')))
+            {
+                return null;
+            }
+        }
+
+        return lists;
+    }
+
+    /// <summary>Percent-encodes the characters that would end a filter or its line.</summary>
+    private static string Escape(string filter) => string.Concat(filter.Select(c =>
+        c is '%' or ',' || char.IsWhiteSpace(c) || char.IsControl(c)
+            ? Uri.EscapeDataString($"{c}")
+            : $"{c}"));
 }

@@ -78,6 +78,12 @@ internal sealed class ApiAuthorization(
                         + "node.");
         }
 
+        if (token.Scopes == Scope.Mqtt)
+        {
+            throw refusals.Refuse(ApiLimit.Scope, StatusCodes.Status403Forbidden, "scope-missing",
+                $"Token '{token.Name}' has only the scope mqtt, which permits nothing over HTTP.");
+        }
+
         if (need is { } scope && !token.Scopes.Admit(scope))
         {
             throw refusals.Refuse(ApiLimit.Scope, StatusCodes.Status403Forbidden, "scope-missing",

@@ -12,11 +12,13 @@ namespace Gossip.Host.Server;
 /// </summary>
 internal sealed class TokenFile(string path)
 {
-    /// <summary>Bytes of the largest file that is read; a line has some 150.</summary>
-    private const int BytesMax = 256 * 1024;
+    /// <summary>Bytes of the largest file: 20,000 tokens with 700 bytes of filters each.</summary>
+    private const int BytesMax = 16 * 1024 * 1024;
 
     private const string Head =
         "# Who may use the API: name scope[,scope] sha256-of-the-token. See: gossip token --help\n";
+
+    private (byte[] Bytes, string Text)? _lastRead;
 
     public string Path => path;
 
@@ -25,13 +27,27 @@ internal sealed class TokenFile(string path)
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
     public ImmutableArray<AccessToken> Read() => Parse(ReadText());
 
+    /// <summary>
+    /// Returns the same string while the file is unchanged. A node calls this every second, and
+    /// each copy of a large file would cause a full garbage collection.
+    /// </summary>
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
-    public string ReadText() => Try(() => PrivateFile.Read(path, BytesMax));
+    public string ReadText() => Try(() =>
+    {
+        if (_lastRead is null || !PrivateFile.HasContent(path, _lastRead.Value.Bytes))
+        {
+            var bytes = PrivateFile.ReadBytes(path, BytesMax);
+            _lastRead = (bytes.ToArray(), SavedText.Decode(bytes, isStrict: false));
+        }
+
+        return _lastRead.Value.Text;
+    });
 
     /// <exception cref="CommandException">tokens-unusable: with what to do.</exception>
     public ImmutableArray<AccessToken> Parse(string text)
     {
         var tokens = ImmutableArray.CreateBuilder<AccessToken>();
+        var names = new HashSet<string>(StringComparer.Ordinal);
         foreach (var (index, line) in text.Split('\n').Index())
         {
             if (IsToken(line))
@@ -39,8 +55,8 @@ internal sealed class TokenFile(string path)
                 var token = AccessToken.Parse(line) ?? throw Unusable(
                     $"line {index + 1} is not a valid token. Expected name scope[,scope] "
                     + $"sha256-in-hex, with token scopes from {Scopes.Names}, and optionally "
-                    + "topics=topic[,topic].");
-                tokens.Add(tokens.All(known => known.Name != token.Name)
+                    + "topics=topic[,topic] and lists such as mqtt-publish=filter[,filter].");
+                tokens.Add(names.Add(token.Name)
                     ? token
                     : throw Unusable($"line {index + 1} repeats the token name '{token.Name}'."));
             }
@@ -49,18 +65,23 @@ internal sealed class TokenFile(string path)
         return tokens.DrainToImmutable();
     }
 
+    /// <inheritdoc cref="AddAll"/>
+    public void Add(AccessToken token) => AddAll([token]);
+
     /// <exception cref="CommandException">token-exists, tokens-unusable.</exception>
-    public void Add(AccessToken token)
+    public void AddAll(IReadOnlyList<AccessToken> tokens)
     {
         var isNew = !File.Exists(path);
-        if (!isNew && Read().Any(known => known.Name == token.Name))
+        var names = (isNew ? [] : Read()).Select(known => known.Name).ToHashSet();
+        if (tokens.FirstOrDefault(added => !names.Add(added.Name)) is { } token)
         {
             throw CommandException.Failed("token-exists",
                 $"{path} already has a token '{token.Name}'. Choose another --name, or revoke it "
                 + $"first: {ShellCommand.Format("gossip token revoke", [token.Name], Option)}");
         }
 
-        Write(isNew ? Head + token : $"{string.Join('\n', Lines()).TrimEnd()}\n{token}");
+        var lines = string.Join('\n', tokens);
+        Write(isNew ? Head + lines : $"{string.Join('\n', Lines()).TrimEnd()}\n{lines}");
     }
 
     /// <summary>Removes a token; false when the file has none of this name.</summary>

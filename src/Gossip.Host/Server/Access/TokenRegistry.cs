@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using System.Security.Cryptography;
-
 namespace Gossip.Host.Server;
 
 /// <summary>
@@ -12,41 +9,51 @@ internal sealed partial class TokenRegistry
     private readonly TokenFile _file;
     private readonly ILogger _logger;
     private readonly FilePoller<string> _poller;
-    private ImmutableArray<AccessToken> _tokens;
+    private volatile Dictionary<string, AccessToken> _tokens;
 
     /// <exception cref="Output.CommandException">tokens-unusable: with what to do.</exception>
     public TokenRegistry(TokenFile file, TimeProvider time, ILogger logger)
     {
         var text = file.ReadText();
-        (_file, _logger, _tokens) = (file, logger, file.Parse(text));
+        _file = file;
+        _logger = logger;
+        _tokens = Parse(text);
         _poller = new([file.Path], text, file.ReadText, Replace, RefuseAll, time);
     }
 
-    public bool IsEmpty => _tokens.IsEmpty;
+    public bool IsEmpty => _tokens.Count == 0;
 
     /// <summary>
-    /// Finds a token; null when it is unknown. Every hash is compared in constant time.
+    /// Returns the key of a token in <see cref="GetCurrent"/>. The duration of a lookup can reveal
+    /// only parts of stored hashes, from which nobody can compute a token.
     /// </summary>
-    public AccessToken? Find(string token)
+    public static string KeyOf(string token) => Convert.ToHexString(AccessToken.HashOf(token));
+
+    /// <summary>Returns all tokens, as the same object until the file changes.</summary>
+    public IReadOnlyDictionary<string, AccessToken> GetCurrent()
     {
         _poller.Poll();
-        var hash = AccessToken.HashOf(token);
-        AccessToken? found = null;
-        foreach (var known in _tokens)
+        return _tokens;
+    }
+
+    /// <summary>Finds a token; null when it is unknown.</summary>
+    public AccessToken? Find(string token) => GetCurrent().GetValueOrDefault(KeyOf(token));
+
+    private Dictionary<string, AccessToken> Parse(string text)
+    {
+        var tokens = new Dictionary<string, AccessToken>(StringComparer.Ordinal);
+        foreach (var token in _file.Parse(text))
         {
-            if (CryptographicOperations.FixedTimeEquals(known.Hash, hash))
-            {
-                found = known;
-            }
+            tokens[Convert.ToHexString(token.Hash)] = token;
         }
 
-        return found;
+        return tokens;
     }
 
     private void Replace(string text)
     {
-        _tokens = _file.Parse(text);
-        Log.TokensRead(_logger, _file.Path, _tokens.Length);
+        _tokens = Parse(text);
+        Log.TokensRead(_logger, _file.Path, _tokens.Count);
     }
 
     private void RefuseAll(string reason)
