@@ -14,6 +14,8 @@ internal sealed record Settings(GossipOptions Options, string Api)
 
     public ApiSettings Http { get; init; } = new();
 
+    public MqttSettings Mqtt { get; init; } = new();
+
     /// <summary>The akka section of the configuration as JSON; empty when there is none.</summary>
     public string Akka { get; init; } = "";
 
@@ -37,12 +39,13 @@ internal sealed record Settings(GossipOptions Options, string Api)
         ApiAddress.Parse(Api, out var reason) ?? throw CommandException.Usage(reason);
 
     /// <summary>
-    /// Reasons why a node cannot start with these; each begins with the last word of a key.
+    /// Reasons why a node cannot start with these; each begins with the last words of a key.
     /// </summary>
     public IEnumerable<string> Refusals() =>
     [
         .. Options.Refusals(),
         .. Http.Refusals(Api),
+        .. Mqtt.Refusals(Http),
         .. Actors.GroupBy(actor => (actor.Topic, actor.Name))
             .Where(same => same.Count() > 1)
             .Select(same =>

@@ -97,11 +97,13 @@ internal sealed class SettingsBinder(Action<HoconException> report)
     /// </summary>
     private void Refuse(string refusal)
     {
+        var name = refusal.Split(':')[0];
         var key = Schema.Keys.FirstOrDefault(k =>
-            refusal.StartsWith($"{k.LastWord}:", StringComparison.Ordinal));
+            k.Path.EndsWith($".{name}", StringComparison.Ordinal));
+        var withPath = key?.Path[..^name.Length] + refusal;
         if (key is not null && IsOwn(key))
         {
-            report(new(_set[key.Path], $"{Section(key)}{refusal}."));
+            report(new(_set[key.Path], $"{withPath}."));
             return;
         }
 
@@ -111,8 +113,7 @@ internal sealed class SettingsBinder(Action<HoconException> report)
         report(cause is null
             ? new(new(new("settings", false), 1, 1), $"{refusal}.")
             : new(_set[cause.Path],
-                $"{cause.Path} = {cause.Show(Settings)} conflicts with "
-                + $"{(key is null ? refusal : $"{Section(key)}{refusal}")}."));
+                $"{cause.Path} = {cause.Show(Settings)} conflicts with {withPath}."));
     }
 
     /// <summary>The preset is the first key of reference.conf, so it is bound first.</summary>
@@ -121,6 +122,4 @@ internal sealed class SettingsBinder(Action<HoconException> report)
 
     private bool IsOwn(SettingKey key) =>
         _set.TryGetValue(key.Path, out var place) && place.Source.Name != ReferenceFile;
-
-    private static string Section(SettingKey key) => key.Path[..^key.LastWord.Length];
 }

@@ -23,6 +23,10 @@ internal static class NetworkCheck
         }
 
         yield return Bind("api", settings.Api, "--api", isUdp: false);
+        foreach (var address in settings.Mqtt.Listen)
+        {
+            yield return Bind("mqtt", $"{address.EndPoint}", "--mqtt", isUdp: false);
+        }
     }
 
     public static Task<Finding[]> BootstrapAsync(

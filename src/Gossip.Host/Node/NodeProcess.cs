@@ -60,9 +60,10 @@ internal static class NodeProcess
             ApiAddressFile.Write(directory, api.Address);
         }
 
+        await using var mqtt = await MqttServer.StartAsync(node, settings, api, logs, time, stop);
         try
         {
-            Announce(settings, node, api.Address, terminal);
+            Announce(settings, node, api.Address, mqtt?.Addresses ?? [], terminal);
         }
         catch (CommandException e) when (e.Code == Terminal.Unwritable)
         {
@@ -78,7 +79,7 @@ internal static class NodeProcess
         }
 
         telemetry?.SendMetrics();
-        var ended = await StopAsync(node, api, settings.Options.Times.StopTimeout, time);
+        var ended = await StopAsync(node, api, settings.Options.Times.StopTimeout, time, mqtt);
         if (directory is not null)
         {
             ApiAddressFile.Delete(directory);
@@ -192,7 +193,7 @@ internal static class NodeProcess
     }
 
     private static void Announce(
-        Settings settings, GossipNode node, string api, Terminal terminal)
+        Settings settings, GossipNode node, string api, string[] mqtt, Terminal terminal)
     {
         var data = settings.Options.DataDirectory is { } directory
             ? Path.GetFullPath(directory)
@@ -205,7 +206,7 @@ internal static class NodeProcess
         {
             terminal.Print(CommandJson.Text(new ReadyShape(
                 "ready", node.Did.ToString(), node.Address, api, data, node.StoreDescription,
-                settings.Options.Network, topics, actors)));
+                settings.Options.Network, topics, actors, mqtt)));
             return;
         }
 
@@ -216,6 +217,7 @@ internal static class NodeProcess
             $"network  {settings.Options.Network}",
             $"api      {api}",
             $"browser  {api}{DashboardPage.Path}",
+            .. mqtt.Select(address => $"mqtt     {address}"),
             $"data     {data ?? "in memory (lost when the node stops)"}",
             $"store    {node.StoreDescription}",
             topics.Length == 0
@@ -234,7 +236,7 @@ internal static class NodeProcess
     /// aborted after three quarters, when the node no longer waits for writes either.
     /// </summary>
     internal static async Task<bool> StopAsync(
-        GossipNode node, ApiServer api, TimeSpan budget, TimeProvider time)
+        GossipNode node, ApiServer api, TimeSpan budget, TimeProvider time, MqttServer? mqtt = null)
     {
         var start = time.GetTimestamp();
         using var deadline = new CancellationTokenSource(budget, time);
@@ -242,11 +244,18 @@ internal static class NodeProcess
         try
         {
             await api.BeginStopAsync();
+            if (mqtt is not null)
+            {
+                // The listener saves its clients' sessions, so the node must still accept writes.
+                await Task.WhenAny(mqtt.StopAsync(), Task.Delay(budget / 3, time, deadline.Token));
+            }
+
             node.BeginStop();
             var requests = api.StopAsync(abort.Token);
             await Task.WhenAny(requests, Task.Delay(budget / 5, time, deadline.Token));
             await node.StopAsync(time.GetElapsedTime(start)).AsTask().WaitAsync(deadline.Token);
             await requests.WaitAsync(deadline.Token);
+            await (mqtt?.StopAsync() ?? Task.CompletedTask).WaitAsync(deadline.Token);
             return true;
         }
         catch (OperationCanceledException)

@@ -29,9 +29,9 @@ internal sealed class ApiServer : IAsyncDisposable
     {
         var http = settings.Http;
         var logger = logs.CreateLogger("Gossip.Host.Api");
-        var certificate = ApiCertificate.Load(http, time, logger);
-        var tokens = http.Tokens is { } path ? new TokenRegistry(new(path), time, logger) : null;
-        if (tokens is { IsEmpty: true })
+        Certificate = ApiCertificate.Load(http.Certificate, http.CertificateKey, time, logger);
+        Tokens = http.Tokens is { } path ? new TokenRegistry(new(path), time, logger) : null;
+        if (Tokens is { IsEmpty: true })
         {
             throw CommandException.Failed("tokens-unusable",
                 $"The token file {http.Tokens} contains no tokens, so nobody could use the API. "
@@ -39,11 +39,11 @@ internal sealed class ApiServer : IAsyncDisposable
                 + $"create{ShellCommand.Option("--tokens", http.Tokens!)}");
         }
 
-        _authorization = new(tokens, new(http, _refusals, time), _refusals);
+        _authorization = new(Tokens, new(http, _refusals, time), _refusals);
         var bodies = new RequestBodyBudget(http, _refusals);
-        _app = Build(settings, certificate, logs, time);
+        _app = Build(settings, Certificate, logs, time);
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
-        var hosts = new HostHeaderFilter(http, certificate, _refusals);
+        var hosts = new HostHeaderFilter(http, Certificate, _refusals);
         _api = new(_refusals, logger, hosts.Guard, _authorization.Guard, bodies.Guard);
         _app.Run(_api.AnswerAsync);
     }
@@ -64,6 +64,10 @@ internal sealed class ApiServer : IAsyncDisposable
                     : bound.GetLeftPart(UriPartial.Authority);
         }
     }
+
+    public TokenRegistry? Tokens { get; }
+
+    public ApiCertificate? Certificate { get; }
 
     public IReadOnlyList<Endpoint> Endpoints => _api.Endpoints;
 

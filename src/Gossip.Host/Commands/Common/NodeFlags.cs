@@ -39,6 +39,9 @@ internal sealed class NodeFlags(NodeRole role)
         ("gossip.http.tokens", Option<string?>("--tokens", "FILE",
             "The file of API tokens (see gossip token). Without it, anyone on this machine can use "
             + "the API.")),
+        ("gossip.mqtt.listen", Option<string[]>("--mqtt", "ADDRESS",
+            "An address for MQTT clients: HOST:PORT, alone or after mqtts://, ws:// or wss://. Can "
+            + "be repeated. Addresses other than loopback need --tokens and TLS.")),
         ("gossip.actors", Option<string[]>("--actor", TopicActorReference.Form,
             "A topic actor to run. Can be repeated. Its state is restored after a restart.")),
     ];

@@ -58,6 +58,7 @@ internal static class DoctorCommand
                     "The configuration is valid.")),
             .. MembershipCheck.Run(settings.Options),
             .. FleetCheck.Run(settings.Options),
+            .. MqttCheck.Run(settings, time),
             .. StorageCheck.Run(settings.Options.DataDirectory),
             .. ClockCheck.Run(time),
             .. await RunningPeersCheck.RunAsync(settings.Options.DataDirectory, stop),

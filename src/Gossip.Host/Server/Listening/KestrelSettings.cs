@@ -1,8 +1,6 @@
 using System.Net;
-using System.Net.Security;
 using Gossip.Actors.Transport;
 using Gossip.Host.Configuration;
-using Gossip.Host.Output;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
@@ -57,18 +55,11 @@ internal static class KestrelSettings
         if (certificate is not null)
         {
             var isLoopback = listen.IPEndPoint is not { } at || IPAddress.IsLoopback(at.Address);
-            var protocols = isLoopback || tls.Limitation is null
-                ? tls.ProtocolsFor(isLoopback)
-                : throw CommandException.Failed("tls-unusable", tls.Limitation);
+            var createOptions = certificate.OptionsFor(tls, isLoopback);
             listen.UseHttps(new TlsHandshakeCallbackOptions
             {
                 HandshakeTimeout = settings.TlsTimeout,
-                OnConnection = _ => ValueTask.FromResult(new SslServerAuthenticationOptions
-                {
-                    ServerCertificateContext = certificate.GetCurrent(),
-                    EnabledSslProtocols = protocols,
-                    CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols),
-                }),
+                OnConnection = _ => ValueTask.FromResult(createOptions()),
             });
             listen.Use(next => connection =>
                 connection.Features.Get<ISslStreamFeature>()?.SslStream is { } stream

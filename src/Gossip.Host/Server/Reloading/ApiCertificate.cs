@@ -4,13 +4,13 @@ using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Platform;
 using Gossip.Actors.Storage;
-using Gossip.Host.Configuration;
+using Gossip.Actors.Transport;
 using Gossip.Host.Output;
 
 namespace Gossip.Host.Server;
 
 /// <summary>
-/// The API's TLS certificate, with those of its issuers. New files replace it within a second.
+/// A listener's TLS certificate, with those of its issuers. New files replace it within a second.
 /// While they are unusable, as in the middle of a renewal, the previous certificate stays in use.
 /// </summary>
 internal sealed partial class ApiCertificate
@@ -38,16 +38,27 @@ internal sealed partial class ApiCertificate
 
     /// <summary>Reads the configured PEM files. Returns null without TLS.</summary>
     /// <exception cref="CommandException">tls-unusable: with what to do.</exception>
-    public static ApiCertificate? Load(ApiSettings settings, TimeProvider time, ILogger logger) =>
-        settings is { Certificate: { } path, CertificateKey: { } keyPath }
-            ? new(path, keyPath, time, logger)
-            : null;
+    public static ApiCertificate? Load(
+        string? path, string? keyPath, TimeProvider time, ILogger logger) =>
+        path is null || keyPath is null ? null : new(path, keyPath, time, logger);
 
-    /// <summary>Returns the certificate for a new connection.</summary>
-    public SslStreamCertificateContext GetCurrent()
+    /// <summary>Returns a function that makes the TLS options for each new connection.</summary>
+    /// <exception cref="CommandException">tls-unusable: the system lacks the version.</exception>
+    public Func<SslServerAuthenticationOptions> OptionsFor(TlsPolicy tls, bool isLoopback)
     {
-        _poller.Poll();
-        return _loaded.Context;
+        var protocols = isLoopback || tls.Limitation is null
+            ? tls.ProtocolsFor(isLoopback)
+            : throw CommandException.Failed("tls-unusable", tls.Limitation);
+        return () =>
+        {
+            _poller.Poll();
+            return new()
+            {
+                ServerCertificateContext = _loaded.Context,
+                EnabledSslProtocols = protocols,
+                CipherSuitesPolicy = TlsPolicy.SuitesFor(protocols),
+            };
+        };
     }
 
     private static HashSet<string> NamesOf(X509Certificate2 certificate) => certificate.Extensions
@@ -104,7 +115,7 @@ internal sealed partial class ApiCertificate
     }
 
     private CommandException Unusable(string reason) => CommandException.Failed("tls-unusable",
-        $"The API cannot use the certificate {_path} with the private key {_keyPath}: "
+        $"The node cannot use the certificate {_path} with the private key {_keyPath}: "
         + $"{reason} Both must be PEM files, and the private key must be unencrypted "
         + "and readable only by you (0600). To create them, run: openssl req -x509 -newkey "
         + "ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 825 -subj /CN=gossip -addext "
@@ -118,11 +129,11 @@ internal sealed partial class ApiCertificate
     private static partial class Log
     {
         [LoggerMessage(LogLevel.Information,
-            "The API now uses the certificate in {Path}, which expires at {Expiry:u}.")]
+            "The node now uses the certificate in {Path}, which expires at {Expiry:u}.")]
         public static partial void Replaced(ILogger logger, string path, DateTime expiry);
 
         [LoggerMessage(LogLevel.Warning,
-            "The API keeps its previous certificate until the files are fixed. {Reason}")]
+            "The node keeps its previous certificate until the files are fixed. {Reason}")]
         public static partial void Kept(ILogger logger, string reason);
     }
 }

@@ -1,0 +1,74 @@
+using Gossip.Actors;
+using Gossip.Host.Configuration;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using Gossip.Mqtt;
+
+namespace Gossip.Host.Server;
+
+/// <summary>The node's MQTT listener, with the command's tokens and certificate.</summary>
+internal sealed class MqttServer(MqttListener listener, MqttAuthentication authentication)
+    : IAsyncDisposable
+{
+    private Task? _stopping;
+
+    /// <summary>The addresses of the settings, with the ports that were bound.</summary>
+    public string[] Addresses { get; } =
+        [.. listener.Addresses.Select(at => $"{at.Scheme}://{at.Host}:{at.Port}")];
+
+    /// <summary>Returns null without an address for MQTT, or if stopped meanwhile.</summary>
+    /// <exception cref="CommandException">The listener cannot start.</exception>
+    public static async Task<MqttServer?> StartAsync(
+        GossipNode node, Settings settings, ApiServer api, ILoggerFactory logs, TimeProvider time,
+        CancellationToken stop)
+    {
+        var mqtt = settings.Mqtt;
+        if (mqtt.Listen.Count == 0)
+        {
+            return null;
+        }
+
+        var certificate = ApiCertificate.Load(
+            mqtt.Certificate, mqtt.CertificateKey, time, logs.CreateLogger("Gossip.Host.Mqtt"));
+        var tls = (certificate ?? api.Certificate)?.OptionsFor(
+            new(mqtt.TlsVersion),
+            mqtt.Listen.Where(address => address.HasTls).All(address => address.IsLoopback));
+        var authentication = new MqttAuthentication(api.Tokens, mqtt, time);
+        var options = mqtt.ToOptions() with
+        {
+            Tls = tls,
+            AllowAnonymous = authentication.AdmitsAnonymous,
+            Authenticate = (client, _) => new(authentication.Authenticate(client.Password.Span)),
+        };
+        try
+        {
+            var listener = await MqttListener.StartAsync(node, options, logs, time, stop);
+            return new(listener, authentication);
+        }
+        catch (Exception e)
+        {
+            authentication.Dispose();
+            if (e is OperationCanceledException && stop.IsCancellationRequested)
+            {
+                return null;
+            }
+
+            if (e is GossipException refusal)
+            {
+                throw new CommandException(
+                    ExitCode.AtStart(refusal.Code), refusal.Code, refusal.Message);
+            }
+
+            throw;
+        }
+    }
+
+    /// <summary>Closes all connections and saves their sessions. It can be called again.</summary>
+    public Task StopAsync() => _stopping ??= listener.DisposeAsync().AsTask();
+
+    public async ValueTask DisposeAsync()
+    {
+        authentication.Dispose();
+        await StopAsync();
+    }
+}
