@@ -8,6 +8,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(bool))]
 [JsonSerializable(typeof(AccessShape))]
 [JsonSerializable(typeof(MomentShape))]
+[JsonSerializable(typeof(MqttShape))]
 [JsonSerializable(typeof(SelfShape))]
 [JsonSerializable(typeof(CarriedTopicShape))]
 [JsonSerializable(typeof(RecentEntryShape))]

@@ -70,6 +70,7 @@ internal sealed class NodeLook(
         }
 
         AddFleetTo(view);
+        MqttFigures.AddTo(view, node);
         events.AddTo(view);
         entries.AddTo(view);
         return view;

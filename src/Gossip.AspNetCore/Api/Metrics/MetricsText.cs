@@ -18,21 +18,9 @@ internal sealed class MetricsText
     /// <summary>Adds the values of all instruments whose meters have this scope.</summary>
     public MetricsText Observe(object scope)
     {
-        using var listener = new MeterListener
-        {
-            InstrumentPublished = (instrument, self) =>
-            {
-                if (ReferenceEquals(instrument.Meter.Scope, scope))
-                {
-                    self.EnableMeasurementEvents(instrument);
-                }
-            },
-        };
-        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(
+        Observation.Collect(scope, prefix: "", (instrument, value, tags, _) => Add(
             instrument.Name, instrument is ObservableCounter<long>, instrument.Description ?? "",
             value, tags));
-        listener.Start();
-        listener.RecordObservableInstruments();
         return this;
     }
 

@@ -12,6 +12,7 @@ import { deadLetters } from './letters.js';
 import { limits } from './limits.js';
 import { mark, remark } from './mark.js';
 import { Model } from './model.js';
+import { mqtt } from './mqtt.js';
 import { Nodes } from './nodes.js';
 import { Picture } from './picture.js';
 import { Sites } from './sites.js';
@@ -51,6 +52,7 @@ function draw() {
   say($('#network-title'), `Connections of this node${model.sites.length ? ', without sites' : ''}`);
   nodes.draw(model);
   consumers.draw(model);
+  mqtt($('#mqtt'), model);
   deadLetters.draw(model);
   browse.draw(model);
   limits($('#limits'), model);
