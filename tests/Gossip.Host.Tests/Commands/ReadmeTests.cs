@@ -85,6 +85,7 @@ public sealed partial class ReadmeTests
         Assert.All(
             Key().Matches(text).Select(match => match.Groups[1].Value)
                 .Where(key => sections.Contains(key.Split('.')[0])
+                    && key != new MqttSettings().ClientsTopic
                     && !key.EndsWith(".db", StringComparison.Ordinal)),
             key => Assert.Contains(Schema.ByPath.Keys, known => known == $"gossip.{key}"
                 || known.StartsWith($"gossip.{key}.", StringComparison.Ordinal)));
@@ -109,7 +110,7 @@ public sealed partial class ReadmeTests
     private static IEnumerable<string> Commands(string page) =>
         from block in page.Split("```").Where((_, i) => i % 2 == 1)
         from line in block.Split('\n')
-        from part in line.Split('#')[0].Split('|')
+        from part in line.Split('#')[0].Split(["|", " &"], StringSplitOptions.None)
         let command = part.Trim()
         from start in Starts
         where command.StartsWith(start, StringComparison.Ordinal)

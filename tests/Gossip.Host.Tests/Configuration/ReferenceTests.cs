@@ -18,6 +18,7 @@ public sealed partial class ReferenceTests
     [
         "gossip.api", "gossip.actors", "gossip.log-level", "gossip.collector",
         .. Knobs(typeof(ApiSettings), Http),
+        .. Knobs(typeof(MqttSettings), "gossip.mqtt"),
     ];
 
     private const string Http = "gossip.http";
@@ -107,8 +108,7 @@ public sealed partial class ReferenceTests
     {
         var ranges = Schema.Keys
             .Select(key => (Key: key, Range: Range().Match(key.Expected)))
-            .Where(key => key.Range.Success
-                && !key.Key.Path.StartsWith(Http, StringComparison.Ordinal))
+            .Where(key => key.Range.Success && !HostKeys.Contains(key.Key.Path))
             .ToArray();
         Assert.True(ranges.Length >= 23, $"only {ranges.Length} keys have a range");
         foreach (var (key, range) in ranges)
@@ -129,8 +129,7 @@ public sealed partial class ReferenceTests
 
     private static bool HasRange(SettingKey key) =>
         key.Path.Split('.') is [_, "sizes" or "rates", _] or ["gossip", "compression"]
-        || (key.Path.StartsWith(Http, StringComparison.Ordinal)
-            && Range().IsMatch(key.Expected));
+        || (HostKeys.Contains(key.Path) && Range().IsMatch(key.Expected));
 
     private static bool Refuses(SettingKey key, long value, bool isTime)
     {
@@ -210,6 +209,7 @@ public sealed partial class ReferenceTests
             .Where(property => property.Name != nameof(GossipOptions.BootstrapSection))
             .SelectMany(property =>
                 property.PropertyType.Name.EndsWith("Options", StringComparison.Ordinal)
+                || property.PropertyType == typeof(MqttFilters)
                     ? Knobs(property.PropertyType, $"{prefix}.{Kebab(property.Name)}")
                     : [$"{prefix}.{Kebab(property.Name)}"]);
 

@@ -76,6 +76,7 @@ public sealed class KeyBehaviourTests : IDisposable
     {
         var missing = Schema.Keys.Select(key => key.Path)
             .Except(Rows.Concat(HttpRows.In(_folder)).Select(row => $"gossip.{row.Key}"))
+            .Except(Mqtt.MqttKeyTests.Covered.Select(key => $"gossip.{key}"))
             .Except([CollectorKeyTests.Key]).ToArray();
         Assert.True(missing.Length == 0,
             $"No test that these do anything: {string.Join(", ", missing)}");

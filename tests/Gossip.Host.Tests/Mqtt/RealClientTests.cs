@@ -1,0 +1,102 @@
+using Gossip.Host.Tests.Upgrade;
+using Gossip.Tests;
+
+namespace Gossip.Host.Tests.Mqtt;
+
+/// <summary>Other people's clients, at a node process with tokens and every transport.</summary>
+[Slow]
+public sealed class RealClientTests
+{
+    /// <summary>Mosquitto's clients have no WebSocket before version 2.1.</summary>
+    [ShellFact("command -v mosquitto_sub")]
+    public async Task The_clients_of_Mosquitto_work_over_TCP_and_TLS_with_each_version_and_QoS()
+    {
+        using var shell = new Shell();
+        var addresses = await StartNodeAsync(shell, "mqtt", "mqtts");
+        var cases =
+            from address in addresses.Select(address => new Uri(address))
+            from version in new[] { "mqttv311", "mqttv5" }
+            from qos in Enumerable.Range(0, 3)
+            select (Name: $"{address.Scheme}-{version}-{qos}", Qos: qos, Options:
+                $"-h 127.0.0.1 -p {address.Port} -V {version} -q {qos} -u any -P $(cat token)"
+                + (address.Scheme == "mqtts" ? " --cafile mqtt.crt" : ""));
+
+        foreach (var (name, qos, options) in cases)
+        {
+            // The first message is retained, and its arrival shows that the subscription exists.
+            var lines = await shell.RunAsync($$"""
+                mosquitto_pub {{options}} -t {{name}}/first -m kept -r -q 1
+                mosquitto_sub {{options}} -t '{{name}}/#' -C 2 -F '%t %q %r %p' | {
+                    head -n 1
+                    mosquitto_pub {{options}} -t '{{name}}/Hall 2.1' -m live
+                    cat
+                }
+                """);
+            Assert.Equal(
+                [$"{name}/first {Math.Min(qos, 1)} 1 kept", $"{name}/Hall 2.1 {qos} 0 live"],
+                lines);
+        }
+
+        Assert.Equal(["0"], await shell.RunAsync("kill $node; wait $node; echo $?"));
+    }
+
+    [MqttJsFact]
+    public async Task MQTT_js_works_over_TCP_TLS_and_WebSocket_with_each_version()
+    {
+        using var shell = new Shell();
+        var addresses = await StartNodeAsync(shell, "mqtt", "mqtts", "ws", "wss");
+
+        var passed = await shell.RunAsync(
+            $"node '{SourceTree.Root}/tests/mqtt-js/exercise.cjs' mqtt.crt $(cat token) "
+            + string.Join(' ', addresses));
+
+        Assert.Equal(addresses.SelectMany(at => new[] { $"{at} 4", $"{at} 5" }), passed);
+    }
+
+    [ReleaseTheory(Builds.OldestCompatible, Builds.FirstWithGroups)]
+    [InlineData(Builds.OldestCompatible)]
+    [InlineData(Builds.FirstWithGroups)]
+    public async Task A_releases_token_file_opens_and_the_release_refuses_it_with_an_MQTT_token(
+        string release)
+    {
+        using var shell = new Shell();
+
+        var lines = await shell.RunAsync($"""
+            {Command(release)} token create --name old --scope read --out old
+            {Command(Builds.Current)} token create --name new --scope read,mqtt --out new
+            {Command(release)} token list 2>&1 || true
+            """);
+
+        Assert.Contains(lines, line => line.Contains("line 3 ", StringComparison.Ordinal));
+        var file = new Server.TokenFile(Path.Combine(shell.Folder, "gossip-data", "api.tokens"));
+        Assert.Equal(["old", "new"], file.Read().Select(token => token.Name));
+    }
+
+    private static string Command(string build) => $"dotnet '{Builds.FolderOf(build)}/gossip.dll'";
+
+    /// <summary>Returns the addresses that the node prints.</summary>
+    private static async Task<string[]> StartNodeAsync(Shell shell, params string[] schemes)
+    {
+        MqttRig.WriteCertificate(shell.Folder);
+        shell.Enter($"""
+            {Command(Builds.Current)} token create --scope mqtt --tokens tokens --out token
+            export GOSSIP_MQTT_CERTIFICATE=mqtt.crt GOSSIP_MQTT_CERTIFICATE_KEY=mqtt.key
+            export GOSSIP_TIMES_STOP_TIMEOUT='1 m'
+            {Command(Builds.Current)} seed --listen none --api 127.0.0.1:0 --tokens tokens \
+                {string.Join(' ', schemes.Select(s => $"--mqtt {s}://127.0.0.1:0"))} & node=$!
+            """);
+        string[] addresses = [.. (await shell.ReadUntilAsync("ready"))
+            .Select(line => line.Split(' ')).Where(words => words[0] == "mqtt").Select(w => w[^1])];
+        Assert.Equal(schemes, addresses.Select(address => new Uri(address).Scheme));
+        return addresses;
+    }
+
+    [AttributeUsage(AttributeTargets.Method)]
+    private sealed class MqttJsFactAttribute : FactAttribute
+    {
+        public MqttJsFactAttribute() =>
+            Skip = Directory.Exists($"{SourceTree.Root}/artifacts/mqtt-js/node_modules/mqtt")
+                ? null
+                : "MQTT.js is not installed. Run: .ci/mqtt-js";
+    }
+}
