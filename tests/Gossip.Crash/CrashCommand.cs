@@ -51,6 +51,10 @@ internal static class CrashCommand
         "Instead replace each of three nodes by an empty one so often, as soon as /readyz allows "
         + "it; --control does not wait for /readyz");
 
+    private static readonly Option<int> MqttFaults = Number("--mqtt", 0, 0, 100_000,
+        "Instead kill or partition two nodes with MQTT clients so often; --control gives the "
+        + "clients clean sessions");
+
     private static readonly Option<int> Megabytes = Number("--megabytes", 300, 1, 100_000,
         "The size of the topic before --replace begins");
 
@@ -96,6 +100,7 @@ internal static class CrashCommand
             + "0 passed, 1 failed, 2 usage, 3 void: too little load to show anything.")
         {
             Kills, Destroys, Nodes, Rate, Seed, Keep, Control, NoPush, TopicActors, PowerCuts,
+            MqttFaults,
             Entities, Groups, Replace, Megabytes, CommandRun.Json,
         };
         ((Command)root).Does(RunAsync);
@@ -130,6 +135,19 @@ internal static class CrashCommand
         foreach (var (name, value) in ShortLives)
         {
             Environment.SetEnvironmentVariable(name, value);
+        }
+
+        if (result.GetValue(MqttFaults) is > 0 and var faults)
+        {
+            var trial = new MqttRun(
+                faults, result.GetValue(Rate), result.GetValue(Seed), terminal.Note)
+            {
+                IsControl = isControl,
+            };
+            var found = await trial.RunAsync(stop);
+            terminal.Print(JsonSerializer.Serialize(found, CrashJson.Shared.MqttReport));
+            var hasPassed = isControl ? found.Missing > 0 : found.IsFaultless;
+            return hasPassed ? ExitCode.Done : ExitCode.Failed;
         }
 
         if (result.GetValue(PowerCuts) is > 0 and var cuts)

@@ -103,6 +103,7 @@ internal sealed record CrashReport(
 /// <summary>How is a report spelled as JSON?</summary>
 [JsonSerializable(typeof(CrashReport))]
 [JsonSerializable(typeof(ActorReport))]
+[JsonSerializable(typeof(MqttReport))]
 [JsonSerializable(typeof(EntityRunReport))]
 [JsonSerializable(typeof(GroupRunReport))]
 [JsonSerializable(typeof(ReplacementReport))]
