@@ -32,6 +32,7 @@ public sealed class CaseTests
     [InlineData(
         "latest --count 500 --writes-per-key 3 --grace 1 --against none",
         "gossip_per_second wire_bytes live_bytes stored_bytes disk_bytes")]
+    [InlineData("mqtt-sessions --clients 100", "added_memory_bytes resume_seconds")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]
     [InlineData(
@@ -81,6 +82,10 @@ public sealed class CaseTests
 
         double Value(string figure, string field) => figures[figure].GetProperty(field).GetDouble();
     }
+
+    [ShellFact("command -v mosquitto")]
+    public Task The_MQTT_listener_is_compared_with_Mosquitto() => A_case_prints_its_figures(
+        "mqtt --clients 20 --count 400", "work system deliveries_per_second ratio");
 
     [ShellFact("unshare --net sh -ec 'ip link add lan type bridge; nft add table ip faults'")]
     public async Task Nothing_is_lost_in_a_network_that_loses_splits_and_flaps()

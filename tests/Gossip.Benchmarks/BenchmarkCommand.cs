@@ -30,6 +30,8 @@ internal static class BenchmarkCommand
         ["latest-size"] = () => new LatestSize(),
         ["entities"] = () => new Entities(),
         ["groups"] = () => new ConsumerGroupRate(),
+        ["mqtt"] = () => new MqttRate(),
+        ["mqtt-sessions"] = () => new MqttSessions(),
         ["repair"] = () => new Repair(),
         ["scale"] = () => new Scale(),
         ["faults"] = () => new NetworkFaults(),
@@ -104,6 +106,12 @@ internal static class BenchmarkCommand
             + "compare has rows for 1, 32 and 8,192.",
     };
 
+    private static readonly Option<int?> Clients = new("--clients")
+    {
+        Description = "mqtt: 1,000 subscribers, and a tenth as many publishers. mqtt-sessions: "
+            + "10,000 clients.",
+    };
+
     private static readonly Option<bool> Histories = new("--histories")
     {
         Description = "catch-up: compare one writer with three, and few logs with many.",
@@ -169,7 +177,7 @@ internal static class BenchmarkCommand
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
             Publishers, Profile, Against, Data, PictureFile, Json, Kilobits, RoundTrip, Topics,
-            Histories, WritesPerKey, Grace,
+            Histories, WritesPerKey, Grace, Clients,
         };
         root.Validators.Add(result =>
         {
@@ -251,6 +259,7 @@ internal static class BenchmarkCommand
         RoundTrip = TimeSpan.FromMilliseconds(result.GetValue(RoundTrip)),
         Count = result.GetValue(Count),
         Concurrency = result.GetValue(Concurrency),
+        Clients = result.GetValue(Clients),
         ComparesHistories = result.GetValue(Histories),
         WritesPerKey = result.GetValue(WritesPerKey),
         Grace = TimeSpan.FromSeconds(result.GetValue(Grace)),

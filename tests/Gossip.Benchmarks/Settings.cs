@@ -38,6 +38,9 @@ internal sealed record Settings
     /// </summary>
     public required int? Concurrency { get; init; }
 
+    /// <summary>The number of MQTT clients; null leaves it to the case.</summary>
+    public int? Clients { get; init; }
+
     /// <summary>Each payload in an entry of its own: the next call waits for the last.</summary>
     public required bool IsOneByOne { get; init; }
 

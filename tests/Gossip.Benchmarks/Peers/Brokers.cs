@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Worker;
 
@@ -39,28 +40,34 @@ internal static class Brokers
     /// <summary>Three nodes of the gossip program, without a rate limit for requests.</summary>
     public static async Task<string[]> GossipAsync(NodeCluster cluster)
     {
-        var own = new DirectoryInfo(AppContext.BaseDirectory);
-        var program = Path.Combine(own.Parent!.Parent!.FullName, "Gossip.Host", own.Name);
-        var settings = Path.Combine(cluster.Folder, "gossip.conf");
-        await File.WriteAllTextAsync(settings, """
-            gossip.http { requests-per-second = 1000000, requests-burst = 1000000 }
-            gossip.log-level = error
-            """);
-        var (peers, apis) = (new List<string>(), new List<string>());
-        for (var i = 0; i < 3; i++)
-        {
-            Start(cluster, [
-                "dotnet", "exec", Path.Combine(program, "gossip.dll"), "seed", "--json",
-                "--config", settings, "--data", Path.Combine(cluster.Folder, $"gossip{i}"),
-                "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0",
-                "--topic", NodeWorker.Topic.Value, .. peers,
-            ]);
-            var ready = await cluster.Servers[^1].ReadAsync("seed");
-            peers.AddRange("--bootstrap", (string)ready["listen"]!);
-            apis.Add((string)ready["api"]!);
-        }
+        var nodes = await StartGossipAsync(cluster, 3, "--topic", NodeWorker.Topic.Value);
+        return [.. nodes.Select(ready => (string)ready["api"]!)];
+    }
 
-        return [.. apis];
+    /// <summary>Nodes of the gossip program with the default settings for MQTT.</summary>
+    public static async Task<Uri[]> GossipMqttAsync(NodeCluster cluster, int count)
+    {
+        var nodes = await StartGossipAsync(cluster, count, "--mqtt", NodeCluster.AnyPort);
+        return [.. nodes.Select(ready => new Uri((string)ready["mqtt"]![0]!))];
+    }
+
+    /// <summary>One server with persistence, which drops nothing for a slow subscriber.</summary>
+    public static async Task<Uri[]> MosquittoAsync(NodeCluster cluster)
+    {
+        var port = FreePorts(1)[0];
+        var path = Path.Combine(cluster.Folder, "mosquitto");
+        await File.WriteAllTextAsync($"{path}.conf", $"""
+            listener {port} 127.0.0.1
+            allow_anonymous true
+            user {Environment.UserName}
+            log_dest file {path}.log
+            persistence true
+            persistence_location {cluster.Folder}/
+            max_queued_messages 0
+            """);
+        Start(cluster, "mosquitto", "-c", $"{path}.conf");
+        await LoggedAsync(cluster, " running");
+        return [new($"mqtt://127.0.0.1:{port}")];
     }
 
     /// <summary>A primary and a replica, whose files are flushed each second.</summary>
@@ -86,6 +93,32 @@ internal static class Brokers
 
         await LoggedAsync(cluster, "Finished with success");
         return [.. ports.Select(port => $"127.0.0.1:{port}")];
+    }
+
+    /// <summary>Returns what each node printed when it was ready.</summary>
+    private static async Task<List<JsonObject>> StartGossipAsync(
+        NodeCluster cluster, int count, params string[] arguments)
+    {
+        var own = new DirectoryInfo(AppContext.BaseDirectory);
+        var program = Path.Combine(own.Parent!.Parent!.FullName, "Gossip.Host", own.Name);
+        var settings = Path.Combine(cluster.Folder, "gossip.conf");
+        await File.WriteAllTextAsync(settings, """
+            gossip.http { requests-per-second = 1000000, requests-burst = 1000000 }
+            gossip.log-level = error
+            """);
+        List<JsonObject> nodes = [];
+        for (var i = 0; i < count; i++)
+        {
+            Start(cluster, [
+                "dotnet", "exec", Path.Combine(program, "gossip.dll"), "seed", "--json",
+                "--config", settings, "--data", Path.Combine(cluster.Folder, $"gossip{i}"),
+                "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", .. arguments,
+                .. nodes.SelectMany(peer => new[] { "--bootstrap", (string)peer["listen"]! }),
+            ]);
+            nodes.Add(await cluster.Servers[^1].ReadAsync("seed"));
+        }
+
+        return nodes;
     }
 
     private static void Start(NodeCluster cluster, params string[] command) =>
