@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Gossip.Actors;
 using Gossip.EntityFrameworkCore.Trials;
 using Gossip.Tests.Nodes;
@@ -37,7 +38,7 @@ public abstract class DatabaseTests(PostgresServer server) : IClassFixture<Postg
                 var report = await app.Services.GetRequiredService<HealthCheckService>()
                     .CheckHealthAsync(check => check.Name == "gossip-outbox-ShopContext");
                 last = $"{report.Status}: {report.Entries.Single().Value.Description}";
-                return System.Text.RegularExpressions.Regex.IsMatch(last, pattern);
+                return Regex.IsMatch(last, pattern);
             },
             () => last);
     }

@@ -110,6 +110,20 @@ public sealed class SetupTests
             Assert.Matches(text, Assert.Throws<InvalidOperationException>(mistake).Message);
     }
 
+    [Fact]
+    public async Task Ids_that_the_database_does_not_assign_are_refused()
+    {
+        await using var shop = await Shop.CreateAsync(null);
+        await using var db = shop.Add().Open();
+
+        // HiLo also assigns the id while the row is added.
+        db.ChangeTracker.Tracked += (_, added) => added.Entry.Property("Id").CurrentValue = 7L;
+
+        var refusal = Assert.Throws<InvalidOperationException>(() => db.Publish("orders", ""));
+        Assert.Matches("identity column", refusal.Message);
+        Assert.False(db.ChangeTracker.HasChanges());
+    }
+
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]

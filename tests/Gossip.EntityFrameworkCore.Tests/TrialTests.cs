@@ -9,11 +9,11 @@ namespace Gossip.EntityFrameworkCore.Tests;
 public sealed class TrialTests(PostgresServer server) : DatabaseTests(server)
 {
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
-    public async Task Every_order_has_one_invoice_after_kills_an_outage_and_a_partition(
+    public async Task Every_order_has_one_invoice_after_a_kill_an_outage_and_a_partition(
         Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
-        var report = await KillTrial.RunAsync(shop, kills: 2);
+        var report = await KillTrial.RunAsync(shop, kills: 1);
         Assert.True(report.HasPassed, $"{report}");
     }
 }

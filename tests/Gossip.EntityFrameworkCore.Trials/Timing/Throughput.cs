@@ -17,8 +17,13 @@ internal sealed class Throughput(Shop shop, ShopInstance app, int seconds)
 
     public static async Task<string> RunAsync(Shop shop, int seconds)
     {
-        // SQLite's provider blocks its callers, which would otherwise wait for new threads.
-        ThreadPool.SetMinThreads(2 * Callers, 2 * Callers);
+        await using var probe = shop.Open();
+        if (probe.Database.IsSqlite())
+        {
+            // This provider blocks its callers, which would otherwise wait for new threads.
+            ThreadPool.SetMinThreads(2 * Callers, 2 * Callers);
+        }
+
         var benchmark = new Throughput(shop, await shop.StartAsync(), seconds);
         List<double> plain = [];
         List<double> outbox = [];
