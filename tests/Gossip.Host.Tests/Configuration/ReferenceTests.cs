@@ -136,6 +136,7 @@ public sealed partial class ReferenceTests
         return new[] { 1, 16 }.All(mebibytes =>
         {
             var (mesh, entities) = (new GossipMeshOptions(), new GossipEntityOptions());
+            var fleet = new GossipFleetOptions();
             var antiEntropy = new GossipAntiEntropyOptions();
             var (times, rates, judging, retention, discovery) = (
                 new GossipTimeoutOptions(), new GossipRateLimitOptions(),
@@ -154,6 +155,7 @@ public sealed partial class ReferenceTests
                 "retention" => retention,
                 "discovery" => discovery,
                 "mesh" => mesh,
+                "fleet" => fleet,
                 "entities" => entities,
                 "anti-entropy" => antiEntropy,
                 _ => sizes,
@@ -172,6 +174,7 @@ public sealed partial class ReferenceTests
                 Retention = retention,
                 Discovery = discovery,
                 Mesh = mesh,
+                Fleet = fleet,
                 Entities = entities,
                 AntiEntropy = antiEntropy,
             };

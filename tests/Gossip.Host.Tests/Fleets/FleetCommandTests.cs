@@ -3,12 +3,14 @@ using Gossip.Actors;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Doctor;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Nodes.FleetNodes;
 
 namespace Gossip.Host.Tests.Fleets;
 
 /// <summary><c>gossip fleet</c>, its file of sites, and the doctor's checks of a fleet.</summary>
+[Row("G29")]
 public sealed class FleetCommandTests : IAsyncLifetime
 {
     private readonly Cluster _cluster = new();

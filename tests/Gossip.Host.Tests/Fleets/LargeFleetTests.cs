@@ -10,6 +10,7 @@ namespace Gossip.Host.Tests.Fleets;
 
 /// <summary>The command and the dashboard with many sites.</summary>
 [Slow]
+[Row("G29")]
 public sealed class LargeFleetTests(Browser browser) : IClassFixture<Browser>, IAsyncLifetime
 {
     private readonly Cluster _cluster = new(onDisk: false);

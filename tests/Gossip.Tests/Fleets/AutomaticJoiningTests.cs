@@ -8,6 +8,7 @@ using static Gossip.Tests.Nodes.HubAndSites;
 namespace Gossip.Tests.Fleets;
 
 /// <summary>The setting join-offers-from, on real nodes.</summary>
+[Row("G29")]
 public sealed class AutomaticJoiningTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Tests.Fleets;
 
 /// <summary>The names in which the word <c>hub</c> stands for the owner.</summary>
+[Row("G29")]
 public sealed class FleetNameTests
 {
     [Fact]

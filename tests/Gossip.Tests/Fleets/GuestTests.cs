@@ -7,6 +7,7 @@ using static Gossip.Tests.Nodes.HubAndSites;
 namespace Gossip.Tests.Fleets;
 
 /// <summary>What a hub shares with its sites, on real nodes.</summary>
+[Row("G29")]
 public sealed class GuestTests
 {
     private static readonly ConsumerGroupOptions AtOnce = new()

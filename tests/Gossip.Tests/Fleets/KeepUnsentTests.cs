@@ -8,6 +8,7 @@ namespace Gossip.Tests.Fleets;
 /// The setting retention.keep-unsent, on real nodes. A public topic on the same node shows when
 /// retention would have deleted the messages.
 /// </summary>
+[Row("G29")]
 public sealed class KeepUnsentTests
 {
     private static readonly string[] Sales = ["1", "2", "3", "4"];

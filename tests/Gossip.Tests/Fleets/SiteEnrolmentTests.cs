@@ -6,6 +6,7 @@ using static Gossip.Tests.Nodes.FleetNodes;
 namespace Gossip.Tests.Fleets;
 
 /// <summary>Adding, replacing and removing the nodes of a hub and its sites.</summary>
+[Row("G29")]
 public sealed class SiteEnrolmentTests : IAsyncLifetime
 {
     private readonly Cluster _cluster = new();

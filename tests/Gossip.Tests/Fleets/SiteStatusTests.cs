@@ -4,6 +4,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Fleets;
 
 /// <summary>What a hub reports about its sites.</summary>
+[Row("G29")]
 public sealed class SiteStatusTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
