@@ -22,6 +22,7 @@ internal static class AllTargets
         new AttestationTarget(),
         new GroupStatusTarget(),
         new CursorTarget(),
+        new SnapshotTarget(),
         new DidTarget(),
         new KeyTarget(),
         new Base58Target(),
