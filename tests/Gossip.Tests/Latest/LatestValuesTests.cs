@@ -162,7 +162,8 @@ public sealed class LatestValuesTests
         await (await node.OpenLatestAsync(Topic)).PutAsync("a", new byte[] { 0xff });
         await prices.PutAsync("b", new(1));
 
-        Assert.Equal("message-type-unknown", await CodeOfAsync(prices.GetAsync("a").AsTask));
+        Assert.Equal(
+            "message-type-unknown", await CodeOfAsync(async () => await prices.GetAsync("a")));
         Assert.Equal("b", Assert.Single(await prices.ListAsync(limit: 1)).Key);
     }
 

@@ -25,7 +25,7 @@ public sealed class SeedTests(ITestOutputHelper output)
     [InlineData("policy", 5, 1, 20)]
     [InlineData("fleet", 7, 1, 12)]
     [InlineData("entities", 4, 1, 6)]
-    [InlineData("latest", 5, 1, 18)]
+    [InlineData("latest", 5, 1, 24)]
     [InlineData("forgetting", 5, 1, 2)]
     [InlineData("groups", 5, 1, 42)]
     [InlineData("groups-faults", 5, 1, 42)]
