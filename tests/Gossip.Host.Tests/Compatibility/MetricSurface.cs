@@ -19,6 +19,7 @@ internal static partial class MetricSurface
         Listen = "127.0.0.1:0",
         Cluster = false,
         Topics = [new("news")],
+        LatestTopics = [new("prices")],
         Discovery = new() { Multicast = MulticastMode.Off },
         Trust = new() { Enabled = TrustMode.On },
         Retention = new() { BytesMax = 1 << 30, SweepInterval = TimeSpan.FromMilliseconds(100) },

@@ -6,6 +6,7 @@ namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>Runs a latest-value topic beside a node of release 0.2.0.</summary>
 [Slow]
+[Row("G30")]
 public sealed class LatestUpgradeTests
 {
     private const string Topic = RunningBuild.PublicTopic;

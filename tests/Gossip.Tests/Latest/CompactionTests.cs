@@ -6,6 +6,8 @@ using static Gossip.Tests.Latest.LatestNodes;
 namespace Gossip.Tests.Latest;
 
 /// <summary>What real nodes delete and keep of a latest-value topic.</summary>
+[Slow]
+[Row("G30")]
 public sealed class CompactionTests
 {
     private const int Mebibyte = 1024 * 1024;

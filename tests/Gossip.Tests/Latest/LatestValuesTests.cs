@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Text;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Actors.Protocol;
@@ -10,6 +11,7 @@ using static Gossip.Tests.Latest.LatestNodes;
 namespace Gossip.Tests.Latest;
 
 /// <summary>The calls of a latest-value topic, on real nodes.</summary>
+[Row("G30")]
 public sealed class LatestValuesTests
 {
     [Fact]
@@ -100,9 +102,10 @@ public sealed class LatestValuesTests
 
         Assert.Equal("a=new c=last", await values.ShowAsync());
         var seen = new List<string>();
-        await foreach (var message in node.SubscribeAsync<string>(Topic).Take(6))
+        await foreach (var message in node.SubscribeAsync<byte[]>(Topic).Take(6))
         {
-            seen.Add(message.Value + (await values.IsCurrentAsync(message) ? "*" : ""));
+            var text = Encoding.UTF8.GetString(message.Value);
+            seen.Add(text + (await values.IsCurrentAsync(message) ? "*" : ""));
         }
 
         Assert.Equal(["new*", "old", "plain", "future", "*", "last*"], seen);

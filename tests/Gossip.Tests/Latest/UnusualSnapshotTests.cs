@@ -6,6 +6,7 @@ using static Gossip.Tests.Latest.LatestNodes;
 namespace Gossip.Tests.Latest;
 
 /// <summary>Real nodes meet snapshots that are unfinished, false, malformed or withdrawn.</summary>
+[Row("G30")]
 public sealed class UnusualSnapshotTests
 {
     [Fact]
