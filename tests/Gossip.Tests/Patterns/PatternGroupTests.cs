@@ -5,6 +5,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Patterns;
 
 /// <summary>Consumer groups of patterns, on real nodes.</summary>
+[Row("G29")]
 public sealed class PatternGroupTests : IAsyncLifetime
 {
     private const string Group = "invoicing";

@@ -7,6 +7,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Patterns;
 
 /// <summary>Subscriptions to patterns, on real nodes.</summary>
+[Row("G29")]
 public sealed class PatternSubscriptionTests : IAsyncLifetime, IDisposable
 {
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromMinutes(2));

@@ -25,9 +25,9 @@ public static class ConsumerGroupsPage
         });
     }
 
-    public static void RegisterPattern(GossipBuilder gossip, string owner)
+    public static void RegisterPattern(GossipBuilder gossip)
     {
-        gossip.WithConsumerGroup<Invoicer, OrderPlaced>($"site/*@{owner}", "invoicing");
+        gossip.WithConsumerGroup<Invoicer, OrderPlaced>("site/*@hub", "invoicing");
     }
 
     public static async Task ReadPatternAsync(
