@@ -13,6 +13,7 @@ const UNKNOWN_NODE = { did: 'self', name: 'this node', notReady: [], partitions:
 
 /** The name of a dead-letter topic contains the group and the id of the source topic. */
 const DEAD_LETTERS = /^dead-letters\/([^/]+)\/([0-9a-f]{64})$/;
+const SCHEDULES = /^delayed\/([0-9a-f]{64})$/;
 
 export const isDeadLetters = ({ name }) => DEAD_LETTERS.test(name);
 
@@ -79,6 +80,8 @@ export class Model {
 
   /** Names the owner of a topic, or the source of dead letters, instead of giving its id. */
   topicName(name) {
+    const target = this.topicsById.get(SCHEDULES.exec(name)?.[1]);
+    if (target) return `delayed messages of ${this.topicName(target.name)}`;
     const [, group, id] = DEAD_LETTERS.exec(name) ?? [];
     if (!group) return name.replace(/@(.+)/, (_, owner) => `@${this.name(owner)}`);
     const source = this.topicsById.get(id);
