@@ -8,7 +8,11 @@ namespace Gossip.Host.Tests.Api;
 public sealed partial class UnknownFieldTests
 {
     /// <summary>Routes whose body is data, not JSON.</summary>
-    private static readonly string[] Raw = ["/topics/{name}/entries", "/topics/{name}/keys/{key}"];
+    private static readonly string[] Raw =
+    [
+        "/topics/{name}/entries", "/topics/{name}/keys/{key}",
+        "/topics/{name}/latest/values/{key}",
+    ];
 
     [Fact]
     public async Task Every_route_refuses_a_field_that_it_does_not_know()

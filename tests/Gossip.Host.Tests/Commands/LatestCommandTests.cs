@@ -4,10 +4,12 @@ using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Checks latest values in the commands and over HTTP.</summary>
+[Row("G30")]
 public sealed class LatestCommandTests : IAsyncLifetime
 {
     private const string Values = "/topics/prices/latest/values";

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Checks delays and expiry on real nodes, whose wall clock the tests set forward.
 /// </summary>
+[Row("G31")]
 public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
 {
     private const string Topic = "news";
