@@ -63,7 +63,11 @@ internal static class NodeProcess
         await using var mqtt = await MqttServer.StartAsync(node, settings, api, logs, time, stop);
         try
         {
-            Announce(settings, node, api.Address, mqtt?.Addresses ?? [], terminal);
+            // A stop can arrive while the MQTT listener waits for peers.
+            if (!stop.IsCancellationRequested)
+            {
+                Announce(settings, node, api.Address, mqtt?.Addresses ?? [], terminal);
+            }
         }
         catch (CommandException e) when (e.Code == Terminal.Unwritable)
         {
