@@ -3,6 +3,7 @@ using Gossip.Tests;
 
 namespace Gossip.Crash.Tests;
 
+[Trait("Row", "G32")]
 [Slow]
 public sealed class MqttTrialTests
 {

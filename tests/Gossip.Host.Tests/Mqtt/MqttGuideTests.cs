@@ -3,6 +3,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary>Runs the first example of docs/mqtt.md in a shell, on free ports.</summary>
+[Trait("Row", "G32")]
 [Slow]
 public sealed class MqttGuideTests
 {

@@ -4,6 +4,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary>Other people's clients, at a node process with tokens and every transport.</summary>
+[Trait("Row", "G32")]
 [Slow]
 public sealed class RealClientTests
 {
