@@ -9,7 +9,7 @@ internal static class Instrumentation
 {
     /// <summary>The assemblies whose decoders are fuzzed.</summary>
     public static readonly string[] Assemblies =
-        ["Gossip.Actors.dll", "Gossip.AspNetCore.dll", "gossip.dll"];
+        ["Gossip.Actors.dll", "Gossip.AspNetCore.dll", "Gossip.Mqtt.dll", "gossip.dll"];
 
     /// <summary>Writes a copy of the assembly in which every block says that it begins.</summary>
     /// <returns>How many blocks it has.</returns>
