@@ -99,7 +99,7 @@ public sealed class ConfigCommandTests : IDisposable
             "--data", "some \"where\"", "--topic", "a/b", "--role", "member"];
         var (code, shown, _) = await InProcess.RunAsync(["config", "show", .. flags]);
         Assert.Equal(ExitCode.Done, code);
-        Assert.DoesNotContain("#", shown, StringComparison.Ordinal);
+        Assert.DoesNotMatch("(?<!\")#", shown); // After a quote, # is an MQTT filter.
 
         await File.WriteAllTextAsync(_file, shown);
         var (_, again, _) = await InProcess.RunAsync("config", "show", "--config", _file);
