@@ -47,11 +47,12 @@ public sealed class ChainTests(Chain chain, ITestOutputHelper output)
     public async Task A_shop_that_is_added_later_never_serves_a_superseded_price()
     {
         const int Current = 3000;
-        for (var amount = 1; amount <= Current; amount++)
+        foreach (var amounts in Enumerable.Range(1, Current - 1).Chunk(50))
         {
-            await chain.SetPriceAsync("coffee", amount);
+            await Task.WhenAll(amounts.Select(amount => chain.SetPriceAsync("coffee", amount)));
         }
 
+        await chain.SetPriceAsync("coffee", Current);
         var shop = await chain.StartShopAsync("bodo");
         var firstAnswer = FirstAnswerAsync(shop, "/prices/coffee");
         await chain.AddToFleetAsync("bodo");
