@@ -19,15 +19,16 @@ public static class LatestValuesPage
         await host.StartAsync(token);
         var prices = host.Services.GetRequiredService<ILatestValues<Price>>();
 
-        await prices.PutAsync("fruit/apple", new Price(1.20m));
-        await prices.DeleteAsync("fruit/pear");
+        await prices.PutAsync("fruit/apple", new Price(1.20m), cancellationToken: token);
+        await prices.DeleteAsync("fruit/pear", cancellationToken: token);
 
-        var apple = await prices.GetAsync("fruit/apple");   // null if the key has no value
-        var fruit = await prices.ListAsync("fruit/");       // sorted by key
+        var apple = await prices.GetAsync("fruit/apple", token); // null if the key has no value
+        var fruit = await prices.ListAsync("fruit/", cancellationToken: token); // sorted by key
 
         await output.WriteLineAsync($"{fruit.Count} fruit, {apple?.Value.Amount * 100:0} cents");
         await ImportAsync(prices, DateTimeOffset.UnixEpoch);
-        await output.WriteLineAsync($"then {(await prices.ListAsync()).Single().Key}");
+        var imported = await prices.ListAsync(cancellationToken: token);
+        await output.WriteLineAsync($"then {imported.Single().Key}");
         await host.StopAsync(token);
     }
 
