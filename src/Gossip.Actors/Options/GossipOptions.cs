@@ -237,7 +237,15 @@ public sealed record GossipOptions
 
     public GossipRateLimitOptions Rates { get; init; } = new();
 
-    public GossipRetentionOptions Retention { get; init; } = new();
+    public GossipRetentionOptions Retention
+    {
+        get;
+
+        // A site that only sets a limit must not lose its unsent messages by that.
+        init => field = Preset == GossipPreset.Site && value is { ChosenKeepUnsent: null }
+            ? value with { KeepUnsent = true }
+            : value;
+    } = new();
 
     public GossipEntityOptions Entities { get; init; } = new();
 

@@ -72,8 +72,16 @@ public sealed record GossipRetentionOptions
     /// <summary>
     /// Whether the entries of an owned topic are kept until its owner or a successor has reported
     /// holding them, whatever their age and size. After a start, the node waits for a new report.
+    /// Unless you set it, it is on with <see cref="GossipPreset.Site"/> and otherwise off.
     /// </summary>
-    public bool KeepUnsent { get; init; }
+    public bool KeepUnsent
+    {
+        get => ChosenKeepUnsent ?? false;
+        init => ChosenKeepUnsent = value;
+    }
+
+    /// <summary>Null unless <see cref="KeepUnsent"/> was set.</summary>
+    internal bool? ChosenKeepUnsent { get; private init; }
 
     /// <summary>
     /// Time between two searches for entries to remove; each reads one row per thousand entries.

@@ -111,7 +111,7 @@ public sealed class FleetCommandTests : IAsyncLifetime
             (hub with { Fleet = new() { SecondHub = node.Did } }, "member-secret-file"),
             (site with { JoinOffersFrom = [] }, "join-offers-from"),
             (site with { Bootstrap = [] }, "bootstrap"),
-            (site with { Retention = new() }, "keep-unsent"),
+            (site with { Retention = new() { KeepUnsent = false } }, "keep-unsent"),
             (site with { DataDirectory = null }, "data-directory"),
         ];
 

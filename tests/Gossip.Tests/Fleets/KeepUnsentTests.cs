@@ -13,7 +13,7 @@ public sealed class KeepUnsentTests
 {
     private static readonly string[] Sales = ["1", "2", "3", "4"];
 
-    private static readonly GossipRetentionOptions Eager = GossipOptions.Site.Retention with
+    private static readonly GossipRetentionOptions Eager = new()
     {
         Grace = TimeSpan.Zero,
         SweepInterval = TimeSpan.FromMilliseconds(100),
@@ -86,11 +86,12 @@ public sealed class KeepUnsentTests
     }
 
     [Fact]
-    public async Task A_site_that_replaces_the_retention_of_its_preset_is_warned()
+    public async Task A_site_that_turns_the_setting_off_is_warned()
     {
         await using var fleet = new HubAndSites();
 
-        await fleet.StartSiteAsync("site", o => o with { Retention = new() });
+        await fleet.StartSiteAsync(
+            "site", o => o with { Retention = new() { KeepUnsent = false } });
 
         Assert.Single(fleet.Log.With("retention.keep-unsent is overridden"));
     }
