@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Nodes.HubAndSites;
@@ -51,6 +52,22 @@ public sealed class AutomaticJoiningTests
 
         await Task.WhenAll(topics.Select(topic => JoinedAsync(site, topic)));
         Assert.All(topics, topic => Assert.Equal(topic, site.Find(topic.Name)));
+    }
+
+    [Fact]
+    public async Task A_join_that_fails_on_a_full_disk_is_repeated_without_a_new_connection()
+    {
+        using var log = new LoggedWarnings();
+        await using var store = new FullStore();
+        await using var cluster = new Cluster(onDisk: false) { Logs = log };
+        var hub = await cluster.StartHubAsync(new() { CommonTopic = false });
+        var site = await cluster.StartAsync("site", _ => FleetNodes.SiteOptions(hub), store);
+
+        await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);
+        await hub.PublishAsync(FleetTopics.Site("oslo"), "hello");
+
+        Assert.Equal(["hello"], await site.ReadTextsAsync(FleetTopics.OwnSite, 1));
+        Assert.Single(log.With("could not be joined"));
     }
 
     [Fact]
@@ -141,5 +158,17 @@ public sealed class AutomaticJoiningTests
     {
         using var key = P256Signer.Generate();
         return key.Self;
+    }
+
+    /// <summary>Fails the first three joins of an owned topic.</summary>
+    private sealed class FullStore() : DelegatingStore(new MemoryStore())
+    {
+        private int _joins;
+
+        public override Task JoinAsync(
+            TopicRef topic, TopicCommit? first, CancellationToken stop) =>
+            !topic.Name.IsPublic && Interlocked.Increment(ref _joins) <= 3
+                ? Task.FromException(new StoreException(StoreFault.Full, "The disk is full."))
+                : base.JoinAsync(topic, first, stop);
     }
 }

@@ -10,7 +10,6 @@ internal static partial class OfferLog
     public static partial void OfferJoined(this ILogger logger, TopicName topic, Did sender);
 
     [LoggerMessage(971, LogLevel.Warning,
-        "A topic that {sender} offered could not be joined. It is offered again on the next "
-        + "connection. {reason}")]
+        "A topic that {sender} offered could not be joined. The node keeps trying. {reason}")]
     public static partial void OfferNotJoined(this ILogger logger, Did sender, string reason);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
@@ -18,6 +19,9 @@ internal sealed class TopicAdministration(
 
     private readonly TopicLabelSettings _labels = new(node.Options, topics, node.Logger);
 
+    /// <summary>The offered topics whose join is being repeated.</summary>
+    private readonly ConcurrentDictionary<TopicId, bool> _retried = new();
+
     /// <summary>Joins a topic; true when it is new here.</summary>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public async Task<bool> JoinAsync(TopicRef topic, TopicCommit? first, CancellationToken stop)
@@ -35,7 +39,7 @@ internal sealed class TopicAdministration(
 
     /// <summary>
     /// Joins a topic that a key in <c>join-offers-from</c> has offered, unless this node has left
-    /// it. Returns whether the node has the topic now.
+    /// it. Returns whether the node has the topic now. After a failure, it keeps trying.
     /// </summary>
     public async Task<bool> JoinOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
     {
@@ -47,9 +51,10 @@ internal sealed class TopicAdministration(
         }
         catch (Exception e) when (e is GossipException or StoreException)
         {
-            if (!storage.IsStopping)
+            if (!storage.IsStopping && _retried.TryAdd(offer.Topic, true))
             {
                 node.Logger.OfferNotJoined(sender, e.Message);
+                _ = RetryJoinAsync(sender, offer);
             }
 
             return false;
@@ -118,6 +123,26 @@ internal sealed class TopicAdministration(
         }
 
         _labels.Warn(all);
+    }
+
+    /// <summary>A topic is offered once on each connection, which can last for weeks.</summary>
+    private async Task RetryJoinAsync(Did sender, GossipMessage.PolicyOffer offer)
+    {
+        var backoff = new RestartBackoff();
+        while (!storage.IsStopping && !node.Stopping.IsCancellationRequested)
+        {
+            await Task.Delay(backoff.After(TimeSpan.Zero), node.Time, node.Stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Task attempt = topics.ChangeAsync(
+                offer.Topic, () => StoreOfferedAsync(sender, offer), node.Stopping);
+            await attempt.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (attempt.IsCompletedSuccessfully)
+            {
+                break;
+            }
+        }
+
+        _retried.TryRemove(offer.Topic, out _);
     }
 
     private async Task<bool> StoreOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
