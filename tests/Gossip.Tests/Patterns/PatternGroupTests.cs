@@ -101,6 +101,26 @@ public sealed class PatternGroupTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_health_of_a_node_names_only_ten_of_many_stuck_topics()
+    {
+        _rig.Before = (_, _) => _released.Task;
+        await _rig.JoinAsync(
+            _hub, "a", Options with { MaxConcurrency = 12, StuckAfter = TimeSpan.FromSeconds(1) });
+        for (var site = 0; site < 12; site++)
+        {
+            await _hub.CreateTopicAsync($"site/{site}", "hangs");
+        }
+
+        var fault = "";
+        await GroupRig.UntilAsync(
+            () => (fault = _hub.Status().ConsumerFault ?? "").Contains("In total, 12 problems"),
+            () => fault);
+        _released.SetResult();
+
+        Assert.Equal(10, fault.Split($"Consumer group '{Group}' of").Length - 1);
+    }
+
+    [Fact]
     public async Task A_topic_that_cannot_get_a_worker_is_reported_and_tried_again()
     {
         var taken = await _hub.CreateTopicAsync("site/taken", "later");

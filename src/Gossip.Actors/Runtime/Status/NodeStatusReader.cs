@@ -61,8 +61,9 @@ internal sealed class NodeStatusReader(
     private string? ConsumerFault()
     {
         var readers = readerWatch.Faults;
+        var stalls = ReaderWatch.Shorten(groups.Faults, "problems hold up consumer groups");
         var faults = string.Join(
-            ' ', readers.Prepend(actors.Fault).OfType<string>().Concat(groups.Faults));
+            ' ', readers.Prepend(actors.Fault).OfType<string>().Concat(stalls));
         return faults.Length > 0 ? faults : null;
     }
 }

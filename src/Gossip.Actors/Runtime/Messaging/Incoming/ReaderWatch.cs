@@ -29,16 +29,18 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
         select reader.Status;
 
     /// <summary>Describes the readers that are stuck.</summary>
-    public IEnumerable<string> Faults
+    public IEnumerable<string> Faults => Shorten(
+        _failures.Keys.Select(failure => failure.Text)
+            .Concat(All.Select(reader => reader.Fault)).OfType<string>(),
+        "readers are stuck");
+
+    /// <summary>Replaces the end of a long list of faults by their number.</summary>
+    public static IEnumerable<string> Shorten(IEnumerable<string> faults, string whatIsCounted)
     {
-        get
-        {
-            var all = _failures.Keys.Select(failure => failure.Text)
-                .Concat(All.Select(reader => reader.Fault)).OfType<string>().ToList();
-            return all.Count <= FaultsMax
-                ? all
-                : all.Take(FaultsMax).Append($"In total, {all.Count} readers are stuck.");
-        }
+        var all = faults.ToList();
+        return all.Count <= FaultsMax
+            ? all
+            : all.Take(FaultsMax).Append($"In total, {all.Count} {whatIsCounted}.");
     }
 
     /// <summary>Watches a reader that starts or restarts at a place, until it has ended.</summary>
