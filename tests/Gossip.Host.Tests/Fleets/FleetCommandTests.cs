@@ -55,6 +55,22 @@ public sealed class FleetCommandTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("POST", "groups/audit/leave")]
+    [InlineData("GET", "delayed")]
+    public async Task A_reader_does_not_create_a_common_topic(string method, string route)
+    {
+        await using var hub = await ServedHub.StartAsync(_cluster);
+        using var client = new HttpClient { BaseAddress = new(hub.Api.Address) };
+        using var request =
+            new HttpRequestMessage(new(method), $"/topics/fleet%2Ftypo@hub/{route}");
+
+        using var response = await client.SendAsync(request);
+
+        Assert.Contains("topic-unknown", await response.Content.ReadAsStringAsync());
+        Assert.Empty(hub.Node.HubTopics.Common);
+    }
+
+    [Theory]
     [InlineData("b", "needs the DID")]
     [InlineData("b did:key:z1", "invalid DID")]
     [InlineData("münchen FREE", "ASCII letters")]

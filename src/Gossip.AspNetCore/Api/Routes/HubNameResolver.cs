@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.AspNetCore.Api;
 
@@ -30,7 +31,10 @@ internal sealed class HubNameResolver(GossipNode node)
     private async Task UseAsync(HttpContext context, RequestDelegate next)
     {
         var topic = node.Resolve(RequestParameters.TopicText(context));
-        if (context.Request.Method is "POST" or "PUT")
+
+        // Readers use POST and PUT too, and must not be able to add topics to all sites.
+        if (context.Request.Method is "POST" or "PUT"
+            && Scopes.Of(context.GetEndpoint()!) is Scope.Publish or Scope.Admin)
         {
             await node.UseAsync(topic, context.RequestAborted);
         }
