@@ -72,14 +72,15 @@ public sealed class FleetSites
     public async Task<IReadOnlyList<SiteStatus>> ListAsync(
         CancellationToken cancellationToken = default)
     {
-        var sites = await _figures.ListAsync(cancellationToken).ConfigureAwait(false);
-        if (sites.Count == 0)
+        if (!_node.HubTopics.Sites.Any())
         {
-            return sites;
+            return [];
         }
 
+        // The backlogs come first, so that they count nothing newer than a site's last message.
         var backlogs = (await _node.BacklogsAsync(cancellationToken).ConfigureAwait(false))
             .ToLookup(consumer => consumer.Topic, consumer => consumer.Backlog);
+        var sites = await _figures.ListAsync(cancellationToken).ConfigureAwait(false);
         return sites.ConvertAll(
             site => site with { Backlog = backlogs[site.Topic].MaxBy(b => b.Messages) });
     }

@@ -40,6 +40,9 @@ public sealed class FleetCommandTests : IAsyncLifetime
         Assert.Contains(
             "no topic 'site/olso@hub'",
             (await hub.RunAsync("publish site/olso@hub --message close")).Error);
+        await oslo.PublishAsync(FleetTopics.OwnSite, "sale");
+        await hub.Node.ReadTextsAsync(FleetTopics.Site("oslo"), 2);
+        Assert.DoesNotContain(" never ", await OutputAsync("fleet list"));
         Assert.StartsWith("revoked 1 node ", await OutputAsync($"fleet remove oslo {spare}"));
         Assert.Matches($"\noslo +connected .* {oslo.Did}\n", await OutputAsync("fleet list"));
         Assert.StartsWith("revoked 1 node ", await OutputAsync("fleet remove oslo"));
