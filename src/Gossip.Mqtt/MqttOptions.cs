@@ -107,6 +107,9 @@ public sealed record MqttOptions
     /// </summary>
     public TimeSpan SharedAckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>The memory for all stalled clients. It holds some 50 unrelated queues.</summary>
+    internal long MaxStalledBytes { get; init; } = 256 << 20;
+
     /// <summary>Leaves 16 KiB for the properties of the largest message.</summary>
     internal int MaxPacketBytes => MaxPayloadBytes + MaxNameBytes + (16 * 1024);
 

@@ -15,6 +15,7 @@ internal sealed class ListenerParts
     private readonly PeerWatch _peers;
     private readonly SessionSettler _settler;
     private readonly ConnectionUpkeep _upkeep;
+    private readonly StalledClients _stalled;
 
     private ListenerParts(
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
@@ -35,6 +36,7 @@ internal sealed class ListenerParts
         Directory = new(context, Records, Clients, Parked, silence, peers);
         _settler = new(context, Records, Wills, Directory, Clients, silence);
         _upkeep = new(Clients, Records, Live);
+        _stalled = new(Clients, context.Options.MaxStalledBytes);
     }
 
     public ListenerContext Context { get; }
@@ -87,6 +89,7 @@ internal sealed class ListenerParts
                 .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
             Repeat("follow the sessions", retry, Directory.RunAsync),
             Repeat("check connections", tick, _ => CheckConnections()),
+            Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),
             Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
             Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
             Repeat("write its heartbeat", _settler.HeartbeatInterval, _settler.SendHeartbeatAsync),
@@ -97,6 +100,12 @@ internal sealed class ListenerParts
 
         Task Repeat(string name, TimeSpan pause, Func<CancellationToken, Task> work) =>
             Context.RepeatAsync(name, pause, work, stop);
+    }
+
+    private Task CheckStalled()
+    {
+        _stalled.CloseLargest();
+        return Task.CompletedTask;
     }
 
     private Task CheckConnections()

@@ -114,6 +114,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
             sent += TryWriteMessage(next, now) ? 1 : 0;
         }
 
+        session.Sent += sent;
         parts.Context.Reports.Sent.Add(sent);
         return (state.Feed.NeedsPass ? state.Feed.GapStart : null, state.PendingScan);
     }

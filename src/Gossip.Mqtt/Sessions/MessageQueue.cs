@@ -15,25 +15,28 @@ internal sealed class MessageQueue
     private const int IdleCapacityMax = 512;
 
     private readonly Queue<PlacedMessage> _messages = new();
-    private int _bytes;
 
     public PlacedMessage? First => _messages.TryPeek(out var first) ? first : null;
 
-    public bool IsFull => _messages.Count >= CountMax || _bytes >= BytesMax;
+    public IEnumerable<PlacedMessage> Messages => _messages;
 
-    public bool IsLow => _messages.Count <= CountMax / 4 && _bytes <= BytesMax / 4;
+    public int Bytes { get; private set; }
+
+    public bool IsFull => _messages.Count >= CountMax || Bytes >= BytesMax;
+
+    public bool IsLow => _messages.Count <= CountMax / 4 && Bytes <= BytesMax / 4;
 
     public void Enqueue(PlacedMessage message)
     {
         _messages.Enqueue(message);
-        _bytes += message.Size;
+        Bytes += message.Size;
     }
 
     public PlacedMessage? Dequeue()
     {
         if (_messages.TryDequeue(out var message))
         {
-            _bytes -= message.Size;
+            Bytes -= message.Size;
         }
         else if (_messages.Capacity > IdleCapacityMax)
         {

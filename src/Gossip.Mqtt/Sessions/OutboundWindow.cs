@@ -15,10 +15,11 @@ internal sealed class OutboundWindow
     private readonly Dictionary<ushort, Outbound> _messages = [];
     private readonly List<Outbound> _toRepeat = [];
     private int _limit = CountMax;
-    private int _bytes;
     private long _sequence;
 
     public IReadOnlyCollection<Outbound> Messages => _messages.Values;
+
+    public int Bytes { get; private set; }
 
     public bool HasRepeats => _toRepeat.Count > 0;
 
@@ -51,7 +52,7 @@ internal sealed class OutboundWindow
     /// <summary>Gives a message its packet id, or returns false if it has to wait.</summary>
     public bool TryAdd(Outbound message)
     {
-        if (_messages.Count >= _limit || _bytes >= BytesMax
+        if (_messages.Count >= _limit || Bytes >= BytesMax
             || FindFreeId(message.Fields.Qos) is not { } id)
         {
             return false;
@@ -60,7 +61,7 @@ internal sealed class OutboundWindow
         message.Fields = message.Fields with { PacketId = id };
         message.Sequence = _sequence++;
         _messages.Add(id, message);
-        _bytes += message.Size;
+        Bytes += message.Size;
         return true;
     }
 
@@ -68,7 +69,7 @@ internal sealed class OutboundWindow
     {
         if (_messages.Remove(message.Fields.PacketId))
         {
-            _bytes -= message.Size;
+            Bytes -= message.Size;
             _toRepeat.Remove(message);
         }
     }

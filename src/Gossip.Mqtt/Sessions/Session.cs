@@ -31,6 +31,14 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     /// <summary>The number of exchanges that the client has finished.</summary>
     public long Acknowledged { get; private set; }
 
+    /// <summary>The size of the messages that wait for the client, and not for a pass.</summary>
+    public int WaitingBytes => Feed.QueuedBytes + _window.Bytes;
+
+    /// <summary>The queued and unacknowledged messages, with their sizes in bytes.</summary>
+    public IEnumerable<(Publication Message, int Size)> Backlog =>
+        Feed.Messages.Select(queued => (queued.Content, queued.Size))
+            .Concat(_window.Messages.Select(sent => (sent.Message, sent.Size)));
+
     /// <summary>The retained messages to read now, or null.</summary>
     public RetainedScan? PendingScan => !IsPaused && _ready.Count == 0 && _scans.Count > 0
         ? _scans[0]

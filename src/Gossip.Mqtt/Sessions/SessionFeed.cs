@@ -36,6 +36,10 @@ internal sealed class SessionFeed(Bookmark start)
     /// <summary>Null if the client keeps up with the live reader.</summary>
     public Bookmark? GapStart { get; private set; } = start;
 
+    public IEnumerable<PlacedMessage> Messages => _queue.Messages.Concat(_held.Messages);
+
+    public int QueuedBytes => _queue.Bytes;
+
     public bool NeedsPass => GapStart is not null && _pass is null && _queue.IsLow;
 
     /// <summary>Returns the place before the first message that has not been dequeued.</summary>

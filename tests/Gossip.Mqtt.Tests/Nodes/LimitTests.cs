@@ -6,6 +6,28 @@ namespace Gossip.Mqtt.Tests;
 public sealed class LimitTests
 {
     [Fact]
+    public async Task Stalled_clients_share_a_memory_limit_that_disconnects_only_the_largest()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(1, Brokers.Defaults with { MaxStalledBytes = 150_000 });
+        var large = await brokers.SubscriberAsync(0, "large", "b");
+        var first = await brokers.SubscriberAsync(0, "first", "a");
+        var second = await brokers.SubscriberAsync(0, "second", "a");
+        var text = new string('x', 100_000);
+
+        // Two clients hold the first message, but it counts once.
+        await brokers.PublishAsync(0, "a", text);
+        await brokers.PublishAsync(0, "b", text + text);
+
+        await large.ExpectAsync<MqttPublishPacket>();
+        await large.ExpectDisconnectAsync(0x97);
+        Assert.Equal(1, brokers[0].Status().Refusals["quota-exceeded"]);
+        await first.ExpectTextsAsync(text);
+        await second.ExpectTextsAsync(text);
+        await (await brokers.ConnectAsync(0, "large")).ExpectTextsAsync(text + text);
+    }
+
+    [Fact]
     public async Task Stalled_subscribers_delay_nobody_and_later_get_everything_in_order()
     {
         await using var brokers = await Brokers.StartAsync(1);
