@@ -31,6 +31,9 @@ internal sealed class NodeApi(
     public IReadOnlyList<Endpoint> Endpoints =>
         _services.GetRequiredService<EndpointDataSource>().Endpoints;
 
+    /// <summary>Checks a service that runs beside the node, such as the MQTT listener.</summary>
+    public Func<ServiceHealth> CheckService { get; set; } = () => ServiceHealth.Ready;
+
     /// <summary>Answers a request. The node is "not ready" until <see cref="Serve"/>.</summary>
     public Task AnswerAsync(HttpContext context)
     {
@@ -90,7 +93,8 @@ internal sealed class NodeApi(
             new LatestValueRoutes(latest, options, pump).Map(routes);
             new TrustRoutes(node, options).Map(routes);
             new PeerRoutes(node).Map(routes);
-            new NodeRoutes(node, options, refusals, histograms, IsStopping).Map(routes);
+            new NodeRoutes(node, options, refusals, histograms, IsStopping, () => CheckService())
+                .Map(routes);
             OpenApiRoute.Map(routes);
             new DashboardRoutes(node, pump, time).Map(routes);
         });

@@ -4,6 +4,7 @@ using Gossip.Actors.Diagnostics;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;
+using Gossip.Mqtt;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -45,6 +46,11 @@ internal sealed class ApiServer : IAsyncDisposable
         _watch = RejectedRequestCounter.Watch(_app.Services, _refusals);
         var hosts = new HostHeaderFilter(http, Certificate, _refusals);
         _api = new(_refusals, logger, hosts.Guard, _authorization.Guard, bodies.Guard);
+        if (settings.Mqtt.Listen.Count > 0)
+        {
+            _api.CheckService = () => new(["The MQTT listener is starting."], []);
+        }
+
         _app.Run(_api.AnswerAsync);
     }
 
@@ -117,6 +123,10 @@ internal sealed class ApiServer : IAsyncDisposable
         _authorization.Serve(node);
         _api.Serve(node, options, time, entitiesAfter: TimeSpan.Zero, _stopping.Token);
     }
+
+    /// <summary>Ends the wait for the MQTT listener, and reports its problems instead.</summary>
+    public void ReportHealthOf(MqttListener listener) =>
+        _api.CheckService = () => new([], listener.Status().Problems);
 
     private WebApplication Build(
         Settings settings, ApiCertificate? certificate, ILoggerFactory logs, TimeProvider time)

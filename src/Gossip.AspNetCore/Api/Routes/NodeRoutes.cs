@@ -9,7 +9,7 @@ namespace Gossip.AspNetCore.Api;
 /// <summary>Routes for the node: status, limits, metrics, health, sync and key rotation.</summary>
 internal sealed class NodeRoutes(
     GossipNode node, GossipOptions options, ApiRefusals refusals, HistogramListener histograms,
-    Func<bool> isStopping)
+    Func<bool> isStopping, Func<ServiceHealth> checkService)
 {
     /// <summary>Status and metrics are needed most when the store does not answer.</summary>
     private static readonly TimeSpan StoreWaitMax = TimeSpan.FromSeconds(2);
@@ -98,14 +98,16 @@ internal sealed class NodeRoutes(
     /// <summary>Answers whether the node is ready; the reasons need the scope read.</summary>
     private async Task ReadyAsync(HttpContext context)
     {
+        var service = checkService();
         string[] reasons = isStopping()
             ? ["stopping"]
-            : [.. await node.CheckAsync(context.RequestAborted)];
+            : [.. await node.CheckAsync(context.RequestAborted), .. service.NotReady];
         var status = node.Status();
         string[] faults =
         [
             .. new[] { node.EntityFault, status.ConsumerFault }.OfType<string>(),
             .. status.TopicWarnings,
+            .. service.Degraded,
         ];
         var (code, state, why) = reasons.Length > 0
                 ? (StatusCodes.Status503ServiceUnavailable, "not-ready", reasons)
