@@ -29,14 +29,22 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(writes);
-        await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        LatestWrite[] all = [.. writes];
+        topic.Follower.ThrowIfClosed();
+
+        // Only the version of a key depends on the current values.
+        if (Array.Exists(all, write => write?.Key is not null))
+        {
+            await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         if (options?.Headers is { } shared)
         {
             options = options with { Headers = LatestStamper.WithoutStamp(shared) };
         }
 
         return await node
-            .PublishBatchAsync(Topic, topic.Stamper.Stamp(writes), options, cancellationToken)
+            .PublishBatchAsync(Topic, topic.Stamper.Stamp(all), options, cancellationToken)
             .ConfigureAwait(false);
     }
 

@@ -45,9 +45,11 @@ internal sealed class PacketReceiver(
     {
         var length = buffer.Length;
         MqttPacket? waiting = null;
+        var hasOnlyPublishes = true;
         while (waiting is null && IsOpen && reader.TryRead(ref buffer) is { } packet)
         {
             waiting = TryHandle(packet) ? null : packet.Content;
+            hasOnlyPublishes &= packet.Content is MqttPublishPacket;
         }
 
         if (buffer.Length < length)
@@ -56,7 +58,13 @@ internal sealed class PacketReceiver(
         }
 
         publishes.Flush();
-        session.Wake();
+
+        // A PUBLISH gives the sender no work until it is stored.
+        if (!hasOnlyPublishes)
+        {
+            session.Wake();
+        }
+
         return waiting;
     }
 
@@ -69,6 +77,7 @@ internal sealed class PacketReceiver(
             MqttUnsubscribePacket unsubscribe => subscriptions.UnsubscribeAsync(unsubscribe),
             _ => Task.CompletedTask,
         }).ConfigureAwait(false);
+        session.Wake();
     }
 
     private bool TryHandle(ClientPacket packet)

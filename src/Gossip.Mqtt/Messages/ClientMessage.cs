@@ -13,7 +13,7 @@ internal sealed record ClientMessage(
     string Name, ReadOnlyMemory<byte> Payload, IReadOnlyDictionary<string, string> Headers,
     bool IsRetained, TimeSpan? TimeToLive)
 {
-    public static ClientMessage Of(MqttPublishPacket packet, PropertySet present, ClientKey client)
+    public static Dictionary<string, string> HeadersOf(MqttPublishPacket packet, ClientKey client)
     {
         var qos = (int)packet.QualityOfServiceLevel;
         var headers = new Dictionary<string, string>
@@ -27,7 +27,12 @@ internal sealed record ClientMessage(
         }
 
         PropertyHeaders.Store(packet, headers);
+        return headers;
+    }
 
+    public static ClientMessage Of(
+        MqttPublishPacket packet, PropertySet present, IReadOnlyDictionary<string, string> headers)
+    {
         // Even connected subscribers read from the store, so an interval of 0 needs some time.
         TimeSpan? timeToLive = present.Has(MqttPropertyId.MessageExpiryInterval)
             ? TimeSpan.FromSeconds(Math.Max(1, packet.MessageExpiryInterval))

@@ -18,6 +18,9 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
 
     private string?[]? _aliases;
 
+    /// <summary>Messages without properties share their headers while the QoS stays.</summary>
+    private (MqttQualityOfServiceLevel Qos, Dictionary<string, string>? Headers) _plain;
+
     /// <summary>Returns null if the client has no right to the name.</summary>
     /// <exception cref="MqttRefusalException">The message is invalid.</exception>
     public ClientMessage? Read(MqttPublishPacket packet, PropertySet present)
@@ -36,7 +39,9 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         MqttRefusalException.ThrowIf(
             packet.Payload.Length > options.MaxPayloadBytes,
             Reason.PacketTooLarge, "A payload is larger than MaxPayloadBytes.");
-        return rights.Allows(packet.Topic) ? ClientMessage.Of(packet, present, client) : null;
+        return rights.Allows(packet.Topic)
+            ? ClientMessage.Of(packet, present, HeadersOf(packet, present))
+            : null;
     }
 
     /// <exception cref="MqttRefusalException">The will is invalid or not allowed.</exception>
@@ -57,6 +62,21 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         };
         return Read(packet, present) ?? throw new MqttRefusalException(
             Reason.NotAuthorized, "The client may not publish under the name of its will.");
+    }
+
+    private Dictionary<string, string> HeadersOf(MqttPublishPacket packet, PropertySet present)
+    {
+        if (present != default)
+        {
+            return ClientMessage.HeadersOf(packet, client);
+        }
+
+        if (_plain.Headers is null || _plain.Qos != packet.QualityOfServiceLevel)
+        {
+            _plain = (packet.QualityOfServiceLevel, ClientMessage.HeadersOf(packet, client));
+        }
+
+        return _plain.Headers;
     }
 
     private string ResolveAlias(int alias, string name)

@@ -52,7 +52,7 @@ internal sealed class LatestFollower(
     }
 
     /// <exception cref="GossipException">topic-unknown, stopped.</exception>
-    private void ThrowIfClosed()
+    public void ThrowIfClosed()
     {
         if (closed.IsCancellationRequested)
         {

@@ -7,6 +7,9 @@ namespace Gossip.Actors.Runtime;
 internal sealed class LatestStamper(
     TopicName topic, LatestReader reader, LatestCompactor compactor, TimeProvider time)
 {
+    private static readonly string[] StampHeaders =
+        [LatestHeaders.Key, LatestHeaders.Version, LatestHeaders.Deleted, SnapshotPart.Header];
+
     /// <summary>Every node has the live data in memory, and each snapshot repeats it.</summary>
     public long LiveBytesMax { get; set; } = 256 * 1024 * 1024;
 
@@ -27,10 +30,11 @@ internal sealed class LatestStamper(
 
         var copy = new Dictionary<string, string>(
             headers, TypedMessageHeaders.AreMarked(headers) ? TypedMessageHeaders.Mark : null);
-        copy.Remove(LatestHeaders.Key);
-        copy.Remove(LatestHeaders.Version);
-        copy.Remove(LatestHeaders.Deleted);
-        copy.Remove(SnapshotPart.Header);
+        foreach (var name in StampHeaders)
+        {
+            copy.Remove(name);
+        }
+
         return copy;
     }
 
@@ -57,7 +61,9 @@ internal sealed class LatestStamper(
             var headers = write.Message.Headers;
             if (write.Key is not { } key)
             {
-                messages.Add(write.Message with { Headers = WithoutStamp(headers) });
+                messages.Add(headers is not null && Array.Exists(StampHeaders, headers.ContainsKey)
+                    ? write.Message with { Headers = WithoutStamp(headers) }
+                    : write.Message);
                 continue;
             }
 
