@@ -80,6 +80,7 @@ internal sealed class LiveReader(
 
     public async Task RunAsync(CancellationToken stop)
     {
+        await messages.ThrowIfLeftAsync(stop).ConfigureAwait(false);
         var reader = messages.ReadAsync(_place, stopAtEnd: false, stop).GetAsyncEnumerator(stop);
         await using var _ = reader.ConfigureAwait(false);
         for (var count = 0L; ; count++)
