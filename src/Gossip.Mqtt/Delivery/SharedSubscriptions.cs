@@ -17,7 +17,7 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
     /// <summary>The leaves and deletions that a new worker of the group must wait for.</summary>
     private readonly Dictionary<string, Task> _endings = [];
 
-    private (long At, string[] Groups) _unused = (0, []);
+    private string[] _unused = [];
 
     public int Count => _workers.Count;
 
@@ -73,7 +73,7 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
 
     /// <summary>
     /// Deletes the groups that had no worker and no stored session at this call and the previous
-    /// one. It deletes none while a peer is away, because that peer may have such a session.
+    /// one. It deletes none while a peer may have sessions that this node does not know yet.
     /// </summary>
     public Task DeleteUnusedAsync(IEnumerable<string> storedFilters, CancellationToken stop)
     {
@@ -82,8 +82,8 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
             .. Groups.Where(group => group.Workers.Count == 0).Select(group => group.Name)
                 .Except(storedFilters.Distinct().Select(GroupOf)),
         ];
-        var due = peers.WereAllReachableSince(_unused.At) ? unused.Intersect(_unused.Groups) : [];
-        _unused = (context.Time.GetTimestamp(), unused);
+        var due = peers.MayLackRecords() ? [] : unused.Intersect(_unused);
+        _unused = unused;
 
         using var scope = _gate.EnterScope();
         foreach (var (group, _) in _endings.Where(ending => ending.Value.IsCompleted).ToArray())

@@ -11,6 +11,9 @@ internal sealed class PeerWatch(ListenerContext context)
     /// <summary>How long a peer counts as absent if the node does not list it.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromDays(1);
 
+    /// <summary>A peer's records can arrive long after it has returned, behind a backlog.</summary>
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromMinutes(5);
+
     private readonly string _self = context.Node.Did.ToString();
     private readonly ConcurrentDictionary<string, long> _seenAt = new();
     private long _lastDoubt;
@@ -74,6 +77,14 @@ internal sealed class PeerWatch(ListenerContext context)
     {
         Check();
         return Volatile.Read(ref _lastDoubt) < timestamp;
+    }
+
+    /// <summary>Whether a peer is unreachable, or was so until recently.</summary>
+    public bool MayLackRecords()
+    {
+        Check();
+        var doubt = Volatile.Read(ref _lastDoubt);
+        return doubt != 0 && context.Time.GetElapsedTime(doubt) < RecoveryTime;
     }
 
     private async Task<bool> WaitForPeerAsync(CancellationToken stop)

@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
@@ -53,6 +56,26 @@ public sealed class SharedSubscriptionTests
 
         await stalled.ExpectDisconnectAsync(0x97);
         await other.ExpectTextsAsync("job");
+    }
+
+    [Fact]
+    public async Task A_group_is_kept_while_the_sessions_of_a_returned_peer_may_still_arrive()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var node = brokers.Cluster[0].Node;
+        await (await brokers.SubscriberAsync(0, "sleeper", Filter)).DisconnectAsync();
+        await Brokers.UntilAsync(() => node.Groups.List() is [{ Workers: [] }]);
+        var time = TimeProvider.System;
+        var context =
+            new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
+        var peers = new PeerWatch(context);
+        var shared = new SharedSubscriptions(context, "mqtt", peers);
+
+        peers.NoteDoubt();
+        await shared.DeleteUnusedAsync([], default);
+        await shared.DeleteUnusedAsync([], default);
+
+        Assert.Single(node.Groups.List());
     }
 
     [Fact]
