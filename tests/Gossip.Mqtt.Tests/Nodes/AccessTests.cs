@@ -33,6 +33,28 @@ public sealed class AccessTests
     }
 
     [Fact]
+    public async Task A_resumed_session_gets_only_what_its_present_rights_allow()
+    {
+        var rights = MqttRights.All;
+        await using var brokers = await Brokers.StartAsync(1, Brokers.Defaults with
+        {
+            Authenticate = (_, _) => new(new MqttAccess("ann") { Subscribe = rights }),
+        });
+        var client = await brokers.SubscriberAsync(0, "c", "#");
+        await brokers.PublishAsync(0, "secret", "unacknowledged");
+        await client.ExpectAsync<MqttPublishPacket>();
+        await client.SubscribeAsync("$share/g/secret");
+        await client.DisconnectAsync();
+        await brokers.PublishAsync(0, "secret", "stored");
+        await brokers.PublishAsync(0, "open", "allowed");
+
+        rights = new() { Allow = ["open"] };
+
+        await (await brokers.ConnectAsync(0, "c")).ExpectTextsAsync("allowed");
+        Assert.Equal(0, brokers[0].Status().SharedSubscriptions);
+    }
+
+    [Fact]
     public async Task Names_have_separate_client_ids_and_revocation_discards_the_will()
     {
         using var revoked = new CancellationTokenSource();
