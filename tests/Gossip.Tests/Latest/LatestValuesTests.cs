@@ -241,6 +241,20 @@ public sealed class LatestValuesTests
     }
 
     [Fact]
+    public async Task A_subscription_with_the_name_of_the_hold_does_not_opt_in()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        await node.SubscribeAsync(Cluster.Topic, "latest/values", CancellationToken.None);
+        await cluster.StopAsync(node);
+
+        node = await cluster.StartAsync("a", null);
+
+        Assert.Single(await node.SubscriptionsAsync(Cluster.Topic));
+        Assert.Empty(node.LatestTopics);
+    }
+
+    [Fact]
     public async Task The_values_can_be_injected_and_have_metrics()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

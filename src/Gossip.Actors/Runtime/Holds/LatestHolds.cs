@@ -13,12 +13,18 @@ internal sealed class LatestHolds
 {
     public const string Name = "latest/values";
 
+    /// <summary>Begins the name of the hidden mark that is written before the hold.</summary>
+    public const string OptionsPrefix = "\tlatest/options/";
+
     private readonly ConcurrentDictionary<TopicId, (VectorClock Cover, CompactionTerms? Terms)>
         _released = new();
 
+    /// <summary>The name alone is not enough, because any consumer can subscribe with it.</summary>
     public static async Task<bool> ExistsAsync(
         TopicId topic, IEntryStore store, CancellationToken stop) =>
-        await store.FindReaderAsync(topic, Name, stop).ConfigureAwait(false) is not null;
+        await store.FindReaderAsync(topic, Name, stop).ConfigureAwait(false) is not null
+        && (await store.ReadersAsync(topic, stop).ConfigureAwait(false))
+            .Any(mark => mark.Name.StartsWith(OptionsPrefix, StringComparison.Ordinal));
 
     /// <summary>Lets retention delete the covered entries, as soon as the terms allow.</summary>
     public void Release(TopicId topic, VectorClock cover, CompactionTerms terms) =>

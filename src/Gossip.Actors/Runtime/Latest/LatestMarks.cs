@@ -11,7 +11,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class LatestMarks(IEntryStore store, TopicId topic)
 {
     private const string Prefix = "\tlatest/";
-    private const string OptionsPrefix = Prefix + "options/";
+    private const string OptionsPrefix = LatestHolds.OptionsPrefix;
     private const string SnapshotPrefix = Prefix + "snapshot/";
 
     /// <summary>After a crash during a change, both versions exist and the larger limits apply.

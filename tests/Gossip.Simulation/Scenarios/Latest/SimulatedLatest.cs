@@ -53,8 +53,11 @@ internal sealed class SimulatedLatest(Cluster cluster, SimulatedNode node, Topic
     public static string Show(IEnumerable<KeyedWrite> writes) => string.Join(
         ", ", writes.Select(w => $"{w.Key}: {w.Dot}.{w.Index}").Order(StringComparer.Ordinal));
 
-    public void OptIn() =>
+    public void OptIn()
+    {
+        Done(_marks.WriteOptionsAsync(new()));
         Done(node.Disk.Store.WriteReaderAsync(topic.Id, new(LatestHolds.Name, 0), default));
+    }
 
     /// <summary>Applies new entries, releases covered ones, and continues a snapshot.</summary>
     public void Step()
