@@ -61,6 +61,19 @@ public sealed class TopicFitnessTests
     }
 
     [Fact]
+    public void A_member_that_leaves_before_a_gap_is_given_up_interrupts_the_catch_up()
+    {
+        var withGap = With(Fetched with { HasDeletedAwaited = true });
+        var dialingNobody = new TopicObservation { Search = new() { MayHaveMembers = true } };
+        Judge(1, withGap);
+        Assert.Equal(FitnessCause.Interrupted, Judge(50, dialingNobody).Cause);
+
+        Judge(100, With(Ahead));
+        Assert.True(Judge(101, withGap).IsFirstWait);
+        Assert.Equal(TopicCondition.Current, Judge(102, With(Fetched)).Condition);
+    }
+
+    [Fact]
     public void The_timeout_runs_only_after_the_sender_has_disconnected()
     {
         Assert.True(Judge(1000, With(Ahead))

@@ -37,6 +37,9 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
 
             if (seen.Members.Any(member => member.HasDeletedAwaited))
             {
+                _unfinished.UnionWith(
+                    seen.Members.Where(m => m.HasDeletedAwaited).Select(m => m.Did));
+
                 // Any peer can prolong the search for those entries, so the wait has a limit.
                 _gapSince ??= now;
                 return now - _gapSince < timeout + seen.GapSearchTime
@@ -113,6 +116,7 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     private void AwaitEntries(List<MemberCopy> members, TimeSpan now)
     {
         _unfinished.UnionWith(members.Select(member => member.Did));
+        _gapSince = null;
         RestartTimeout(now);
     }
 
