@@ -155,7 +155,13 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         var hasCaughtUp = await node.WaitForFirstCatchUpAsync(topic.Topic.Id, cancellationToken)
             .ConfigureAwait(false);
         var status = await GetStatusAsync(cancellationToken).ConfigureAwait(false);
-        _mustWait = false;
+
+        // After a timeout, reads must wait again when a member begins to send the topic.
+        if (hasCaughtUp)
+        {
+            _mustWait = false;
+        }
+
         return hasCaughtUp && !status.IsIncomplete;
     }
 

@@ -120,6 +120,29 @@ public sealed class CompactionTests
     }
 
     [Fact]
+    public async Task Reads_wait_again_when_the_topic_arrives_after_the_timeout()
+    {
+        var time = new ShiftedTime();
+        await using var cluster = new Cluster { Tune = Hurried, Time = _ => time };
+        var a = await cluster.StartAsync("a", null);
+        var topic = await a.Policies.CreateAsync("prices", new());
+        var values = await a.OpenLatestAsync<string>($"{topic}");
+        var write = await values.PutAsync("k", "v");
+        await values.SnapshotAsync();
+        await UntilDeletedAsync(a, write);
+        var b = await cluster.StartAsync("b", null, a);
+        var waiting = await b.OpenLatestAsync<string>($"{topic}", new() { WaitForCatchUp = true });
+        time.Passed = new GossipTimeoutOptions().CatchUpTimeout;
+        Assert.Equal("", await waiting.ShowAsync());
+
+        await a.Policies.InviteAsync(topic.Name, b.Did, new());
+        await b.Conditions.WaitWhileAsync(
+            topic.Id, report => report is { IsIncomplete: true, IsFirstWait: false }, default);
+
+        Assert.Equal("k=v", await waiting.ShowAsync());
+    }
+
+    [Fact]
     public async Task An_expired_value_hides_older_ones_and_goes_only_by_a_trusted_clock()
     {
         var time = new ShiftedTime();
