@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Latest.LatestNodes;
 
@@ -46,6 +47,31 @@ public sealed class CompactionTests
 
         await Task.WhenAll(all.Select(values => values.BecomesAsync("")));
         await Task.WhenAll(nodes.Select(node => UntilSmallerAsync(node, 2 * Mebibyte)));
+    }
+
+    [Fact]
+    public async Task Nodes_agree_on_one_writer_that_is_first_in_turn_for_a_snapshot()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var a = await cluster.StartAsync("a", null);
+        var b = await cluster.StartAsync("b", null, a);
+        GossipNode[] nodes = [a, b, await cluster.StartAsync("reader", null, a, b)];
+        await Task.WhenAll(Cluster.PublishAsync(a, "1"), Cluster.PublishAsync(b, "2"));
+        await Cluster.ConvergeAsync(2, nodes);
+
+        var turns = new List<int>();
+        foreach (var node in nodes)
+        {
+            var state = new LatestState(new());
+            foreach (var (_, entry) in await node.ReadAsync(Cluster.Topic, 0, 2))
+            {
+                state.Apply(entry);
+            }
+
+            turns.Add(state.SnapshotTurnOf(node.Did));
+        }
+
+        Assert.True(turns is [0, 1, 2] or [1, 0, 2], string.Join(' ', turns));
     }
 
     [Fact]

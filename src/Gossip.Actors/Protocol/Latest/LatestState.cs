@@ -110,8 +110,14 @@ internal sealed class LatestState
         return true;
     }
 
-    public bool HasUncoveredEntriesOf(Did author) =>
-        _uncovered.Keys.Any(log => log.Author == author);
+    /// <summary>
+    /// Returns when a node may write a due snapshot: 0 for one of the nodes that have published, 1
+    /// for the others, and 2 for those that only read. Random waits alone would not keep nodes
+    /// apart, because a large snapshot takes seconds to reach them.
+    /// </summary>
+    public int SnapshotTurnOf(Did node) => _uncovered.Keys.Min()?.Author == node ? 0
+        : _uncovered.Keys.Any(log => log.Author == node) ? 1
+        : 2;
 
     /// <summary>Returns the size of the old deletions that a snapshot would omit.</summary>
     public long OmittedBytes(DeletionHorizon horizon) => _table.Values == _table.Winners.Count

@@ -104,7 +104,7 @@ internal sealed class LatestCompactor(
 
     /// <summary>
     /// Returns how long to leave a due snapshot to others, or null if this node should write none.
-    /// Nodes that have published go first, because a topic can have very many that only read.
+    /// Even the first in turn waits a little, to notice a snapshot that is arriving.
     /// </summary>
     private TimeSpan? FindWait()
     {
@@ -118,10 +118,11 @@ internal sealed class LatestCompactor(
         lock (reader.Gate)
         {
             var state = reader.State;
+            var turn = state.SnapshotTurnOf(_node.Self.Did);
             return !state.IsSnapshotDue(ReadHorizon()) ? null
                 : state.UsesWithdrawn ? TimeSpan.Zero
-                : state.HasUncoveredEntriesOf(_node.Self.Did) ? unit * 0.4 * _random.NextDouble()
-                : unit * (1 + _random.NextDouble());
+                : turn == 0 ? unit * 0.1
+                : unit * (turn + _random.NextDouble());
         }
     }
 
