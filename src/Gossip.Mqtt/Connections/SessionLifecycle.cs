@@ -88,7 +88,10 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
             Will = terms.Will,
             WillDelay = terms.WillDelay,
         };
-        var subscriptions = new SubscriptionList(terms.Client, resumed?.Subscriptions ?? []);
+        var subscriptions = new SubscriptionList(terms.Client, resumed?.Subscriptions ?? [])
+        {
+            HasUsedQos2 = resumed?.HasUsedQos2 == true,
+        };
         var start = subscriptions.WantsStored
             ? await parts.Messages.FindPlaceAsync(resumed!, stop).ConfigureAwait(false)
             : parts.Live.Place;

@@ -29,6 +29,9 @@ internal sealed class SubscriptionChanges(
                 RetainAsPublished = wish.RetainAsPublished,
                 Id = packet.SubscriptionIdentifier,
                 Since = end.Position,
+                GroupStart = TopicFilter.IsShared(wish.Topic)
+                    ? await end.GetCursorAsync(session.Control.Closing).ConfigureAwait(false)
+                    : "",
             };
             codes.Add(await AddAsync(subscription, wish.RetainHandling).ConfigureAwait(false));
         }

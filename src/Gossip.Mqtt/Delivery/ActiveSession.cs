@@ -78,6 +78,7 @@ internal sealed class ActiveSession(
                 SeenAt = context.Now - control.Silence,
                 Subscriptions = first.IsPersistent ? state.Subscriptions.All : [],
                 Cursor = first.IsPersistent ? state.Progress(live).Cursor : "",
+                HasUsedQos2 = state.Subscriptions.HasUsedQos2,
             };
         }
     }

@@ -43,7 +43,8 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
         using var scope = _gate.EnterScope();
         if (!_workers.TryGetValue(group, out var worker))
         {
-            worker = _workers[group] = new(context, group, filter);
+            var start = session.State.Subscriptions.Find(filter)!.GroupStart;
+            worker = _workers[group] = new(context, group, filter, start);
             worker.Start(_endings.Remove(group, out var ending) ? ending : Task.CompletedTask);
         }
 

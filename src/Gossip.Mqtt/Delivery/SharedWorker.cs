@@ -8,7 +8,8 @@ using Gossip.Mqtt.Topics;
 namespace Gossip.Mqtt.Delivery;
 
 /// <summary>This node's worker in the consumer group of one shared subscription.</summary>
-internal sealed class SharedWorker(ListenerContext context, string group, string filter)
+internal sealed class SharedWorker(
+    ListenerContext context, string group, string filter, string startCursor)
 {
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -56,12 +57,25 @@ internal sealed class SharedWorker(ListenerContext context, string group, string
             ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         var (node, options, _, _) = context;
         _existed = node.Groups.Find(options.Topic, group) is { Workers: [] };
-
-        // With StartAt.Now, a node that has just started alone would first wait for its peers.
-        var end = await node.ResolveStartAsync(options.Topic, StartAt.Now).ConfigureAwait(false);
-        var start = StartAt.After(await end.GetCursorAsync().ConfigureAwait(false));
+        var start = await FindStartAsync().ConfigureAwait(false);
         return await node.Groups.JoinAsync(options.Topic, group, Options with { Start = start })
             .ConfigureAwait(false);
+    }
+
+    /// <summary>Returns where the group begins if it does not exist.</summary>
+    private async Task<StartAt> FindStartAsync()
+    {
+        try
+        {
+            var start = StartAt.After(startCursor);
+            await context.Node.ResolveStartAsync(context.Options.Topic, start)
+                .ConfigureAwait(false);
+            return start;
+        }
+        catch (GossipException e) when (MessageStore.IsUnusableCursor(e))
+        {
+            return StartAt.Beginning;
+        }
     }
 
     /// <summary>A new group exists only once a worker has finished joining it.</summary>

@@ -19,5 +19,11 @@ internal sealed record ClientSubscription(string Filter, int Qos)
     /// </summary>
     public MessagePosition Since { get; init; }
 
+    /// <summary>
+    /// For a shared subscription, the cursor at which the client subscribed; otherwise empty. The
+    /// session can outlast the group, which then begins here again instead of skipping messages.
+    /// </summary>
+    public string GroupStart { get; init; } = "";
+
     public bool IsShared { get; } = TopicFilter.IsShared(Filter);
 }

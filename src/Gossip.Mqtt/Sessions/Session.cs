@@ -64,7 +64,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         }
 
         _window.Open(receiveMaximum);
-        return subscriptions.All.Any(s => s.Qos == 2) ? [.. _window.FreeExactlyOnceIds] : [];
+        return subscriptions.HasUsedQos2 ? [.. _window.FreeExactlyOnceIds] : [];
     }
 
     /// <inheritdoc cref="SessionFeed.Follow"/>

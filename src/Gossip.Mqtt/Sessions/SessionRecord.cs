@@ -37,6 +37,9 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
 
     public ImmutableArray<ClientSubscription> Subscriptions { get; init; } = [];
 
+    /// <inheritdoc cref="SubscriptionList.HasUsedQos2"/>
+    public bool HasUsedQos2 { get; init; }
+
     /// <summary>Covers the messages that the client has acknowledged or does not want.</summary>
     public string Cursor { get; init; } = "";
 

@@ -39,6 +39,7 @@ internal static class SessionRecordFormat
 
         writer.Write7BitEncodedInt64(record.Expiry.Ticks);
         writer.Write(record.Cursor);
+        writer.Write(record.HasUsedQos2);
         writer.Write7BitEncodedInt(record.Subscriptions.Length);
         foreach (var subscription in record.Subscriptions)
         {
@@ -79,6 +80,7 @@ internal static class SessionRecordFormat
         writer.Write(subscription.NoLocal);
         writer.Write(subscription.RetainAsPublished);
         writer.Write7BitEncodedInt64(subscription.Id);
+        writer.Write(subscription.GroupStart);
     }
 
     private static void WriteWill(BinaryWriter writer, ClientMessage will)
@@ -109,6 +111,7 @@ internal static class SessionRecordFormat
             DisconnectedAt = reader.ReadBoolean() ? ReadTime(reader) : null,
             Expiry = ReadDuration(reader),
             Cursor = ReadText(reader),
+            HasUsedQos2 = reader.ReadBoolean(),
             Subscriptions =
                 [.. Enumerable.Repeat(reader, ReadLength(reader)).Select(ReadSubscription)],
             WillDelay = ReadDuration(reader),
@@ -125,6 +128,7 @@ internal static class SessionRecordFormat
             NoLocal = reader.ReadBoolean(),
             RetainAsPublished = reader.ReadBoolean(),
             Id = (uint)ReadNumber(reader, (1 << 28) - 1),
+            GroupStart = ReadText(reader),
         };
     }
 

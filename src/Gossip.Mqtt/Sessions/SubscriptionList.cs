@@ -16,12 +16,21 @@ internal sealed class SubscriptionList(ClientKey client, ImmutableArray<ClientSu
     /// <summary>Whether the client gets messages that arrived while it was away.</summary>
     public bool WantsStored => All.Any(s => s is { IsShared: false, Qos: > 0 });
 
+    /// <summary>
+    /// Whether the session has ever had a subscription with QoS 2. Its exchanges can outlast it.
+    /// </summary>
+    public bool HasUsedQos2 { get; set; }
+
     public ClientSubscription? Find(string filter) => All.FirstOrDefault(s => s.Filter == filter);
 
     /// <summary>Replacing a subscription does not interrupt its messages.</summary>
-    public void Set(ClientSubscription subscription) => All = Find(subscription.Filter) is { } old
-        ? All.Replace(old, subscription with { Since = old.Since })
-        : All.Add(subscription);
+    public void Set(ClientSubscription subscription)
+    {
+        HasUsedQos2 |= subscription.Qos == 2;
+        All = Find(subscription.Filter) is { } old
+            ? All.Replace(old, subscription with { Since = old.Since, GroupStart = old.GroupStart })
+            : All.Add(subscription);
+    }
 
     public void Remove(string filter) => All = All.RemoveAll(s => s.Filter == filter);
 

@@ -20,6 +20,10 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
         return new(end.Position, await end.GetCursorAsync(stop).ConfigureAwait(false));
     }
 
+    public static bool IsUnusableCursor(GossipException error) =>
+        error.Code is GossipErrorCodes.CursorInvalid or GossipErrorCodes.CursorOtherNode
+            or GossipErrorCodes.PositionAhead;
+
     /// <summary>Returns the place at which a stored session continues on this node.</summary>
     public async Task<Bookmark> FindPlaceAsync(SessionRecord record, CancellationToken stop)
     {
@@ -28,8 +32,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             var at = await ResolveAsync(StartAt.After(record.Cursor), stop).ConfigureAwait(false);
             return new(at.Position, record.Cursor) { Stored = at };
         }
-        catch (GossipException e) when (e.Code is GossipErrorCodes.CursorInvalid
-            or GossipErrorCodes.CursorOtherNode or GossipErrorCodes.PositionAhead)
+        catch (GossipException e) when (IsUnusableCursor(e))
         {
             context.Reports.Logger.CursorUnusable(record.Client, e.Message);
             return Bookmark.Beginning;

@@ -65,6 +65,19 @@ public sealed class ExactlyOnceTests
         await resumed.ExpectTextsAsync("first", "second");
     }
 
+    [Fact]
+    public async Task Ids_are_released_even_if_the_subscription_no_longer_has_QoS_2()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var subscriber = await brokers.SubscriberAsync(0, "s", "a", qos: 2);
+        await subscriber.SubscribeAsync("a", qos: 1);
+        await subscriber.DisconnectAsync();
+
+        var resumed = await brokers.ConnectAsync(0, "s");
+
+        await ExpectReleasesAsync(resumed, [.. Enumerable.Range(1, 32)]);
+    }
+
     private static async Task LeaveTwoUnfinishedAsync(Brokers brokers)
     {
         var subscriber = await brokers.SubscriberAsync(0, "s", "a", qos: 2);

@@ -79,6 +79,22 @@ public sealed class SharedSubscriptionTests
     }
 
     [Fact]
+    public async Task A_session_that_outlasts_its_group_gets_the_messages_since_it_subscribed()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var groups = brokers.Cluster[0].Node.Groups;
+        await brokers.PublishAsync(0, "jobs/a", "before");
+        await (await brokers.SubscriberAsync(0, "sleeper", Filter)).DisconnectAsync();
+        await Brokers.UntilAsync(() => groups.List() is [{ Workers: [] }]);
+        await groups.DeleteAsync("mqtt", SharedSubscriptions.GroupOf(Filter));
+        await brokers.PublishAsync(0, "jobs/a", "job");
+
+        var resumed = await brokers.ConnectAsync(0, "sleeper");
+
+        await resumed.ExpectTextsAsync("job");
+    }
+
+    [Fact]
     public async Task A_group_lasts_as_long_as_a_session_has_its_subscription()
     {
         await using var brokers = await Brokers.StartAsync(1);

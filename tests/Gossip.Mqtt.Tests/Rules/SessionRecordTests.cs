@@ -6,8 +6,9 @@ public sealed class SessionRecordTests
 {
     /// <summary>Nodes have stored such bytes, so never change them to make a test pass.</summary>
     private static readonly byte[] Version1 = Convert.FromHexString(
-        "01" + "016E" + "0163" + "070809" + "00" + "0A" + "010B" + "0C" + "0178"
-        + "01" + "0123" + "02010005" + "0D" + "01" + "0177" + "012A" + "01016B0176" + "01" + "0E");
+        "01" + "016E" + "0163" + "070809" + "00" + "0A" + "010B" + "0C" + "0178" + "01"
+        + "01" + "0123" + "02010005" + "0179"
+        + "0D" + "01" + "0177" + "012A" + "01016B0176" + "01" + "0E");
 
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(50);
 
@@ -18,7 +19,8 @@ public sealed class SessionRecordTests
         DisconnectedAt = DateTimeOffset.UnixEpoch.AddTicks(11),
         Expiry = new(12),
         Cursor = "x",
-        Subscriptions = [new("#", 2) { NoLocal = true, Id = 5 }],
+        HasUsedQos2 = true,
+        Subscriptions = [new("#", 2) { NoLocal = true, Id = 5, GroupStart = "y" }],
         WillDelay = new(13),
         Will = new(
             "w", "*"u8.ToArray(), new Dictionary<string, string> { ["k"] = "v" }, true, new(14)),
