@@ -60,6 +60,13 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
         return LatestWrite.Put(MessageId, value) with { Version = Version };
     }
 
+    /// <summary>
+    /// With the current time as its version, the deletion would also remove a later schedule with
+    /// this id that has not arrived yet.
+    /// </summary>
+    public LatestWrite CreateDeletion() =>
+        LatestWrite.Delete(MessageId) with { Version = Version + 1 };
+
     public OutgoingMessage ToOutgoing() => OutgoingMessage.Of(stored.Value) with
     {
         MessageId = MessageId,

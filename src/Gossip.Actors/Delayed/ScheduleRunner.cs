@@ -138,7 +138,7 @@ internal sealed partial class ScheduleRunner(
                 topic.Name.Value, due.Select(schedule => schedule.ToOutgoing()), options, stop)
                 .ConfigureAwait(false);
             await values.WriteAsync(
-                due.Select(schedule => LatestWrite.Delete(schedule.MessageId)),
+                due.Select(schedule => schedule.CreateDeletion()),
                 PublishOptions.ForSchedules, stop).ConfigureAwait(false);
             due.ForEach(schedule => _queue.Remove(schedule.MessageId, schedule.Version));
         }

@@ -129,6 +129,25 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await WaitForSchedulesAsync(b, 0);
     }
 
+    [Fact]
+    public async Task Publishing_an_outdated_schedule_does_not_delete_its_replacement()
+    {
+        var a = await StartAsync("a");
+        var b = await StartAsync("b");
+        await a.PublishAsync(Topic, "outdated", Reminder);
+        await b.CancelDelayedAsync(Topic, "reminder");
+        await b.PublishAsync(Topic, "replacement", Reminder with { Delay = 72 * Hour });
+        _clock.Advance(2 * Hour);
+        await WaitForSchedulesAsync(a, 0);
+
+        a.Discover(b.Address!);
+
+        await WaitForSchedulesAsync(a, 1);
+        _clock.Advance(72 * Hour);
+        var second = await a.SubscribeAsync<string>(Topic).Skip(1).FirstAsync(_stop.Token);
+        Assert.Equal("replacement", second.Value);
+    }
+
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]
