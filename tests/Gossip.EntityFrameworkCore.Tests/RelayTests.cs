@@ -115,6 +115,21 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         Assert.Single(app.Log.With("cannot read its table"));
     }
 
+    [Theory, On(Provider.Sqlite)]
+    public async Task A_published_row_does_not_become_stuck_between_polls(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        await shop.Add().SaveAsync("found by the first poll");
+        var clock = new ShiftedClock();
+        var hour = TimeSpan.FromHours(1);
+        var app = await shop.StartAsync(NoPolling with { StuckAfter = hour }, clock.AddTo);
+        await shop.WaitForRowsAsync(0);
+
+        clock.Shift = 2 * hour;
+
+        await WaitForHealthAsync(app, "^Healthy");
+    }
+
     private static long ReadMetric(ShopInstance app, string name)
     {
         var result = -1L;

@@ -15,16 +15,20 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
     private volatile OutboxBacklog _backlog = new([], []);
     private volatile string? _pollFailure;
     private long _published;
+    private long _ageSeconds;
 
     private long Waiting => _backlog.Topics.Sum(topic => topic.Waiting);
 
-    private long AgeSeconds => _backlog.Topics.Where(topic => topic.Waiting > 0)
-        .Select(topic => (outbox.Now - topic.FirstDueAt) / 1000).Append(0).Max();
+    /// <summary>It does not grow between polls, because the rows may have been published.</summary>
+    private long AgeSeconds => Interlocked.Read(ref _ageSeconds);
 
     public void CountPublished(int messages) => Interlocked.Add(ref _published, messages);
 
     public void ReportBacklog(OutboxBacklog backlog)
     {
+        var ageSeconds = backlog.Topics.Where(topic => topic.Waiting > 0)
+            .Select(topic => (outbox.Now - topic.FirstDueAt) / 1000).Append(0).Max();
+        Interlocked.Exchange(ref _ageSeconds, ageSeconds);
         _backlog = backlog;
         _pollFailure = null;
     }
