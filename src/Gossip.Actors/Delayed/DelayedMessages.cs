@@ -49,6 +49,11 @@ internal sealed class DelayedMessages : IScheduleStore
         var writes = new LatestWrite[messages.Length];
         foreach (var (index, payload) in payloads.Index())
         {
+            if (SchedulePermissions.RefusalOf(topic, payload) is { } refusal)
+            {
+                throw new GossipException("delay-invalid", refusal);
+            }
+
             var id = payload.HeaderOf(Payload.MessageIdHeader)!;
             writes[index] = await values.GetAsync(id).ConfigureAwait(false) is { } waiting
                 ? Repeat(new(waiting), messages[index])

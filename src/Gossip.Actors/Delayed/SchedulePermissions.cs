@@ -8,6 +8,16 @@ namespace Gossip.Actors.Delayed;
 /// </summary>
 internal sealed class SchedulePermissions(CarriedTopics topics, NodeFacts facts)
 {
+    /// <summary>
+    /// Says why a message cannot be delayed; null if it can. A checkpoint counts because of who has
+    /// signed it, so a writer must not be able to make the owner publish one.
+    /// </summary>
+    public static string? RefusalOf(TopicRef topic, Payload message) =>
+        topic.Name.IsPublic || message.HeaderOf(Payload.CheckpointHeader) is null
+            ? null
+            : "A delayed message for an owned topic cannot have the header "
+                + $"'{Payload.CheckpointHeader}', which entities use. Give it another name.";
+
     /// <exception cref="GossipException">policy-missing, write-refused.</exception>
     public void ThrowUnlessWriter(TopicRef topic, Did self)
     {

@@ -125,7 +125,8 @@ internal sealed partial class ScheduleRunner(
 
     private string? RefusalOf(Schedule schedule) =>
         schedule.DueAt is null ? "The schedule has no valid due time."
-        : permissions.MayWrite(topic, schedule.Author) ? null
+        : permissions.MayWrite(topic, schedule.Author)
+            ? SchedulePermissions.RefusalOf(topic, schedule.Message)
         : $"The scheduling node {schedule.Author} may no longer write to the topic.";
 
     private async Task PublishAndDeleteAsync(List<Schedule> due, CancellationToken stop)

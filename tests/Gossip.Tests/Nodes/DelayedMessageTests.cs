@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Delayed;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Protocol;
 
@@ -195,6 +196,29 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
 
         Assert.Equal("allowed", (await ReadFirstAsync(owner, topic)).Value);
         await WaitForWarningAsync(owner, "may no longer write");
+    }
+
+    [Fact]
+    public async Task An_owner_does_not_sign_a_checkpoint_from_a_schedule()
+    {
+        var node = await StartAsync("a");
+        var topic = await node.Policies.CreateAsync("owned", new());
+        var headers = new Dictionary<string, string> { [Payload.CheckpointHeader] = "cart/1" };
+        await node.PublishAsync(topic.Name.Value, "allowed", Later);
+        await AssertFailsAsync(
+            "delay-invalid",
+            node.PublishAsync(topic.Name.Value, "x", Later with { Headers = headers }));
+
+        // Another writer could leave out that check.
+        headers[Payload.MessageIdHeader] = "unchecked";
+        headers[Payload.DueHeader] = "1";
+        var write = Schedule.CreateWrite(new Payload(default, [.. headers]), 0);
+        var values = await node.OpenLatestAsync(CompanionTopics.SchedulesOf(topic.Id).Name.Value);
+        await values.WriteAsync([write], PublishOptions.ForSchedules);
+
+        await WaitForWarningAsync(node, "cannot have the header 'checkpoint'");
+        _clock.Advance(2 * Hour);
+        Assert.Equal("allowed", (await ReadFirstAsync(node, topic.Name.Value)).Value);
     }
 
     [Fact]
