@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Gossip.Actors;
 using Microsoft.EntityFrameworkCore;
 
@@ -39,6 +40,7 @@ public static class GossipDbContextExtensions
     /// <param name="handle">Makes the changes. It need not save them.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <returns>False if the message had already been handled.</returns>
+    [OverloadResolutionPriority(1)]
     public static Task<bool> HandleOnceAsync<T>(
         this DbContext db, string consumer, Message<T> message, Func<Task> handle,
         CancellationToken cancellationToken = default)
@@ -69,5 +71,29 @@ public static class GossipDbContextExtensions
             handle();
             return Task.CompletedTask;
         }
+    }
+
+    /// <inheritdoc
+    ///     cref="HandleOnceAsync{T}(DbContext, string, Message{T}, Func{Task}, CancellationToken)"
+    /// />
+    public static Task<bool> HandleOnceAsync<T>(
+        this DbContext db, string consumer, Message<T> message, Func<ValueTask> handle,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(handle);
+        return db.HandleOnceAsync(consumer, message, () => handle().AsTask(), cancellationToken);
+    }
+
+    /// <inheritdoc
+    ///     cref="HandleOnceAsync{T}(DbContext, string, Message{T}, Func{Task}, CancellationToken)"
+    /// />
+    public static Task<bool> HandleOnceAsync<T, TResult>(
+        this DbContext db, string consumer, Message<T> message, Func<ValueTask<TResult>> handle,
+        CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        ArgumentNullException.ThrowIfNull(handle);
+        return db.HandleOnceAsync(consumer, message, () => handle().AsTask(), cancellationToken);
     }
 }

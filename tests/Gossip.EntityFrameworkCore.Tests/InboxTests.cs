@@ -13,6 +13,19 @@ public sealed class InboxTests(PostgresServer server) : DatabaseTests(server)
 {
     private static readonly Message<string> Placed = new("placed") { Id = "1" };
 
+    [Fact]
+    public async Task A_handler_that_returns_a_value_task_is_awaited()
+    {
+        await using var shop = await CreateShopAsync(Provider.Sqlite);
+        await using var db = shop.Add().Open();
+        var failure = new IOException();
+
+        await Assert.ThrowsAsync<IOException>(
+            () => db.HandleOnceAsync("billing", Placed, () => ValueTask.FromException(failure)));
+        await Assert.ThrowsAsync<IOException>(() => db.HandleOnceAsync(
+            "billing", Placed, () => ValueTask.FromException<int>(failure)));
+    }
+
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
     public async Task A_failure_leaves_nothing_and_a_repeat_does_nothing(Provider provider)
     {
