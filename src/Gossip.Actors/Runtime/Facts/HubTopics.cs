@@ -23,8 +23,9 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
 
     /// <summary>What an operator must do for a site that has not received its topics.</summary>
     public string EnrolmentAdvice =>
-        "A site must connect to the hub once, after this command has run there: gossip fleet add "
-        + $"NAME {node.Self.Did}";
+        "A site receives only its own topic and the common ones. It must connect to the hub once, "
+        + "after this command has run there with the site's own name: "
+        + $"gossip fleet add NAME {node.Self.Did}";
 
     /// <summary>Both nodes of a hub can have the same settings.</summary>
     private bool IsFirstHubNode => node.Options.Fleet.SecondHub is { } second
