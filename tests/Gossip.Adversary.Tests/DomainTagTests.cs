@@ -36,6 +36,12 @@ public sealed partial class DomainTagTests
         ["Maintenance/GossipBackup.cs"] = (
             2, "of a backup's files and its FORMAT, as sha256sum reads them, never signed"),
         ["src/Gossip.Host/Node/StartupProfile.cs"] = (1, "a local file's checksum, never signed"),
+        ["src/Gossip.EntityFrameworkCore/Saving/OutboxWriter.cs"] = (
+            1, "groups the rows of a key in the application's table, and is never signed"),
+        ["src/Gossip.Mqtt/Delivery/SharedSubscriptions.cs"] = (
+            1, "shortens a filter to the name of a group, and is never signed by itself"),
+        ["src/Gossip.Mqtt/Storage/WillPublisher.cs"] = (
+            1, "shortens a client's name for a message id, and is never signed by itself"),
         ["Entities/Runtime/EntityRegion.Commands.cs"] = (
             1, "of a state, for people who compare two nodes, never signed"),
         ["Protocol/Entries/EntryValidator.cs"] = (
