@@ -96,6 +96,11 @@ public sealed class GuestTests
                 (message, _) => Task.FromResult(handled[message.Value] = true), AtOnce);
         }
 
+        // A node that loses its member during the first catch-up rightly reports a problem.
+        await Task.WhenAll(hubs.Select(hub => hub.WaitForCatchUpAsync(topic.Name.Value)));
+        await UntilAsync(
+            () => hubs.All(hub => hub.Groups.List() is [{ Workers.Count: 2, Problems: [] }]),
+            "both workers are current");
         await fleet.Cluster.StopAsync(hubs[down]);
         await site.PublishManyAsync(topic.Name.Value, Enumerable.Range(0, 20).Select(n => $"{n}"));
 
