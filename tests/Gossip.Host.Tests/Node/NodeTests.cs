@@ -41,7 +41,11 @@ public sealed class NodeTests : IDisposable
             "--topic", "news", "--json");
         using var http = new HttpClient { BaseAddress = new(node.Api) };
         using var body = new StringContent("lost");
-        Directory.Delete(data, recursive: true);
+
+        // The node could otherwise create a file in the directory while it is being deleted.
+        var removed = Path.Combine(_data, "removed");
+        Directory.Move(data, removed);
+        Directory.Delete(removed, recursive: true);
 
         using var published = await http.PostAsync("/topics/news/entries", body);
         using var ready = await http.GetAsync("/readyz");
