@@ -76,6 +76,12 @@ internal static class TailCommand
                     + "subscription, give --from a position.");
             }
 
+            var subscription = named is null
+                ? null
+                : new SubscriptionCursor(carried, named, result.GetValue(takeOver))
+                {
+                    Filter = filter,
+                };
             using var node = connect();
             if (node.FailsOver && (named is not null || start.IsOfOneNode))
             {
@@ -113,12 +119,6 @@ internal static class TailCommand
                     + "--subject, --header, a cursor or several addresses.");
             }
 
-            var subscription = named is null
-                ? null
-                : new SubscriptionCursor(carried, named, result.GetValue(takeOver))
-                {
-                    Filter = filter,
-                };
             await new Tail(connect, carried, subscription, terminal, max, time)
                 .RunAsync(start.Position, follows, stop);
 
