@@ -4,6 +4,7 @@ namespace Gossip.Crash.Tests;
 
 /// <summary>Do real nodes keep what they promised when they are killed under load?</summary>
 [Slow]
+[Collection(nameof(WithoutOtherTrials))]
 public sealed class FewKillsTests : IDisposable
 {
     private readonly DirectoryInfo _directory =
