@@ -103,7 +103,7 @@ internal sealed class CrashNode(
 
     public static CrashNode[] Create(CrashSettings settings, NodeLog log, TimeProvider time)
     {
-        var ports = Ports.Find(settings.Nodes, new Random(settings.Seed));
+        var ports = Ports.Find(settings.Nodes);
         string[] addresses = [.. ports.Select(port => $"127.0.0.1:{port}")];
         return [.. addresses.Select((address, index) => new CrashNode(
             index,

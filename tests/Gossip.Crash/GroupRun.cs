@@ -19,7 +19,7 @@ internal sealed class GroupRun(int kills, int seed)
     public async Task<GroupRunReport> RunAsync(CancellationToken stop)
     {
         var (random, data) = (new Random(seed), Directory.CreateTempSubdirectory("gossip-crash-"));
-        string[] addresses = [.. Ports.Find(3, random).Select(port => $"127.0.0.1:{port}")];
+        string[] addresses = [.. Ports.Find(3).Select(port => $"127.0.0.1:{port}")];
         Worker[] workers = [.. Enumerable.Range(0, addresses.Length).Select(Start)];
         var (afterKill, afterLeave) = (0.0, 0.0);
         try

@@ -46,10 +46,11 @@ internal sealed class ReplacedNode(ChildNode process, ReadyShape started, Direct
             var started = await process.ReadyAsync(ReplacementRun.Deadline, TimeProvider.System);
             return new(process, started, data);
         }
-        catch
+        catch (CommandException failure)
         {
             process.Dispose();
-            throw;
+            throw new InvalidOperationException(
+                $"A node did not start:\n{string.Join('\n', process.LastLog)}", failure);
         }
     }
 

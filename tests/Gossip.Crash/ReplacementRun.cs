@@ -21,8 +21,7 @@ internal sealed class ReplacementRun(int rounds, int megabytes, int rate, Action
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Nodes keep dialling those that have left, so no port is used twice.</summary>
-    private readonly int[] _ports =
-        [.. Ports.Find((rounds + 1) * Nodes, new Random(Environment.ProcessId))];
+    private readonly int[] _ports = Ports.Find((rounds + 1) * Nodes);
 
     private readonly NodeLog _log = new();
     private readonly List<ReplacedNode> _started = [];

@@ -30,7 +30,7 @@ internal sealed class MqttRun(int faults, int rate, int seed, Action<string> not
     public async Task<MqttReport> RunAsync(CancellationToken stop)
     {
         var folder = Directory.CreateTempSubdirectory("gossip-mqtt-trial-");
-        var ports = Ports.Find(4, new Random(Environment.ProcessId));
+        var ports = Ports.Find(4);
         _nodes = [.. Enumerable.Range(0, 2).Select(i => new MqttNode(
             Path.Combine(folder.FullName, $"node-{i}"), ports[i], ports[2 + i],
             line => note($"node {i}: {line}")))];

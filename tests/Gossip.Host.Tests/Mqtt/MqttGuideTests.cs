@@ -10,7 +10,7 @@ public sealed class MqttGuideTests
     [ShellFact("command -v mosquitto_sub")]
     public async Task A_persistent_subscriber_gets_every_message_although_its_node_was_killed()
     {
-        var ports = Ports.Find(3, new Random(Environment.ProcessId));
+        var ports = Ports.Find(3);
         var blocks = SourceTree.Read("docs/mqtt.md")
             .Replace("1883", "$port1", StringComparison.Ordinal)
             .Replace("1884", "$port2", StringComparison.Ordinal)
