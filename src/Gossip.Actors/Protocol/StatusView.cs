@@ -134,6 +134,9 @@ public sealed record PolicyView(
     /// <inheritdoc cref="Permissions.RotatedWriters"/>
     internal ImmutableArray<Did> RotatedWriters { get; init; } = [];
 
+    /// <inheritdoc cref="Permissions.RotatedInvitations"/>
+    internal ImmutableArray<RotatedKeys> RotatedInvitations { get; init; } = [];
+
     /// <summary>Whether this node is the one that writes checkpoints of entities.</summary>
     internal bool IsCheckpointer { get; init; }
 
@@ -167,6 +170,7 @@ public sealed record PolicyView(
                 ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
             MayRead = permissions.Readers.Allow(self),
             RotatedWriters = [.. permissions.RotatedWriters],
+            RotatedInvitations = [.. permissions.RotatedInvitations],
             IsAnyRevocationVoid = permissions.IsAnyRevocationVoid,
             CheckpointGrants = [.. permissions.CheckpointGrants],
             MayCheckpoint = permissions.WritesUnder(self) is { } under

@@ -29,6 +29,9 @@ internal static class FleetCheck
             && !options.HasMembers,
             "The two nodes of a hub must be cluster members to share the work of consumer groups. "
             + "Give both the same member-secret-file."),
+        WarnIf(options is { JoinOffersFrom: not [], Fleet.SecondHub: null },
+            "A second hub node gets no topics unless the first one names it. Set fleet.second-hub "
+            + "on both."),
         WarnIfLower(options, "mesh.degree-max", o => o.Mesh.DegreeMax,
             "Further sites get the messages of fleet@hub only with their next round."),
         WarnIfLower(options, "sizes.connections-max", o => o.Sizes.ConnectionsMax,

@@ -128,6 +128,7 @@ public sealed class FleetCommandTests : IAsyncLifetime
             (hub with { GroupsMembersOnly = false }, "groups-members-only"),
             (hub with { AdmitInvited = false }, "admit-invited"),
             (hub with { Fleet = new() { SecondHub = node.Did } }, "member-secret-file"),
+            (hub with { JoinOffersFrom = [node.Did], Members = [node.Did] }, "fleet.second-hub"),
             (site with { JoinOffersFrom = [] }, "join-offers-from"),
             (site with { Bootstrap = [] }, "bootstrap"),
             (site with { Retention = new() { KeepUnsent = false } }, "keep-unsent"),

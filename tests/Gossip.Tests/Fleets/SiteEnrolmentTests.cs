@@ -153,6 +153,85 @@ public sealed class SiteEnrolmentTests : IAsyncLifetime
         Assert.Equal(["hello"], await hub.ReadTextsAsync(FleetTopics.AllSites, 1));
     }
 
+    [Theory]
+    [InlineData("fleet@hub", true)]
+    [InlineData("fleet@hub", false)]
+    [InlineData("site@hub", true)]
+    [InlineData("site@hub", false)]
+    public async Task Removing_a_node_revokes_a_key_that_it_rotated_in_only_one_topic(
+        string leftTopic, bool namesNode)
+    {
+        var hub = await _cluster.StartHubAsync();
+        var oslo = await _cluster.EnrolAsync("oslo", hub);
+        var bergen = Did.Parse(NewDid());
+        await hub.Fleet.AddAsync("bergen", [$"{bergen}"]);
+        await oslo.WaitForCatchUpAsync(FleetTopics.Common);
+        await oslo.LeaveTopicAsync(leftTopic, force: true);
+        var rotated = await RotateAsync(oslo, hub, rights: 1);
+        var listed = await hub.WaitForSiteAsync("oslo", _ => true);
+
+        Assert.Equal(
+            1,
+            await (namesNode
+                ? hub.Fleet.RemoveAsync("oslo", listed.Nodes)
+                : hub.Fleet.RemoveAsync("oslo")));
+
+        Assert.Empty(await RightsAsync(hub, oslo.Did));
+        Assert.Empty(await RightsAsync(hub, rotated));
+        Assert.Equal(["fleet reader", "site/bergen writer"], await RightsAsync(hub, bergen));
+    }
+
+    [Fact]
+    public async Task Adding_a_site_again_does_not_invite_the_key_that_it_has_rotated()
+    {
+        var hub = await _cluster.StartHubAsync();
+        var oslo = await _cluster.EnrolAsync("oslo", hub);
+        await oslo.WaitForCatchUpAsync(FleetTopics.Common);
+        var rotated = await RotateAsync(oslo, hub, rights: 2);
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => hub.Fleet.AddAsync("oslo", [$"{oslo.Did}"]));
+
+        Assert.Contains($"was rotated to {rotated}", refusal.Message);
+        Assert.Empty(await RightsAsync(hub, oslo.Did));
+        Assert.False(await hub.Fleet.AddAsync("oslo", [$"{rotated}"]));
+    }
+
+    [Fact]
+    public async Task A_rotated_key_of_the_second_hub_node_gets_no_new_rights()
+    {
+        var first = await _cluster.StartHubAsync();
+        await _cluster.StopAsync(first);
+        var second = await _cluster.StartHubAsync(
+            "second", o => o with { JoinOffersFrom = [first.Did], Members = [first.Did] });
+        first = await _cluster.StartHubAsync("hub", o => o with
+        {
+            Bootstrap = [second.Address!],
+            Members = [second.Did],
+            Fleet = new() { SecondHub = second.Did },
+        });
+        await first.PublishAsync(FleetTopics.Common, "old");
+        await second.ReadTextsAsync(FleetTopics.Common, 1);
+        await RotateAsync(second, first, rights: 2);
+
+        Assert.Equal(
+            "policy-refused", await CodeAsync(() => first.Fleet.AddAsync("oslo", [NewDid()])));
+        Assert.Equal(
+            "policy-refused", await CodeAsync(() => first.PublishAsync("fleet/files@hub", "a")));
+        Assert.Empty(await RightsAsync(first, second.Did));
+    }
+
+    /// <summary>Returns the new key, once it has a number of rights on the hub.</summary>
+    private static async Task<Did> RotateAsync(GossipNode node, GossipNode hub, int rights)
+    {
+        await Cluster.CompareAsync(node, peers: 1);
+        var rotated = (await node.RotateKeyAsync()).New;
+        await Cluster.UntilAsync(
+            async () => (await RightsAsync(hub, rotated)).Count() == rights,
+            () => "The hub lacks the rotation.");
+        return rotated;
+    }
+
     private static async Task<string> CodeAsync(Func<Task> call) =>
         (await Assert.ThrowsAsync<GossipException>(call)).Code;
 

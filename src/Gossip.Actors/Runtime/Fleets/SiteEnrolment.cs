@@ -20,6 +20,7 @@ internal sealed partial class SiteEnrolment(
     {
         ThrowIfNotOwner(sites.Select(site => site.Name));
         ThrowIfInvalid(sites);
+        ThrowIfReplaced(sites.SelectMany(site => site.Nodes).Select(ParseNode));
         TopicName[] common = [];
         if (node.Options.Fleet.CommonTopic)
         {
@@ -57,14 +58,19 @@ internal sealed partial class SiteEnrolment(
                     "member-unknown", $"{stranger} is not a node of the site '{site}'.");
             }
 
-            foreach (var did in leaving)
+            var named = nodes is null ? null : leaving;
+            foreach (var shared in hub.Common)
             {
-                // The site's topic comes last, because a repeated call finds the nodes there.
-                foreach (var shared in hub.Common.Append(topic))
+                foreach (var did in roster.FindKeysIn(shared, topic, named))
                 {
                     await RevokeAsync(shared, did, stop).ConfigureAwait(false);
                 }
+            }
 
+            // The site's topic comes last, because a repeated call finds the nodes there.
+            foreach (var did in leaving)
+            {
+                await RevokeAsync(topic, did, stop).ConfigureAwait(false);
                 NodeRemoved(node.Logger, did, site);
             }
 
@@ -92,6 +98,7 @@ internal sealed partial class SiteEnrolment(
     public Task CreateCommonTopicAsync(string label) => InTurnAsync(async () =>
     {
         ThrowIfNotOwner([]);
+        ThrowIfReplaced([]);
         var (topic, _) = await PrepareTopicAsync(label, node.Stopping).ConfigureAwait(false);
         foreach (var some in hub.Sites.SelectMany(roster.SiteNodesOf).Chunk(SitesAtOnce))
         {
@@ -171,6 +178,32 @@ internal sealed partial class SiteEnrolment(
         if (sites.Select(check.Add).OfType<string>().FirstOrDefault() is { } refusal)
         {
             throw new GossipException("site-invalid", $"{refusal} Nothing was changed.");
+        }
+    }
+
+    /// <summary>Inviting a key again would undo its rotation, and it may have leaked.</summary>
+    private void ThrowIfReplaced(IEnumerable<Did> siteNodes)
+    {
+        var rotations = hub.Sites.Concat(hub.Common).SelectMany(roster.RotationsIn).ToList();
+        foreach (var did in siteNodes)
+        {
+            ThrowIfReplaced(did, "site-invalid", "the list of sites");
+        }
+
+        if (node.Options.Fleet.SecondHub is { } second && second != node.Self.Did)
+        {
+            ThrowIfReplaced(second, "policy-refused", "the setting fleet.second-hub");
+        }
+
+        void ThrowIfReplaced(Did key, string code, string source)
+        {
+            if (rotations.Find(keys => keys.IsReplaced(key)) is { } rotated)
+            {
+                throw new GossipException(
+                    code,
+                    $"The key {key} was rotated to {rotated.All[^1]}. If that is the node's new "
+                    + $"key, put it into {source}. Nothing was changed.");
+            }
         }
     }
 

@@ -30,6 +30,31 @@ internal sealed class SiteRoster(
             .Select(member => member.Did).Except(HubNodesOf(topic)),
     ];
 
+    public IEnumerable<RotatedKeys> RotationsIn(TopicName topic) =>
+        hub.PolicyOf(topic)?.RotatedInvitations ?? [];
+
+    /// <summary>
+    /// Returns the keys that nodes of a site may have in a common topic. A rotation applies to each
+    /// topic separately, so these can be earlier or later keys than in the site's own topic.
+    /// </summary>
+    /// <param name="common">The common topic.</param>
+    /// <param name="site">The site's topic.</param>
+    /// <param name="nodes">Some of the site's nodes, or null for all.</param>
+    public Did[] FindKeysIn(TopicName common, TopicName site, Did[]? nodes)
+    {
+        var current = SiteNodesOf(site);
+        var hubNodes = HubNodesOf(site);
+        var keys = RotationsIn(site)
+            .Where(rotated => nodes is null
+                ? !rotated.All.Any(hubNodes.Contains)
+                : rotated.All.Any(nodes.Contains))
+            .SelectMany(rotated => rotated.All).Union(nodes ?? current).ToHashSet();
+        var successors = RotationsIn(common).Where(rotated => rotated.All.Any(keys.Contains))
+            .SelectMany(rotated => rotated.Holders);
+        var staying = current.Except(nodes ?? current).Concat(hubNodes);
+        return [.. keys.Union(successors).Except(staying)];
+    }
+
     /// <summary>Lists the sites by name, without the figures that need the store.</summary>
     public List<SiteStatus> List()
     {

@@ -9,11 +9,9 @@ namespace Gossip.Actors.Runtime;
 /// Runs an ordinary worker in each topic that matches a pattern. The topics that have messages take
 /// turns with one set of handlers, or with the callers that fetch. Thread-safe.
 /// </summary>
-#pragma warning disable CA1001 // A source without a timer or a wait handle holds no resources.
 internal sealed class PatternWorker(
     NodeContext node, MatchingTopics topics, string group, PatternWorker.Join join)
     : IFetchingWorker
-#pragma warning restore CA1001
 {
     private readonly CancellationTokenSource _leaving = new();
     private readonly ConcurrentDictionary<JoinedTopic, PatternMember> _members = new();

@@ -1,0 +1,11 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The keys of one invitation whose invited key was rotated.</summary>
+/// <param name="All">The invited key and all its successors.</param>
+/// <param name="Holders">Those that were not replaced; none if the rotations form a circle.</param>
+internal sealed record RotatedKeys(ImmutableArray<Did> All, ImmutableArray<Did> Holders)
+{
+    public bool IsReplaced(Did key) => All.Contains(key) && !Holders.Contains(key);
+}
