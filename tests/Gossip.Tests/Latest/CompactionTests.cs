@@ -36,6 +36,8 @@ public sealed class CompactionTests
         // The last entries of the three logs take less than the second mebibyte.
         var bound = (4 * keys.Length * 2100) + (2 * Mebibyte);
         await Cluster.CompareAsync(a, peers: 2);
+        await Task.WhenAll(all.Select(values => values.UntilAsync(
+            status => status.UncoveredBytes <= (3 * status.LiveBytes) + Mebibyte)));
         await Task.WhenAll(nodes.Select(node => UntilSmallerAsync(node, bound)));
         var newcomer = await cluster.StartAsync("d", null, a);
         await Cluster.CompareAsync(newcomer, peers: 1);

@@ -62,19 +62,35 @@ public sealed class UnusualSnapshotTests
             Write("", "1"), Write(new('k', 1025), "1"), Write("k", "-1"), Write("k", "soon"),
             Write("k", "99999999999999999999"), new(default, [new(LatestHeaders.Key, "k")]),
             Part("1/1/1", [1, 0, 0]), Part("1/0/5000", [1]), Part("x", []),
-            Part("2/0/1", [2, 0, 0]), Part("3/0/1", [1, 0, 0, 0]), Part("4/0/1", [1, 0, 9]),
             .. EmptySnapshotUpTo(own with { Seq = 2 }),
             Write("valid", "1"),
         ]);
+        foreach (var content in new byte[][] { [2, 0, 0], [1, 0, 0, 0], [1, 0, 9] })
+        {
+            await SendAsync(peer, Part("2/0/1", content));
+        }
 
         Assert.Equal("k=v valid=x", await values.ShowAsync());
         Assert.True(await values.GetStatusAsync() is { Malformed: 13, Problem: null });
 
         static Payload Write(string key, string version) => new(
             "x"u8.ToArray(), [new(LatestHeaders.Key, key), new(LatestHeaders.Version, version)]);
+    }
 
-        static Payload Part(string label, byte[] data) =>
-            new(data, [new(SnapshotPart.Header, label)]);
+    [Fact]
+    public async Task Only_one_snapshot_begins_in_an_entry_and_a_node_writes_no_more()
+    {
+        await using var cluster = new Cluster();
+        var node = await cluster.StartAsync("a", null);
+        var peer = await cluster.StartAsync("peer", null, node);
+        var values = await node.OpenLatestAsync<string>(Topic);
+        await values.PutAsync("k", "v");
+
+        await SendAsync(peer, [.. Enumerable.Repeat(Part("1/0/1", [1, 0, 0]), 200)]);
+        Assert.True(await values.GetStatusAsync() is { Keys: 1, Snapshots: 1, Malformed: 199 });
+
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => values.SnapshotAsync()));
+        Assert.True(await values.GetStatusAsync() is { Keys: 1, Snapshots: 1, Malformed: 199 });
     }
 
     [Fact]
@@ -145,6 +161,9 @@ public sealed class UnusualSnapshotTests
         var bytes = SnapshotCodec.Encode(new(VectorClock.Zero.With(last.Log, last.Seq), []));
         return [.. SnapshotPart.Split(bytes, id: 7, bytesEach: 50)];
     }
+
+    private static Payload Part(string label, byte[] data) =>
+        new(data, [new(SnapshotPart.Header, label)]);
 
     private static async Task<Dot> DotOfAsync(GossipNode node, PublishReceipt write) =>
         (await node.FindAsync(EntryOf(write)))!.Dot;

@@ -66,12 +66,15 @@ internal sealed class LatestState
         log?.AddEntry(entry.Dot.Seq, entry.Size);
         var payloads = entry.Payloads;
         var malformed = 0;
+        var begunSnapshots = 0;
         for (var index = 0; index < payloads.Length; index++)
         {
             var payload = payloads[index];
             if (SnapshotPart.IsPart(payload))
             {
-                malformed += TryAddPart(entry.Dot, payload) ? 0 : 1;
+                // Thousands of empty snapshots would fit into one entry, and each one would count.
+                var isSurplus = SnapshotPart.Read(payload) is { Index: 0 } && ++begunSnapshots > 1;
+                malformed += !isSurplus && TryAddPart(entry.Dot, payload) ? 0 : 1;
             }
             else if (log is not null && IsWrite(payload, entry.SignedHeader.Topic))
             {
@@ -147,13 +150,10 @@ internal sealed class LatestState
     private static bool IsWrite(Payload payload, TopicId topic) =>
         payload.HeaderOf(LatestHeaders.Key) is not null && !payload.IsRepublishedIn(topic);
 
-    private IEnumerable<KeyedWrite> WritesThatStand(LatestSnapshot snapshot)
-    {
-        var others = Counting.Where(other => other != snapshot).ToArray();
-        return others.Length == 0
-            ? snapshot.Writes
-            : snapshot.Writes.Where(write => !others.Any(other => other.Voids(write)));
-    }
+    private IEnumerable<KeyedWrite> WritesThatStand(LatestSnapshot snapshot) => Counting.Count == 1
+        ? snapshot.Writes
+        : snapshot.Writes.Where(
+            write => !Counting.Any(other => other != snapshot && other.Voids(write)));
 
     private UncoveredLog UncoveredOf(LogId log) =>
         _uncovered.TryGetValue(log, out var known) ? known : _uncovered[log] = new();

@@ -20,7 +20,7 @@ internal sealed class SnapshotCatalog(AppliedSlots slots)
     {
         _valid.Add(snapshot);
         _unreached.Add(snapshot);
-        DropReplaced();
+        DropReplaced([snapshot]);
     }
 
     /// <summary>Adds a snapshot that has counted here, in case it is no longer valid.</summary>
@@ -31,7 +31,7 @@ internal sealed class SnapshotCatalog(AppliedSlots slots)
     {
         if (_unreached.Count > 0)
         {
-            DropReplaced();
+            DropReplaced([]);
         }
 
         var counting = _valid.FindAll(snapshot => !_unreached.Contains(snapshot));
@@ -43,18 +43,27 @@ internal sealed class SnapshotCatalog(AppliedSlots slots)
         return counting;
     }
 
-    private void DropReplaced()
+    /// <summary>
+    /// Compares only the pairs that no earlier call has compared, because a writer can add any
+    /// number of snapshots that do not replace each other.
+    /// </summary>
+    private void DropReplaced(List<LatestSnapshot> added)
     {
-        _unreached.RemoveWhere(snapshot => slots.HasReached(snapshot.Cover));
-        foreach (var snapshot in _valid.Except(_unreached).Reverse().ToArray())
+        var reached = _unreached.Where(snapshot => slots.HasReached(snapshot.Cover)).ToHashSet();
+        _unreached.ExceptWith(reached);
+        HashSet<LatestSnapshot> replaced = [];
+        for (var index = _valid.Count - 1; index >= 0; index--)
         {
-            if (_valid.Contains(snapshot))
+            var snapshot = _valid[index];
+            if (!_unreached.Contains(snapshot) && !replaced.Contains(snapshot))
             {
-                var replaced = _valid.FindAll(other => Replaces(snapshot, other));
-                _valid.RemoveAll(replaced.Contains);
-                _unreached.ExceptWith(replaced);
+                var candidates = reached.Contains(snapshot) ? _valid : added;
+                replaced.UnionWith(candidates.Where(other => Replaces(snapshot, other)));
             }
         }
+
+        _valid.RemoveAll(replaced.Contains);
+        _unreached.ExceptWith(replaced);
     }
 
     /// <summary>

@@ -15,6 +15,7 @@ internal sealed class LatestCompactor(
     private readonly NodeContext _node = parts.Node;
     private readonly ClockCheck _clock = new(parts.Node.Options.Retention.ClockGrace);
     private readonly Random _random = RandomSource.NewGenerator();
+    private readonly SemaphoreSlim _writing = new(1);
     private ImmutableHashSet<SnapshotPlace> _marked = reader.Release.ReliedOn;
     private long _written;
 
@@ -74,6 +75,20 @@ internal sealed class LatestCompactor(
     /// <summary>Writes a snapshot. Returns false if a gap prevents that.</summary>
     /// <exception cref="GossipException">latest-full, or an error of a publish.</exception>
     public async Task<bool> TrySnapshotAsync(bool acceptsGap, CancellationToken stop)
+    {
+        // Concurrent publishes can share an entry, in which only one snapshot may begin.
+        await _writing.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            return await TryWriteAsync(acceptsGap, stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            _writing.Release();
+        }
+    }
+
+    private async Task<bool> TryWriteAsync(bool acceptsGap, CancellationToken stop)
     {
         await follower.CatchUpAsync(stop).ConfigureAwait(false);
         SnapshotContent? draft;
