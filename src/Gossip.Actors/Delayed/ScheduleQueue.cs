@@ -39,20 +39,22 @@ internal sealed class ScheduleQueue(Did self)
     {
         lock (_gate)
         {
-            if (_turns.GetValueOrDefault(schedule.MessageId)?.Version != schedule.Version)
+            var id = schedule.MessageId;
+            if (_turns.GetValueOrDefault(id)?.IsFor(schedule) != true)
             {
-                Remove(schedule.MessageId);
-                Add(new(TurnOf(schedule), schedule.Version, schedule.Index, schedule.MessageId));
+                Remove(id);
+                Add(new(TurnOf(schedule), schedule.Version, schedule.Index, id, schedule.DueAt));
             }
         }
     }
 
-    /// <summary>Removes a schedule, unless a version is given and it has another by now.</summary>
-    public void Remove(string id, long? version = null)
+    /// <summary>Removes a schedule, unless a condition is given that its turn does not meet.
+    /// </summary>
+    public void Remove(string id, Predicate<Turn>? condition = null)
     {
         lock (_gate)
         {
-            if (_turns.TryGetValue(id, out var turn) && (version ?? turn.Version) == turn.Version)
+            if (_turns.TryGetValue(id, out var turn) && condition?.Invoke(turn) != false)
             {
                 _turns.Remove(id);
                 _order.Remove(turn);
@@ -76,7 +78,7 @@ internal sealed class ScheduleQueue(Did self)
         lock (_gate)
         {
             var id = schedule.MessageId;
-            if (!_turns.TryGetValue(id, out var turn) || turn.Version != schedule.Version)
+            if (!_turns.TryGetValue(id, out var turn) || !turn.IsFor(schedule))
             {
                 return false;
             }
@@ -127,5 +129,10 @@ internal sealed class ScheduleQueue(Did self)
         }
     }
 
-    internal sealed record Turn(long At, long Version, int Index, string Id);
+    internal sealed record Turn(long At, long Version, int Index, string Id, DateTimeOffset? DueAt)
+    {
+        /// <summary>Concurrent schedules with one id can have the same version.</summary>
+        public bool IsFor(Schedule schedule) =>
+            Version == schedule.Version && DueAt == schedule.DueAt;
+    }
 }

@@ -103,14 +103,12 @@ internal sealed partial class ScheduleRunner(
         {
             // The queue follows the topic with a delay, so it may lack a cancellation.
             var value = await values.GetAsync(turn.Id, stop).ConfigureAwait(false);
-            if (value is null || value.Version != turn.Version)
+            var schedule = value is null ? null : new Schedule(value);
+            if (schedule is null || !turn.IsFor(schedule))
             {
-                _queue.Remove(turn.Id, turn.Version);
-                continue;
+                _queue.Remove(turn.Id, turn.Equals);
             }
-
-            var schedule = new Schedule(value);
-            if (RefusalOf(schedule) is { } reason)
+            else if (RefusalOf(schedule) is { } reason)
             {
                 Postpone(schedule, reason);
             }
@@ -141,7 +139,8 @@ internal sealed partial class ScheduleRunner(
             await values.WriteAsync(
                 due.Select(schedule => schedule.CreateDeletion()),
                 PublishOptions.ForSchedules, stop).ConfigureAwait(false);
-            due.ForEach(schedule => _queue.Remove(schedule.MessageId, schedule.Version));
+            due.ForEach(
+                schedule => _queue.Remove(schedule.MessageId, turn => turn.IsFor(schedule)));
         }
         catch (AcknowledgementException)
         {

@@ -222,6 +222,31 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Of_two_schedules_with_one_version_the_winner_keeps_its_own_due_time()
+    {
+        var node = await StartAsync("a");
+        await node.PublishAsync(Topic, "loser", Reminder);
+        await node.PublishAsync(Topic, "second", new PublishOptions { Delay = 2 * Hour });
+        var schedules = CompanionTopics.SchedulesOf(node.GetTopic(new(Topic)).Id);
+        var values = await node.OpenLatestAsync(schedules.Name.Value);
+        var loser = (await values.GetAsync("reminder"))!;
+        var headers = new Dictionary<string, string>(loser.Headers)
+        {
+            [Payload.DueHeader] = $"{(_clock.GetUtcNow() + (5 * Hour)).ToUnixTimeMilliseconds()}",
+        };
+        var winner = OutgoingMessage.Of("winner"u8.ToArray()) with { Headers = headers };
+        await values.WriteAsync(
+            [LatestWrite.Put("reminder", winner) with { Version = loser.Version }],
+            PublishOptions.ForSchedules);
+
+        _clock.Advance(3 * Hour);
+        Assert.Equal("second", (await ReadFirstAsync(node)).Value);
+
+        _clock.Advance(3 * Hour);
+        await WaitForSchedulesAsync(node, 0);
+    }
+
+    [Fact]
     public async Task A_schedule_outlives_the_rotation_of_its_key()
     {
         var node = await StartAsync("a");
