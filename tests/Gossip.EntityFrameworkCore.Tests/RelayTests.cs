@@ -38,6 +38,23 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
     }
 
     [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
+    public async Task A_backlog_does_not_keep_a_failed_row_from_its_retry(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = shop.Add(FastPolling);
+        await app.SaveAsync("retried", SameKey);
+        await using var db = app.Open();
+        await db.Outbox.ExecuteUpdateAsync(set =>
+            set.SetProperty(row => row.Failures, 1).SetProperty(row => row.NotBefore, 1));
+        string[] backlog = [.. Enumerable.Range(0, 2100).Select(i => $"{i}")];
+        Array.ForEach(backlog, text => db.Publish("orders", text));
+        await db.SaveChangesAsync();
+
+        await AssertPublishedAsync(
+            await app.StartAsync(), [.. backlog[..2000], "retried", .. backlog[2000..]]);
+    }
+
+    [Theory, On(Provider.Sqlite), On(Provider.Postgres)]
     public async Task A_delayed_row_waits_without_holding_up_its_key(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
@@ -77,6 +94,46 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         await shop.WaitForRowsAsync(0);
         await app.DisposeAsync();
         await AssertPublishedAsync(peer, "safe", "local");
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    public async Task The_acks_of_the_outbox_apply_to_every_row(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var app = await shop.StartAsync(FastPolling with { Acks = Acks.Peers(1) });
+
+        await app.SaveAsync("safe");
+
+        await WaitForHealthAsync(app, "^Degraded.*acks-missing");
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    public async Task A_site_that_is_not_enrolled_is_told_so(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var site = GossipOptions.Site with { JoinOffersFrom = [shop.Add().Node.Did] };
+        var strict = FastPolling with { HandoverTimeout = Timeout.InfiniteTimeSpan };
+        var app = await shop.Add(strict, settings: site).StartAsync();
+        await using var db = app.Open();
+        db.Publish(FleetTopics.OwnSite, "sale");
+        await db.SaveChangesAsync();
+
+        await WaitForHealthAsync(app, "^Degraded.*policy-missing.*gossip fleet add");
+    }
+
+    [Theory, On(Provider.Sqlite)]
+    public async Task A_relay_that_hangs_is_reported(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var publisher = new FreezingPublisher(publishesFirst: false);
+        var app = await shop.StartAsync(
+            FastPolling with { StuckAfter = TimeSpan.FromSeconds(1) }, publisher.AddTo);
+        await app.SaveAsync("stuck");
+
+        await WaitForHealthAsync(app, "^Degraded.*The oldest row has waited");
+
+        publisher.Thawed.SetResult();
+        await WaitForHealthAsync(app, "^Healthy");
     }
 
     [Theory, On(Provider.Sqlite)]

@@ -162,6 +162,17 @@ public sealed class SavingTests(PostgresServer server) : DatabaseTests(server)
         var message = new Message<string>("") { Id = "1" };
         await db.HandleOnceAsync("billing", message, () => db.Publish("orders", "handled"));
 
-        await AssertPublishedAsync(app, "retried", "handled");
+        await PostgresServer.QueryAsync(shop.Connection, "ALTER SEQUENCE attempts RESTART");
+        var attempts = 0;
+        await db.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+        {
+            db.ChangeTracker.Clear();
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            db.Publish("orders", $"attempt {++attempts}");
+            await db.SaveChangesAsync();
+            await transaction.CommitAsync();
+        });
+
+        await AssertPublishedAsync(app, "retried", "handled", "attempt 2");
     }
 }

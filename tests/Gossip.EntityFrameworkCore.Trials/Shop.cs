@@ -45,9 +45,9 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
     /// <summary>Adds an instance that has not started and has no peers.</summary>
     public ShopInstance Add(
         DbOutboxOptions? outbox = null, Action<IServiceCollection>? services = null,
-        bool onDisk = true)
+        bool onDisk = true, GossipOptions? settings = null)
     {
-        var node = new GossipOptions
+        var node = (settings ?? new()) with
         {
             DataDirectory = onDisk ? PathOf($"node{_instances.Count}") : null,
             Listen = "127.0.0.1:0",

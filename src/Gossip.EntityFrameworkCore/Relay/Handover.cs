@@ -7,11 +7,18 @@ internal sealed class Handover(Outbox outbox, string topic)
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
 
     private string? _missing;
+    private string? _givenUp;
     private long _missingSince;
 
     /// <exception cref="TimeoutException">The relay must not publish yet.</exception>
     public async Task WaitAsync(string token, CancellationToken stop)
     {
+        // Without a token, only a missing topic could cause a wait, and the publish reports that.
+        if (token.Length == 0 || token == _givenUp)
+        {
+            return;
+        }
+
         if (token != _missing)
         {
             _missingSince = outbox.Time.GetTimestamp();
@@ -36,6 +43,7 @@ internal sealed class Handover(Outbox outbox, string topic)
                     + "published. Check that the instances are connected as peers.");
             }
 
+            _givenUp = token;
             outbox.Logger.HandoverTimedOut(outbox.Name, topic, timeout);
         }
     }

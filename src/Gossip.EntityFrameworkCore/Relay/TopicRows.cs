@@ -15,6 +15,7 @@ internal sealed class TopicRows(Outbox outbox, string topic)
     private const int RetrySecondsMax = 30;
 
     private int _limit = BatchRowsMax;
+    private bool _wasFull;
 
     public static Task<int> DeleteAsync(DbContext db, List<long> ids, CancellationToken stop) =>
         WithIds(db, ids).ExecuteDeleteAsync(stop);
@@ -30,29 +31,24 @@ internal sealed class TopicRows(Outbox outbox, string topic)
         var all = db.Set<OutboxMessage>().AsNoTracking().Where(row => row.Topic == topic);
         var failedKeys = all.Where(row => row.Failures > 0)
             .Select(row => row.KeyHash ?? 0);
-        var due = all.Where(row => row.NotBefore <= now)
-            .Where(row => row.Failures > 0 || row.KeyHash == null
-                || !failedKeys.Contains(row.KeyHash ?? 0))
-            .OrderBy(row => row.NotBefore).ThenBy(row => row.Id)
-            .Take(_limit).AsAsyncEnumerable();
+        var due = all.Where(row => row.NotBefore <= now);
 
-        List<OutboxMessage> rows = [];
-        var bytes = 0;
-        await foreach (var row in due.WithCancellation(stop).ConfigureAwait(false))
+        // Retries sort behind new rows, so under a backlog they need a batch of their own.
+        if (_wasFull)
         {
-            rows.Add(row);
-            bytes += row.Data.Length + row.Headers.Length;
-            if (bytes >= BatchBytesMax)
+            _wasFull = false;
+            var (retries, _) = await ReadFirstAsync(due.Where(row => row.Failures > 0), stop)
+                .ConfigureAwait(false);
+            if (retries.Count > 0)
             {
-                // A server also sends the rows that are not read, so the next query asks for fewer.
-                _limit = rows.Count;
-                return (rows, true);
+                return (retries, true);
             }
         }
 
-        var isFull = rows.Count == _limit;
-        _limit = Math.Min(2 * _limit, BatchRowsMax);
-        return (rows, isFull);
+        var unblocked = due.Where(row => row.Failures > 0 || row.KeyHash == null
+            || !failedKeys.Contains(row.KeyHash ?? 0));
+        (var rows, _wasFull) = await ReadFirstAsync(unblocked, stop).ConfigureAwait(false);
+        return (rows, _wasFull);
     }
 
     /// <summary>Records failures. The pause before a row's next attempt doubles.</summary>
@@ -78,4 +74,28 @@ internal sealed class TopicRows(Outbox outbox, string topic)
 
     private static IQueryable<OutboxMessage> WithIds(DbContext db, List<long> ids) =>
         db.Set<OutboxMessage>().Where(row => EF.Parameter(ids).Contains(row.Id));
+
+    private async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadFirstAsync(
+        IQueryable<OutboxMessage> candidates, CancellationToken stop)
+    {
+        var first = candidates.OrderBy(row => row.NotBefore).ThenBy(row => row.Id).Take(_limit)
+            .AsAsyncEnumerable();
+        List<OutboxMessage> rows = [];
+        var bytes = 0;
+        await foreach (var row in first.WithCancellation(stop).ConfigureAwait(false))
+        {
+            rows.Add(row);
+            bytes += row.Data.Length + row.Headers.Length;
+            if (bytes >= BatchBytesMax)
+            {
+                // A server also sends the rows that are not read, so the next query asks for fewer.
+                _limit = rows.Count;
+                return (rows, true);
+            }
+        }
+
+        var isFull = rows.Count == _limit;
+        _limit = Math.Min(2 * _limit, BatchRowsMax);
+        return (rows, isFull);
+    }
 }
