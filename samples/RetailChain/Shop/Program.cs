@@ -15,9 +15,7 @@ builder.Services.AddDbContext<ShopContext>(db => db.UseSqlite("Data Source=shop.
 builder.Services.AddGossipOutbox<ShopContext>();
 builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
     .AddRetailMessages()
-
-    // A new shop waits until it has the current prices. From then on, it also sells offline.
-    .AddLatest<Price>(FleetTopics.Common, new() { WaitForCatchUp = true })
+    .AddLatest<Price>(FleetTopics.Common)
     .WithConsumerGroup<AfterSales, ReceiptIssued>(FleetTopics.OwnSite, "shop-receipts")
     .WithConsumerGroup<AfterSales, ReminderDue>(FleetTopics.OwnSite, "shop-reminders");
 builder.Services.AddHostedService<FileReceiver>();
@@ -30,8 +28,10 @@ await using (var scope = app.Services.CreateAsyncScope())
 }
 
 app.UseRequestTimeouts();
-app.MapGet("/prices/{product}", Till.GetPriceAsync).WithRequestTimeout(settings.Timeout);
-app.MapPost("/sales", Till.SellAsync).WithRequestTimeout(settings.Timeout);
+var till = app.MapGroup("").WithRequestTimeout(settings.Timeout)
+    .AddEndpointFilter(Till.RequirePricesAsync);
+till.MapGet("/prices/{product}", Till.GetPriceAsync);
+till.MapPost("/sales", Till.SellAsync);
 app.MapGet("/sales", (ShopContext db) => db.Sales.ToListAsync());
 app.MapGet("/customers/{customer}/points", Till.GetPointsAsync);
 app.MapGet("/files/{name}", (string name) =>

@@ -8,6 +8,22 @@ public sealed record Purchase(string Customer, string Product);
 /// <summary>The requests of the shop's customers.</summary>
 public static class Till
 {
+    /// <summary>
+    /// A new shop may have superseded prices until it has caught up with the office once, even if
+    /// the connection breaks off in between. From then on, it also sells offline.
+    /// </summary>
+    public static async ValueTask<object?> RequirePricesAsync(
+        EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    {
+        var node = context.HttpContext.RequestServices.GetRequiredService<GossipNode>();
+        var token = context.HttpContext.RequestAborted;
+        return await node.WaitForCatchUpAsync(FleetTopics.Common, token)
+            ? await next(context)
+            : Results.Problem(
+                "This shop has not received all prices yet.",
+                statusCode: StatusCodes.Status504GatewayTimeout);
+    }
+
     public static async Task<IResult> GetPriceAsync(
         string product, ILatestValues<Price> prices, CancellationToken token) =>
         await prices.GetAsync(product, token) is { } price
