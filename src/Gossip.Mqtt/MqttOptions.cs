@@ -110,6 +110,9 @@ public sealed record MqttOptions
     /// <summary>The memory for all stalled clients. It holds some 50 unrelated queues.</summary>
     internal long MaxStalledBytes { get; init; } = 256 << 20;
 
+    /// <summary>The live data above which a latest-value topic refuses new keys.</summary>
+    internal long MaxRecordBytes { get; init; } = 256 << 20;
+
     /// <summary>Leaves 16 KiB for the properties of the largest message.</summary>
     internal int MaxPacketBytes => MaxPayloadBytes + MaxNameBytes + (16 * 1024);
 

@@ -91,6 +91,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         var receiver =
             new PacketReceiver(session, _reader, sender, publishes, new(parts, session, sender));
         _control.NoteActivity();
+        session.IsAccepted = true;
         _sending = sender.RunAsync(_abort.Token);
         try
         {

@@ -33,7 +33,8 @@ internal sealed class ListenerParts
         CatchUp = new(Messages, Live);
         Shared = new(context, topic.Values.Topic, peers);
         Parked = new(context, peers);
-        Directory = new(context, Records, Clients, Parked, silence, peers);
+        Quota = new(context);
+        Directory = new(context, Records, Clients, Parked, Quota, silence, peers);
         _settler = new(context, Records, Wills, Directory, Clients, silence);
         _upkeep = new(Clients, Records, Live);
         _stalled = new(Clients, context.Options.MaxStalledBytes);
@@ -59,6 +60,8 @@ internal sealed class ListenerParts
 
     public ParkedExchanges Parked { get; }
 
+    public RecordQuota Quota { get; }
+
     public SessionDirectory Directory { get; }
 
     /// <summary>Opens both topics, and catches up with the node's peers.</summary>
@@ -69,8 +72,9 @@ internal sealed class ListenerParts
         var retention = new LatestOptions { Keep = options.Keep, KeepBytes = options.KeepBytes };
         var messages =
             await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false);
+        var expiry = new LatestOptions { KeepDeletions = SessionStore.KeepExpired };
         var records =
-            await node.OpenLatestAsync(options.ClientsTopic, null, stop).ConfigureAwait(false);
+            await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false);
         var peers = new PeerWatch(context);
         await peers.CatchUpAsync(stop).ConfigureAwait(false);
         var topic = new ListenerTopic(context, messages, peers);

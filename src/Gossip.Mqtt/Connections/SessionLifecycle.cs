@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Upkeep;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 
@@ -16,6 +17,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
     public async Task<MqttPacket[]> OpenAsync(ConnectionTerms terms, CancellationToken stop)
     {
         var previous = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
+        MqttRefusalException.ThrowIf(
+            !parts.Quota.Admits(terms, isKnown: previous is not null),
+            Reason.QuotaExceeded, RecordQuota.Refusal);
         var canResume = !terms.IsCleanStart && previous?.CanResumeAt(parts.Context.Now) == true;
         var resumed = canResume ? previous : null;
         if (!canResume && previous is { DisconnectedAt: not null })
@@ -26,28 +30,16 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
 
         var session = await CreateAsync(terms, previous, resumed, stop).ConfigureAwait(false);
         claim.Session = session;
-        await parts.Records.SaveForAnswerAsync(session.NextRecord(parts.Live.Place), stop)
-            .ConfigureAwait(false);
-        MqttRefusalException.ThrowIf(
-            await IsSupersededAsync(session, stop).ConfigureAwait(false),
-            Reason.SessionTakenOver, "It has a later connection to another node.");
-
-        // This comes after the write, which may reveal that a peer is unreachable.
-        var unfinished = parts.Parked.Remove(terms.Client, resumed);
-        ushort[] toRelease;
-        lock (session.Gate)
+        try
         {
-            toRelease = session.State.Open(terms.ReceiveMaximum, unfinished);
+            return await AcceptAsync(session, resumed, stop).ConfigureAwait(false);
         }
-
-        parts.Live.Attach(session);
-        await Task.WhenAll(SharedFiltersOf(session).Where(terms.MaySubscribe)
-            .Select(filter => parts.Shared.JoinAsync(session, filter))).ConfigureAwait(false);
-        return
-        [
-            terms.ToConnAck(isSessionPresent: canResume),
-            .. toRelease.Select(id => new MqttPubRelPacket { PacketIdentifier = id }),
-        ];
+        catch when (previous?.Will is null)
+        {
+            // A refused client has no will, unless its record has replaced one that was pending.
+            claim.Control.DiscardWill();
+            throw;
+        }
     }
 
     /// <summary>Saves the session, publishes a will that is due, and frees the client id.</summary>
@@ -103,6 +95,34 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
         }
 
         return session;
+    }
+
+    private async Task<MqttPacket[]> AcceptAsync(
+        ActiveSession session, SessionRecord? resumed, CancellationToken stop)
+    {
+        var terms = session.Terms;
+        await parts.Records.SaveForAnswerAsync(session.NextRecord(parts.Live.Place), stop)
+            .ConfigureAwait(false);
+        MqttRefusalException.ThrowIf(
+            await IsSupersededAsync(session, stop).ConfigureAwait(false),
+            Reason.SessionTakenOver, "It has a later connection to another node.");
+
+        // This comes after the write, which may reveal that a peer is unreachable.
+        var unfinished = parts.Parked.Remove(terms.Client, resumed);
+        ushort[] toRelease;
+        lock (session.Gate)
+        {
+            toRelease = session.State.Open(terms.ReceiveMaximum, unfinished);
+        }
+
+        parts.Live.Attach(session);
+        await Task.WhenAll(SharedFiltersOf(session).Where(terms.MaySubscribe)
+            .Select(filter => parts.Shared.JoinAsync(session, filter))).ConfigureAwait(false);
+        return
+        [
+            terms.ToConnAck(isSessionPresent: resumed is not null),
+            .. toRelease.Select(id => new MqttPubRelPacket { PacketIdentifier = id }),
+        ];
     }
 
     private async Task CloseAsync(ActiveSession session, TimeSpan expiry, CancellationToken stop)

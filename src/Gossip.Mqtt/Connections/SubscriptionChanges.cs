@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Upkeep;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -84,6 +85,9 @@ internal sealed class SubscriptionChanges(
             (Reason.NotAuthorized, "It may not subscribe to this filter."),
         _ when isNew && Subscriptions.All.Length >= parts.Context.Options.MaxSubscriptions =>
             (Reason.QuotaExceeded, "It has reached MaxSubscriptions."),
+        _ when isNew && session.Record.IsPersistent
+            && parts.Quota.IsExceededBy(session.Terms.Client.Name) =>
+            (Reason.QuotaExceeded, RecordQuota.Refusal),
         _ when TopicFilter.IsShared(filter) && !parts.Shared.HasRoomFor(filter) =>
             (Reason.QuotaExceeded, "The listener has reached MaxSharedSubscriptions."),
         _ => null,

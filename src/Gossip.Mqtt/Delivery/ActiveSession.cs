@@ -34,6 +34,9 @@ internal sealed class ActiveSession(
     /// <summary>The parts of the record that are fixed for this connection.</summary>
     public SessionRecord Record => first;
 
+    /// <summary>Whether CONNACK is written. Until then, the client is rightly silent.</summary>
+    public bool IsAccepted { get; set; }
+
     /// <summary>The number of messages sent so far. <see cref="Gate"/> guards it.</summary>
     public long Sent { get; set; }
 

@@ -10,6 +10,12 @@ namespace Gossip.Mqtt.Storage;
 /// </summary>
 internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
 {
+    /// <summary>
+    /// How long an expired record stays in the topic. With the node's default of a day, 20 connects
+    /// a second with random client ids would fill it.
+    /// </summary>
+    public static readonly TimeSpan KeepExpired = TimeSpan.FromHours(1);
+
     private const string ListenerPrefix = "listener/";
 
     /// <summary>

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Storage;
 
@@ -15,15 +17,18 @@ internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic
             return;
         }
 
-        var write = will.From(record.Connection).With(MqttHeaders.Will, "true")
-            .ToWrite(MessageIdOf(record));
-        if (will.IsRetained)
+        try
         {
-            var current = await topic.Values.GetAsync(will.Name, stop).ConfigureAwait(false);
-            write = write with { Version = WillRules.VersionOf(record, current) };
+            await WriteAsync(will, record, stop).ConfigureAwait(false);
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.LatestFull)
+        {
+            // Otherwise, the session could not end until somebody deletes retained messages.
+            context.Reports.ReportRefusal(
+                record.Client, Reason.QuotaExceeded, $"Its will is not retained. {e.Message}");
+            await WriteAsync(will with { IsRetained = false }, record, stop).ConfigureAwait(false);
         }
 
-        await topic.WriteAsync([write], answers: 0, stop).ConfigureAwait(false);
         context.Reports.Wills.Add(1);
     }
 
@@ -36,5 +41,18 @@ internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic
         var client = SHA256.HashData(Encoding.UTF8.GetBytes(record.Client.ToString()));
         var kind = record.DisconnectedAt is null ? "presumed" : "ended";
         return $"will/{Convert.ToHexStringLower(client, 0, 16)}/{record.Connection}/{kind}";
+    }
+
+    private async Task WriteAsync(ClientMessage will, SessionRecord record, CancellationToken stop)
+    {
+        var write = will.From(record.Connection).With(MqttHeaders.Will, "true")
+            .ToWrite(MessageIdOf(record));
+        if (will.IsRetained)
+        {
+            var current = await topic.Values.GetAsync(will.Name, stop).ConfigureAwait(false);
+            write = write with { Version = WillRules.VersionOf(record, current) };
+        }
+
+        await topic.WriteAsync([write], answers: 0, stop).ConfigureAwait(false);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class ConnectionUpkeep(ClientRegistry clients, SessionStore stor
         foreach (var session in clients.ListSessions())
         {
             var limit = session.Terms.KeepAlive * 1.5;
-            if (limit > TimeSpan.Zero && session.Control.Silence > limit)
+            if (session.IsAccepted && limit > TimeSpan.Zero && session.Control.Silence > limit)
             {
                 session.Control.Refuse(Reason.KeepAliveTimeout, "It exceeded its keep-alive.");
             }

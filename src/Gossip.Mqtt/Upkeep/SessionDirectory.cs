@@ -9,7 +9,7 @@ namespace Gossip.Mqtt.Upkeep;
 /// <summary>Follows the records of all nodes, and closes the connections that they end.</summary>
 internal sealed class SessionDirectory(
     ListenerContext context, SessionStore store, ClientRegistry clients, ParkedExchanges parked,
-    ListenerSilence silence, PeerWatch peers)
+    RecordQuota quota, ListenerSilence silence, PeerWatch peers)
 {
     private readonly ConcurrentDictionary<string, SessionRecord> _records = new();
 
@@ -41,12 +41,13 @@ internal sealed class SessionDirectory(
             }
             else if (value is not null && SessionRecordFormat.TryDecode(value.Value) is { } record)
             {
+                quota.Update(key, record.Client.Name, value.Value.Length);
                 ApplyRecord(key, record);
             }
-            else if (_records.TryRemove(key, out var removed))
+            else
             {
-                parked.Remove(removed.Client);
-                clients.Find(removed.Client)?.Session?.RequestSave();
+                quota.NoteExpired(key);
+                RemoveRecord(key);
             }
         }
     }
@@ -73,6 +74,15 @@ internal sealed class SessionDirectory(
         {
             silence.Reset(listener);
             peers.Expect(node);
+        }
+    }
+
+    private void RemoveRecord(string key)
+    {
+        if (_records.TryRemove(key, out var removed))
+        {
+            parked.Remove(removed.Client);
+            clients.Find(removed.Client)?.Session?.RequestSave();
         }
     }
 

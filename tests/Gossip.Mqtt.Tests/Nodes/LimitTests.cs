@@ -87,6 +87,39 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task A_name_that_connects_with_ever_new_ids_locks_out_only_its_own_new_ids()
+    {
+        await using var brokers = await Brokers.StartAsync(1, Brokers.Defaults with
+        {
+            MaxRecordBytes = 20_000,
+            Authenticate = (client, _) =>
+                ValueTask.FromResult<MqttAccess?>(new(client.ClientId.Split('-')[0])),
+        });
+        await (await brokers.SubscriberAsync(0, "flood-known", "a")).DisconnectAsync();
+        var ids = 0;
+        await Brokers.UntilAsync(async () =>
+        {
+            using var client = await brokers.ConnectAsync(
+                0, $"flood-{++ids}", connect => connect.SessionExpiryInterval = 0);
+            return client.ConnAck.ReasonCode == MqttConnectReasonCode.QuotaExceeded;
+        });
+
+        Assert.InRange(ids, 10, int.MaxValue);
+        await brokers.SubscriberAsync(0, "other", "a");
+        var known = await brokers.ConnectAsync(0, "flood-known");
+        Assert.True(known.ConnAck.IsSessionPresent);
+        Assert.Equal(1, await known.SubscribeAsync("a"));
+        Assert.Equal(0x97, await known.SubscribeAsync("b"));
+        var withLargeWill = await brokers.ConnectAsync(0, "flood-known", connect =>
+        {
+            connect.WillFlag = true;
+            connect.WillTopic = "status";
+            connect.WillMessage = new byte[2000];
+        });
+        Assert.Equal(MqttConnectReasonCode.QuotaExceeded, withLargeWill.ConnAck.ReasonCode);
+    }
+
+    [Fact]
     public async Task A_connection_without_connect_is_closed()
     {
         await using var brokers = await Brokers.StartAsync(

@@ -15,6 +15,7 @@ public sealed class ResumeTests
         await publisher.PublishAsync("a", "seen");
         await subscriber.ExpectTextsAsync("seen");
         await subscriber.DisconnectAsync();
+        await brokers.Cluster.WaitForConvergenceAsync();
         var watcher = await brokers.SubscriberAsync(1, "watcher", "a");
         await publisher.SendAsync(RawClient.Publish("a", "fleeting", qos: 0));
         await publisher.PublishAsync("a", "kept");

@@ -124,6 +124,41 @@ public sealed class WillTests
         await ExpectStatusAsync(brokers, 0, "online");
     }
 
+    [Fact]
+    public async Task A_client_that_waits_in_vain_for_a_peer_is_not_silent_and_has_no_will()
+    {
+        await using var brokers = await Brokers.StartAsync(1, Brokers.Defaults with
+        {
+            Acks = MqttAcks.Always,
+            ConnectTimeout = TimeSpan.FromSeconds(10),
+        });
+
+        var refused = await brokers.ConnectAsync(0, "device", connect =>
+        {
+            AddWill(connect, delay: 0);
+            connect.KeepAlivePeriod = 1;
+        });
+
+        Assert.Equal(MqttConnectReasonCode.ServerBusy, refused.ConnAck.ReasonCode);
+        Assert.Equal(0, brokers[0].Status().WillsPublished);
+    }
+
+    [Fact]
+    public async Task A_will_is_published_although_no_room_is_left_to_retain_it()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var watcher = await brokers.SubscriberAsync(0, "watcher", "status");
+        var device = await brokers.ConnectAsync(0, "device", connect => AddWill(connect, 0));
+        await device.PublishAsync("other", "fills the topic", retain: true);
+        var node = brokers.Cluster[0].Node;
+        node.Latest.Find(node.GetTopic(new("mqtt")).Id)!.Stamper.LiveBytesMax = 1;
+
+        device.Dispose();
+
+        await watcher.ExpectTextsAsync("offline");
+        Assert.Equal(1, brokers[0].Status().Refusals["quota-exceeded"]);
+    }
+
     private static async Task<RawClient> AnnounceAsync(Brokers brokers, int node, uint delay = 0)
     {
         var device = await brokers.ConnectAsync(node, "device", connect => AddWill(connect, delay));

@@ -1,0 +1,102 @@
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+
+namespace Gossip.Mqtt.Upkeep;
+
+/// <summary>
+/// Keeps the clients of one authenticated name from filling the topic of sessions, which would lock
+/// out all new clients. A name may use as much as remains free, so it never gets more than half.
+/// Thread-safe.
+/// </summary>
+internal sealed class RecordQuota(ListenerContext context)
+{
+    public const string Refusal =
+        "The sessions of its name use more space than remains for all others. Stop the client "
+        + "that connects with ever new ids.";
+
+    /// <summary>What the topic adds to a key and its value.</summary>
+    private const int RecordOverhead = 64;
+
+    /// <summary>A will of this size is about as harmless as the rest of a record.</summary>
+    private const int SmallWillBytes = 1024;
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Charge> _charges = [];
+    private readonly Dictionary<string, long> _bytesByName = [];
+    private readonly Queue<(long At, string Key, Charge Charge)> _expired = [];
+    private long _bytes;
+
+    public bool IsExceededBy(string name)
+    {
+        lock (_gate)
+        {
+            ReleaseForgotten();
+            return _bytesByName.GetValueOrDefault(name) > context.Options.MaxRecordBytes - _bytes;
+        }
+    }
+
+    /// <summary>A known client may return, unless its will could take up much space.</summary>
+    public bool Admits(ConnectionTerms terms, bool isKnown) =>
+        (isKnown && !HasCostlyWill(terms)) || !IsExceededBy(terms.Client.Name);
+
+    public void Update(string key, string name, int valueBytes)
+    {
+        var charge = new Charge(name, key.Length + valueBytes + RecordOverhead);
+        lock (_gate)
+        {
+            Release(key);
+            _charges[key] = charge;
+            Add(name, charge.Bytes);
+        }
+    }
+
+    /// <summary>An expired record takes up its space until snapshots omit it.</summary>
+    public void NoteExpired(string key)
+    {
+        lock (_gate)
+        {
+            ReleaseForgotten();
+            if (_charges.TryGetValue(key, out var charge))
+            {
+                _expired.Enqueue((context.Time.GetTimestamp(), key, charge));
+            }
+        }
+    }
+
+    private static bool HasCostlyWill(ConnectionTerms terms) => terms.Will is { } will
+        && (terms.WillDelay > TimeSpan.Zero
+            || will.Payload.Length + will.Headers.Values.Sum(text => text.Length) > SmallWillBytes);
+
+    private void ReleaseForgotten()
+    {
+        while (_expired.TryPeek(out var oldest)
+            && context.Time.GetElapsedTime(oldest.At) >= SessionStore.KeepExpired)
+        {
+            _expired.Dequeue();
+            if (ReferenceEquals(_charges.GetValueOrDefault(oldest.Key), oldest.Charge))
+            {
+                Release(oldest.Key);
+            }
+        }
+    }
+
+    private void Release(string key)
+    {
+        if (_charges.Remove(key, out var charge))
+        {
+            Add(charge.Name, -charge.Bytes);
+        }
+    }
+
+    private void Add(string name, long bytes)
+    {
+        _bytes += bytes;
+        _bytesByName[name] = _bytesByName.GetValueOrDefault(name) + bytes;
+        if (_bytesByName[name] == 0)
+        {
+            _bytesByName.Remove(name);
+        }
+    }
+
+    private sealed record Charge(string Name, int Bytes);
+}
