@@ -28,8 +28,8 @@ await using (var scope = app.Services.CreateAsyncScope())
 }
 
 app.UseRequestTimeouts();
-var till = app.MapGroup("").WithRequestTimeout(settings.Timeout)
-    .AddEndpointFilter(Till.RequirePricesAsync);
+var till = app.MapGroup("");
+till.WithRequestTimeout(settings.Timeout).AddEndpointFilter(Till.RequirePricesAsync);
 till.MapGet("/prices/{product}", Till.GetPriceAsync);
 till.MapPost("/sales", Till.SellAsync);
 app.MapGet("/sales", (ShopContext db) => db.Sales.ToListAsync());
