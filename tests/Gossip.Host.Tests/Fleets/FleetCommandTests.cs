@@ -76,6 +76,7 @@ public sealed class FleetCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("b", "needs the DID")]
     [InlineData("b did:key:z1", "invalid DID")]
+    [InlineData("b,FREE,checked", "neither the name nor a DID")]
     [InlineData("münchen FREE", "ASCII letters")]
     [InlineData("a FREE", "listed twice")]
     [InlineData("b TAKEN", "belongs to the site 'oslo'")]

@@ -117,7 +117,7 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
             ? new GossipException(
                 "policy-missing",
                 $"This node has not received the topic '{name}' yet. " + (IsSite
-                    ? EnrolmentAdvice
+                    ? $"If it was just added, try again in a few seconds. {EnrolmentAdvice}"
                     : "The first node of the hub must have used that topic, and must name this "
                         + "node in fleet.second-hub."))
             : new GossipException(

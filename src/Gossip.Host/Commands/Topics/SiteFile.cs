@@ -49,8 +49,19 @@ internal sealed partial class SiteFile
     private static string[] FieldsOf(string line) =>
     [
         .. Field().Matches(line).Select(field => field.Value).TakeWhile(text => text[0] != '#')
-            .OrderBy(text => text.StartsWith("did:", StringComparison.Ordinal)),
+            .OrderBy(LooksLikeDid),
     ];
+
+    private static bool LooksLikeDid(string field) =>
+        field.StartsWith("did:", StringComparison.Ordinal);
+
+    /// <summary>Reporting such a field as an invalid DID would blame the valid one beside it.
+    /// </summary>
+    private static string? FindSurplusField(FleetSite site) =>
+        site.Nodes.Any(LooksLikeDid) && !site.Nodes.All(LooksLikeDid)
+            ? "The line has a field that is neither the name nor a DID. Delete other columns, and "
+                + "write the name without spaces."
+            : null;
 
     [GeneratedRegex("""[^\s,;|"'“”‘’]+""")]
     private static partial Regex Field();
@@ -70,7 +81,7 @@ internal sealed partial class SiteFile
         List<string> errors = _lines.Count == 0 ? [$"{_path} lists no sites."] : [];
         foreach (var (number, site) in _lines)
         {
-            if (check.Add(site) is { } problem)
+            if ((FindSurplusField(site) ?? check.Add(site)) is { } problem)
             {
                 errors.Add(At(number, problem));
             }
