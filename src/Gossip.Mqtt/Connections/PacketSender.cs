@@ -61,6 +61,16 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
         }
     }
 
+    /// <summary>Reads the next page of a scan, and queues it for the client.</summary>
+    public async Task QueueRetainedAsync(RetainedScan scan, CancellationToken stop)
+    {
+        var (page, last) = await parts.Messages.ReadRetainedAsync(scan, stop).ConfigureAwait(false);
+        lock (session.Gate)
+        {
+            session.State.AddRetained(scan, page, last);
+        }
+    }
+
     /// <summary>Returns false when nothing more will be sent.</summary>
     private async ValueTask<bool> SendOrWaitAsync(CancellationToken abort)
     {
@@ -81,13 +91,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
             return !isLast && await session.WaitForWakeAsync().ConfigureAwait(false);
         }
 
-        var (page, last) =
-            await parts.Messages.ReadRetainedAsync(scan, abort).ConfigureAwait(false);
-        lock (session.Gate)
-        {
-            session.State.AddRetained(scan, page, last);
-        }
-
+        await QueueRetainedAsync(scan, abort).ConfigureAwait(false);
         return true;
     }
 
@@ -116,7 +120,8 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
 
         session.Sent += sent;
         parts.Context.Reports.Sent.Add(sent);
-        return (state.Feed.NeedsPass ? state.Feed.GapStart : null, state.PendingScan);
+        var gap = state.Feed.NeedsPass ? state.Feed.GapStart : null;
+        return (gap, state.IsPaused ? null : state.PendingScan);
     }
 
     private bool TryWriteMessage(Outbound next, DateTimeOffset now)

@@ -37,6 +37,12 @@ internal sealed class SubscriptionChanges(
             codes.Add(await AddAsync(subscription, wish.RetainHandling).ConfigureAwait(false));
         }
 
+        // Read later, these pages would repeat retained messages that follow the SUBACK.
+        for (var pages = 0; pages < codes.Count && FindPendingScan() is { } scan; pages++)
+        {
+            await sender.QueueRetainedAsync(scan, session.Control.Closing).ConfigureAwait(false);
+        }
+
         await SaveAsync().ConfigureAwait(false);
         var id = packet.PacketIdentifier;
         sender.Reply(new MqttSubAckPacket { PacketIdentifier = id, ReasonCodes = codes });
@@ -113,6 +119,12 @@ internal sealed class SubscriptionChanges(
         ? parts.Records.SaveForAnswerAsync(
             session.NextRecord(parts.Live.Place), session.Control.Closing)
         : Task.CompletedTask;
+
+    private RetainedScan? FindPendingScan()
+    {
+        using var scope = session.Gate.EnterScope();
+        return session.State.PendingScan;
+    }
 
     private void SetPaused(bool isPaused)
     {

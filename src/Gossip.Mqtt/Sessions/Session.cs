@@ -40,9 +40,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             .Concat(_window.Messages.Select(sent => (sent.Message, sent.Size)));
 
     /// <summary>The retained messages to read now, or null.</summary>
-    public RetainedScan? PendingScan => !IsPaused && _ready.Count == 0 && _scans.Count > 0
-        ? _scans[0]
-        : null;
+    public RetainedScan? PendingScan => _ready.Count == 0 && _scans.Count > 0 ? _scans[0] : null;
 
     /// <summary>Begins the connection.</summary>
     /// <returns>
