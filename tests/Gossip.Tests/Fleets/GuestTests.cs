@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Nodes;
@@ -97,10 +98,14 @@ public sealed class GuestTests
         }
 
         // A node that loses its member during the first catch-up rightly reports a problem.
-        await Task.WhenAll(hubs.Select(hub => hub.WaitForCatchUpAsync(topic.Name.Value)));
-        await UntilAsync(
-            () => hubs.All(hub => hub.Groups.List() is [{ Workers.Count: 2, Problems: [] }]),
-            "both workers are current");
+        // That catch-up ends with a round, and these nodes begin none by themselves.
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                await Task.WhenAll(hubs.Select(hub => hub.SyncAsync(null, default)));
+                return hubs.All(hub => hub.Groups.List() is [{ Workers.Count: 2, Problems: [] }]);
+            },
+            () => JsonSerializer.Serialize(hubs.Select(hub => hub.Groups.List())));
         await fleet.Cluster.StopAsync(hubs[down]);
         await site.PublishManyAsync(topic.Name.Value, Enumerable.Range(0, 20).Select(n => $"{n}"));
 
