@@ -113,12 +113,25 @@ internal sealed class GossipProcess : IDisposable
         string input, string[] arguments)
     {
         using var run = Start(arguments);
-        await run._process.StandardInput.WriteAsync(input);
-        run._process.StandardInput.Close();
         var output = run._process.StandardOutput.ReadToEndAsync();
         var error = run._process.StandardError.ReadToEndAsync();
+        await run.SendInputAsync(input).WaitAsync(Deadline);
         await run._process.WaitForExitAsync().WaitAsync(Deadline);
         return (run._process.ExitCode, await output, await error);
+    }
+
+    private async Task SendInputAsync(string input)
+    {
+        try
+        {
+            await using var writer = _process.StandardInput;
+            await writer.WriteAsync(input);
+        }
+        catch (IOException)
+        {
+            // A command that refuses its input exits without reading the rest. The test judges it
+            // by its exit code and output.
+        }
     }
 
     public Task<string?> ReadLineAsync() =>

@@ -155,8 +155,11 @@ public sealed class NodeTests : IDisposable
     public async Task A_line_that_is_too_long_is_named_after_those_before_it_are_published()
     {
         using var node = await GossipProcess.StartNodeAsync(_data);
+
+        // The line is longer than a pipe's buffer and the limit together, so the command always
+        // exits while its input is still being written.
         var (code, _, error) = await GossipProcess.RunAsync(
-            $"one\ntwo\n{new string('x', 300_000)}\n", ["publish", "news", "--api", node.Api]);
+            $"one\ntwo\n{new string('x', 3_000_000)}\n", ["publish", "news", "--api", node.Api]);
         Assert.Equal(ExitCode.Failed, code);
         Assert.Contains("Line 3 has more than 262144 bytes", error, StringComparison.Ordinal);
         Assert.Contains("acknowledged 2 messages", error, StringComparison.Ordinal);
