@@ -198,6 +198,39 @@ public sealed class SiteEnrolmentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_rotated_key_is_still_refused_after_its_site_was_removed()
+    {
+        var hub = await _cluster.StartHubAsync();
+        var oslo = await _cluster.EnrolAsync("oslo", hub);
+        await oslo.WaitForCatchUpAsync(FleetTopics.Common);
+        var rotated = await RotateAsync(oslo, hub, rights: 2);
+        await hub.Fleet.RemoveAsync("oslo");
+
+        var refusal = await Assert.ThrowsAsync<GossipException>(
+            () => hub.Fleet.AddAsync("oslo", [$"{oslo.Did}"]));
+
+        Assert.StartsWith($"The site 'oslo' cannot have the key {oslo.Did}", refusal.Message);
+        Assert.Empty(await RightsAsync(hub, oslo.Did));
+        Assert.True(await hub.Fleet.AddAsync("bergen", [$"{rotated}"]));
+        Assert.Equal(0, await hub.Fleet.RemoveAsync("oslo"));
+        Assert.Equal(["fleet reader", "site/bergen writer"], await RightsAsync(hub, rotated));
+    }
+
+    [Fact]
+    public async Task A_new_common_topic_does_not_invite_a_key_that_was_rotated_in_another()
+    {
+        var hub = await _cluster.StartHubAsync();
+        var oslo = await _cluster.EnrolAsync("oslo", hub);
+        await oslo.WaitForCatchUpAsync(FleetTopics.Common);
+        await oslo.LeaveTopicAsync(FleetTopics.OwnSite, force: true);
+        await RotateAsync(oslo, hub, rights: 1);
+
+        await hub.PublishAsync("fleet/files@hub", "catalogue");
+
+        Assert.Equal(["site/oslo writer"], await RightsAsync(hub, oslo.Did));
+    }
+
+    [Fact]
     public async Task A_rotated_key_of_the_second_hub_node_gets_no_new_rights()
     {
         var first = await _cluster.StartHubAsync();

@@ -108,14 +108,15 @@ internal sealed class Permissions
         where _keySuccession.IsRotated(grant.Invitation, key)
         select key;
 
-    /// <summary>For each invitation in force whose key was rotated, all keys that it has had.
-    /// </summary>
+    /// <summary>For each invitation whose key was rotated, all keys that it has had.</summary>
     public IEnumerable<RotatedKeys> RotatedInvitations => _keySuccession.IsEmpty ? [] :
         from i in _invitations
-        where _keySuccession.IsRotated(i.Key, i.Value.Author) && !IsRevoked(i.Key)
+        where _keySuccession.IsRotated(i.Key, i.Value.Author)
         select new RotatedKeys(
             [.. _keySuccession.Authors(i.Key, i.Value.Author)],
-            [.. _keySuccession.Holders(i.Key, i.Value.Author)]);
+            [.. _keySuccession.Holders(i.Key, i.Value.Author)],
+            i.Value.Writes,
+            IsRevoked(i.Key));
 
     /// <summary>Identities that may write policy now.</summary>
     public IEnumerable<Did> Governors =>

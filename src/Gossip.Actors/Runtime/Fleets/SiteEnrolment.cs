@@ -19,8 +19,9 @@ internal sealed partial class SiteEnrolment(
     public Task<int> AddAsync(FleetSite[] sites, CancellationToken stop) => InTurnAsync(async () =>
     {
         ThrowIfNotOwner(sites.Select(site => site.Name));
-        ThrowIfInvalid(sites);
-        ThrowIfReplaced(sites.SelectMany(site => site.Nodes).Select(ParseNode));
+        var replaced = roster.FindReplacedKeys();
+        ThrowIfInvalid(sites, replaced);
+        ThrowIfSecondHubIsIn(replaced);
         TopicName[] common = [];
         if (node.Options.Fleet.CommonTopic)
         {
@@ -50,30 +51,26 @@ internal sealed partial class SiteEnrolment(
             var topic = FindTopicOf(site) ?? throw new GossipException(
                 "site-unknown", $"There is no site '{site}'. To see all, run: gossip fleet list");
             ThrowIfNotOwner([site]);
-            var current = roster.SiteNodesOf(topic);
-            var leaving = nodes?.Select(ParseNode).Distinct().ToArray() ?? current;
-            if (leaving.Except(current).FirstOrDefault() is { } stranger)
+            var named = nodes?.Select(ParseNode).ToArray();
+            if (named?.Except(roster.SiteNodesOf(topic)).FirstOrDefault() is { } stranger)
             {
                 throw new GossipException(
                     "member-unknown", $"{stranger} is not a node of the site '{site}'.");
             }
 
-            var named = nodes is null ? null : leaving;
-            foreach (var shared in hub.Common)
+            // The site's topic comes last, because a repeated call finds the nodes there.
+            var leaving = roster.FindKeysIn(topic, topic, named);
+            foreach (var affected in hub.Common.Append(topic))
             {
-                foreach (var did in roster.FindKeysIn(shared, topic, named))
+                // A node can rotate its key meanwhile, so the keys are looked up again each time.
+                while (roster.FindKeysIn(affected, topic, named) is [var did, ..])
                 {
-                    await RevokeAsync(shared, did, stop).ConfigureAwait(false);
+                    await topics.GovernAsync(affected, new PolicyCommand.Revoke(did), stop)
+                        .ConfigureAwait(false);
                 }
             }
 
-            // The site's topic comes last, because a repeated call finds the nodes there.
-            foreach (var did in leaving)
-            {
-                await RevokeAsync(topic, did, stop).ConfigureAwait(false);
-                NodeRemoved(node.Logger, did, site);
-            }
-
+            Array.ForEach(leaving, did => NodeRemoved(node.Logger, did, site));
             return leaving.Length;
         });
 
@@ -98,9 +95,11 @@ internal sealed partial class SiteEnrolment(
     public Task CreateCommonTopicAsync(string label) => InTurnAsync(async () =>
     {
         ThrowIfNotOwner([]);
-        ThrowIfReplaced([]);
+        var replaced = roster.FindReplacedKeys();
+        ThrowIfSecondHubIsIn(replaced);
         var (topic, _) = await PrepareTopicAsync(label, node.Stopping).ConfigureAwait(false);
-        foreach (var some in hub.Sites.SelectMany(roster.SiteNodesOf).Chunk(SitesAtOnce))
+        var readers = hub.Sites.SelectMany(roster.SiteNodesOf).Except(replaced.Keys);
+        foreach (var some in readers.Chunk(SitesAtOnce))
         {
             await Task
                 .WhenAll(some.Select(did => InviteAsync(topic, did, writes: false, node.Stopping)))
@@ -160,9 +159,9 @@ internal sealed partial class SiteEnrolment(
         }
     }
 
-    private void ThrowIfInvalid(FleetSite[] sites)
+    private void ThrowIfInvalid(FleetSite[] sites, Dictionary<Did, Did> replaced)
     {
-        var check = new SiteListCheck();
+        var check = new SiteListCheck { ReplacedKeys = replaced };
         foreach (var topic in hub.Sites)
         {
             var site = FleetTopics.SiteOf(topic.Value)!;
@@ -181,29 +180,15 @@ internal sealed partial class SiteEnrolment(
         }
     }
 
-    /// <summary>Inviting a key again would undo its rotation, and it may have leaked.</summary>
-    private void ThrowIfReplaced(IEnumerable<Did> siteNodes)
+    private void ThrowIfSecondHubIsIn(Dictionary<Did, Did> replaced)
     {
-        var rotations = hub.Sites.Concat(hub.Common).SelectMany(roster.RotationsIn).ToList();
-        foreach (var did in siteNodes)
+        if (node.Options.Fleet.SecondHub is { } second && second != node.Self.Did
+            && replaced.TryGetValue(second, out var successor))
         {
-            ThrowIfReplaced(did, "site-invalid", "the list of sites");
-        }
-
-        if (node.Options.Fleet.SecondHub is { } second && second != node.Self.Did)
-        {
-            ThrowIfReplaced(second, "policy-refused", "the setting fleet.second-hub");
-        }
-
-        void ThrowIfReplaced(Did key, string code, string source)
-        {
-            if (rotations.Find(keys => keys.IsReplaced(key)) is { } rotated)
-            {
-                throw new GossipException(
-                    code,
-                    $"The key {key} was rotated to {rotated.All[^1]}. If that is the node's new "
-                    + $"key, put it into {source}. Nothing was changed.");
-            }
+            throw new GossipException(
+                "policy-refused",
+                $"The key {second} was rotated to {successor}. If that is the node's new key, put "
+                + "it into the setting fleet.second-hub. Nothing was changed.");
         }
     }
 
@@ -267,11 +252,6 @@ internal sealed partial class SiteEnrolment(
             .ConfigureAwait(false);
         return true;
     }
-
-    private Task RevokeAsync(TopicName topic, Did did, CancellationToken stop) =>
-        RightsOf(topic, did).Any()
-            ? topics.GovernAsync(topic, new PolicyCommand.Revoke(did), stop)
-            : Task.CompletedTask;
 
     private IEnumerable<string> RightsOf(TopicName topic, Did did) =>
         (hub.PolicyOf(topic)?.Members ?? []).Where(m => m.Did == did).Select(m => m.Right);

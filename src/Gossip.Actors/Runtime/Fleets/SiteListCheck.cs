@@ -11,6 +11,9 @@ internal sealed class SiteListCheck
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly Dictionary<Did, string> _users = [];
 
+    /// <summary>The keys that were rotated, each with its successor.</summary>
+    public IReadOnlyDictionary<Did, Did> ReplacedKeys { get; init; } = new Dictionary<Did, Did>();
+
     /// <summary>Records that a node belongs to an existing site.</summary>
     public void ReserveForSite(Did node, string site) => _users[node] = Describe(site);
 
@@ -42,6 +45,12 @@ internal sealed class SiteListCheck
         if (!PastedText.TryParseDid(text ?? "", out var node, out var reason))
         {
             return $"A node of the site '{site}' has an invalid DID. {reason}";
+        }
+
+        if (ReplacedKeys.TryGetValue(node, out var successor))
+        {
+            return $"The site '{site}' cannot have the key {node}, which was rotated to "
+                + $"{successor}. If that is the node's new key, list it instead.";
         }
 
         return _users.TryAdd(node, Describe(site)) || _users[node] == Describe(site)

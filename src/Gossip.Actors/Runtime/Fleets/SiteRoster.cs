@@ -30,29 +30,47 @@ internal sealed class SiteRoster(
             .Select(member => member.Did).Except(HubNodesOf(topic)),
     ];
 
-    public IEnumerable<RotatedKeys> RotationsIn(TopicName topic) =>
-        hub.PolicyOf(topic)?.RotatedInvitations ?? [];
+    /// <summary>
+    /// Maps each key that was rotated in a topic of the fleet to its successor. Such a key may have
+    /// leaked, so it is never invited again, even after its site was removed.
+    /// </summary>
+    public Dictionary<Did, Did> FindReplacedKeys()
+    {
+        var successors = new Dictionary<Did, Did>();
+        foreach (var rotated in hub.Sites.Concat(hub.Common).SelectMany(RotationsIn))
+        {
+            foreach (var key in rotated.Replaced)
+            {
+                successors[key] = rotated.All[^1];
+            }
+        }
+
+        return successors;
+    }
 
     /// <summary>
-    /// Returns the keys that nodes of a site may have in a common topic. A rotation applies to each
-    /// topic separately, so these can be earlier or later keys than in the site's own topic.
+    /// Returns the members of a topic that are nodes of a site. A rotation applies to each topic
+    /// separately, so these can be earlier or later keys than in the site's own topic. All
+    /// successors of one key count as one node, because they share an invitation.
     /// </summary>
-    /// <param name="common">The common topic.</param>
+    /// <param name="topic">A common topic, or the site's topic.</param>
     /// <param name="site">The site's topic.</param>
     /// <param name="nodes">Some of the site's nodes, or null for all.</param>
-    public Did[] FindKeysIn(TopicName common, TopicName site, Did[]? nodes)
+    public Did[] FindKeysIn(TopicName topic, TopicName site, Did[]? nodes)
     {
         var current = SiteNodesOf(site);
         var hubNodes = HubNodesOf(site);
-        var keys = RotationsIn(site)
+        var keys = UnrevokedRotationsIn(site)
             .Where(rotated => nodes is null
-                ? !rotated.All.Any(hubNodes.Contains)
+                ? rotated.Writes && !rotated.All.Any(hubNodes.Contains)
                 : rotated.All.Any(nodes.Contains))
             .SelectMany(rotated => rotated.All).Union(nodes ?? current).ToHashSet();
-        var successors = RotationsIn(common).Where(rotated => rotated.All.Any(keys.Contains))
+        var successors = UnrevokedRotationsIn(topic)
+            .Where(rotated => rotated.All.Any(keys.Contains))
             .SelectMany(rotated => rotated.Holders);
-        var staying = current.Except(nodes ?? current).Concat(hubNodes);
-        return [.. keys.Union(successors).Except(staying)];
+        var staying = current.Except(keys).Concat(hubNodes);
+        var members = (hub.PolicyOf(topic)?.Members ?? []).Select(member => member.Did);
+        return [.. keys.Union(successors).Except(staying).Intersect(members)];
     }
 
     /// <summary>Lists the sites by name, without the figures that need the store.</summary>
@@ -84,6 +102,12 @@ internal sealed class SiteRoster(
             };
         }
     }
+
+    private IEnumerable<RotatedKeys> RotationsIn(TopicName topic) =>
+        hub.PolicyOf(topic)?.RotatedInvitations ?? [];
+
+    private IEnumerable<RotatedKeys> UnrevokedRotationsIn(TopicName topic) =>
+        RotationsIn(topic).Where(rotated => !rotated.IsRevoked);
 
     private bool IsOverdue(long lastSeen)
     {
