@@ -18,14 +18,15 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
     {
         var previous = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
-            !parts.Quota.Admits(terms, isKnown: previous is not null),
-            Reason.QuotaExceeded, RecordQuota.Refusal);
+            !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
         var canResume = !terms.IsCleanStart && previous?.CanResumeAt(parts.Context.Now) == true;
         var resumed = canResume ? previous : null;
+        var replacesWill = previous?.Will is not null;
         if (!canResume && previous is { DisconnectedAt: not null })
         {
             // The old session ends now, and with it the delay of its will.
             await parts.Wills.PublishAsync(previous, stop).ConfigureAwait(false);
+            replacesWill = false;
         }
 
         var session = await CreateAsync(terms, previous, resumed, stop).ConfigureAwait(false);
@@ -34,7 +35,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
         {
             return await AcceptAsync(session, resumed, stop).ConfigureAwait(false);
         }
-        catch when (previous?.Will is null)
+        catch when (!replacesWill)
         {
             // A refused client has no will, unless its record has replaced one that was pending.
             claim.Control.DiscardWill();

@@ -37,7 +37,7 @@ internal sealed class SubscriptionChanges(
             codes.Add(await AddAsync(subscription, wish.RetainHandling).ConfigureAwait(false));
         }
 
-        // Read later, these pages would repeat retained messages that follow the SUBACK.
+        // If the first page were read later, it could repeat a retained message after the SUBACK.
         for (var pages = 0; pages < codes.Count && FindPendingScan() is { } scan; pages++)
         {
             await sender.QueueRetainedAsync(scan, session.Control.Closing).ConfigureAwait(false);

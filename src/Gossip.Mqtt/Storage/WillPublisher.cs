@@ -53,6 +53,13 @@ internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic
             write = write with { Version = WillRules.VersionOf(record, current) };
         }
 
-        await topic.WriteAsync([write], answers: 0, stop).ConfigureAwait(false);
+        try
+        {
+            await topic.WriteAsync([write], answers: 0, stop).ConfigureAwait(false);
+        }
+        catch (GossipException e) when (e.Code == GossipErrorCodes.MessageIdConflict)
+        {
+            // An earlier attempt has published this will, but only one of the two could retain it.
+        }
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 
@@ -8,7 +9,7 @@ namespace Gossip.Mqtt.Upkeep;
 /// out all new clients. A name may use as much as remains free, so it never gets more than half.
 /// Thread-safe.
 /// </summary>
-internal sealed class RecordQuota(ListenerContext context)
+internal sealed class RecordQuota(long bytesMax, TimeProvider time)
 {
     public const string Refusal =
         "The sessions of its name use more space than remains for all others. Stop the client "
@@ -31,13 +32,14 @@ internal sealed class RecordQuota(ListenerContext context)
         lock (_gate)
         {
             ReleaseForgotten();
-            return _bytesByName.GetValueOrDefault(name) > context.Options.MaxRecordBytes - _bytes;
+            return _bytesByName.GetValueOrDefault(name) > bytesMax - _bytes;
         }
     }
 
-    /// <summary>A known client may return, unless its will could take up much space.</summary>
-    public bool Admits(ConnectionTerms terms, bool isKnown) =>
-        (isKnown && !HasCostlyWill(terms)) || !IsExceededBy(terms.Client.Name);
+    /// <summary>A known client may return, unless its will could take up much more space.</summary>
+    public bool Admits(ConnectionTerms terms, SessionRecord? previous) =>
+        (previous is not null && !AddsCostlyWill(terms, previous))
+        || !IsExceededBy(terms.Client.Name);
 
     public void Update(string key, string name, int valueBytes)
     {
@@ -58,19 +60,26 @@ internal sealed class RecordQuota(ListenerContext context)
             ReleaseForgotten();
             if (_charges.TryGetValue(key, out var charge))
             {
-                _expired.Enqueue((context.Time.GetTimestamp(), key, charge));
+                _expired.Enqueue((time.GetTimestamp(), key, charge));
             }
         }
     }
 
-    private static bool HasCostlyWill(ConnectionTerms terms) => terms.Will is { } will
-        && (terms.WillDelay > TimeSpan.Zero
-            || will.Payload.Length + will.Headers.Values.Sum(text => text.Length) > SmallWillBytes);
+    /// <summary>A will with a delay stays in its record after the connection has ended.</summary>
+    private static bool AddsCostlyWill(ConnectionTerms terms, SessionRecord previous)
+    {
+        var freeBytes = terms.WillDelay > TimeSpan.Zero ? 0 : SmallWillBytes;
+        return SizeOf(terms.Will) > Math.Max(freeBytes, SizeOf(previous.Will));
+    }
+
+    private static int SizeOf(ClientMessage? will) => will is null
+        ? 0
+        : will.Name.Length + will.Payload.Length + will.Headers.Values.Sum(text => text.Length);
 
     private void ReleaseForgotten()
     {
         while (_expired.TryPeek(out var oldest)
-            && context.Time.GetElapsedTime(oldest.At) >= SessionStore.KeepExpired)
+            && time.GetElapsedTime(oldest.At) >= SessionStore.KeepExpired)
         {
             _expired.Dequeue();
             if (ReferenceEquals(_charges.GetValueOrDefault(oldest.Key), oldest.Charge))

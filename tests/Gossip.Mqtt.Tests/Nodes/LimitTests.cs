@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 
@@ -96,9 +97,17 @@ public sealed class LimitTests
                 ValueTask.FromResult<MqttAccess?>(new(client.ClientId.Split('-')[0])),
         });
         await (await brokers.SubscriberAsync(0, "flood-known", "a")).DisconnectAsync();
-        var ids = 0;
+        (await brokers.ConnectAsync(0, "flood-device", AddDelayedWill)).Dispose();
+        var (ids, sessions) = (0, 2);
         await Brokers.UntilAsync(async () =>
         {
+            if (ids % 10 == 9)
+            {
+                // The quota follows the records with a delay, as the number of sessions does.
+                await brokers.ConnectAsync(0, $"mark-{++sessions}");
+                await Brokers.UntilAsync(() => brokers[0].Status().Sessions == sessions);
+            }
+
             using var client = await brokers.ConnectAsync(
                 0, $"flood-{++ids}", connect => connect.SessionExpiryInterval = 0);
             return client.ConnAck.ReasonCode == MqttConnectReasonCode.QuotaExceeded;
@@ -117,6 +126,43 @@ public sealed class LimitTests
             connect.WillMessage = new byte[2000];
         });
         Assert.Equal(MqttConnectReasonCode.QuotaExceeded, withLargeWill.ConnAck.ReasonCode);
+        var withNewWill = await brokers.ConnectAsync(0, "flood-known", AddDelayedWill);
+        Assert.Equal(MqttConnectReasonCode.QuotaExceeded, withNewWill.ConnAck.ReasonCode);
+        var withSameWill = await brokers.ConnectAsync(0, "flood-device", AddDelayedWill);
+        Assert.True(withSameWill.ConnAck.IsSessionPresent);
+
+        static void AddDelayedWill(MqttConnectPacket connect)
+        {
+            connect.WillFlag = true;
+            connect.WillTopic = "status";
+            connect.WillDelayInterval = 3000;
+        }
+    }
+
+    [Fact]
+    public async Task A_client_that_keeps_sending_but_reads_no_answers_is_disconnected()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var bystander = await brokers.SubscriberAsync(0, "bystander", "a");
+        var client = await brokers.ConnectAsync(0, "deaf");
+        var pings = Convert.FromHexString(string.Concat(Enumerable.Repeat("C000", 32 * 1024)));
+
+        try
+        {
+            // These 128 MiB are far more than the buffers of both sockets hold.
+            for (var i = 0; i < 2048 && brokers[0].Status().Refusals.Count == 0; i++)
+            {
+                await client.SendBytesAsync(pings).WaitAsync(Brokers.Patience);
+            }
+        }
+        catch (IOException)
+        {
+            // The listener closed the connection during a write.
+        }
+
+        Assert.Equal(1, brokers[0].Status().Refusals["quota-exceeded"]);
+        await brokers.PublishAsync(0, "a", "fine");
+        await bystander.ExpectTextsAsync("fine");
     }
 
     [Fact]
@@ -125,7 +171,15 @@ public sealed class LimitTests
         await using var brokers = await Brokers.StartAsync(
             1, Brokers.Defaults with { ConnectTimeout = TimeSpan.FromMilliseconds(100) });
 
-        Assert.Null(await (await brokers.OpenAsync(0)).ReadAsync());
+        try
+        {
+            Assert.Null(await (await brokers.OpenAsync(0)).ReadAsync());
+        }
+        catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionReset)
+        {
+            // The listener closed the connection before the client saw it open.
+        }
+
         Assert.Equal(1, brokers[0].Status().Refusals["connect-timeout"]);
     }
 

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using MQTTnet.Packets;
@@ -84,8 +85,7 @@ public sealed class WillTests
         var beats = await records.WatchAsync("listener/").Take(15).ToListAsync().AsTask()
             .WaitAsync(Brokers.Patience);
 
-        var device = await records.GetAsync("client//device");
-        var listener = SessionRecordFormat.TryDecode(device!.Value)!.Listener;
+        var listener = (await ReadRecordAsync(records)).Listener;
         Assert.All(beats, beat => Assert.Equal(listener, SessionStore.ListenerOf(beat.Key)));
         Assert.Equal(0, brokers[0].Status().WillsPublished);
     }
@@ -121,6 +121,8 @@ public sealed class WillTests
 
         await brokers.HealAsync();
 
+        // A message is stored shortly before it is delivered. This one is delivered after those.
+        await brokers.PublishAsync(0, "other", "after the partition");
         await ExpectStatusAsync(brokers, 0, "online");
     }
 
@@ -141,6 +143,60 @@ public sealed class WillTests
 
         Assert.Equal(MqttConnectReasonCode.ServerBusy, refused.ConnAck.ReasonCode);
         Assert.Equal(0, brokers[0].Status().WillsPublished);
+    }
+
+    [Fact]
+    public async Task A_refused_clean_start_publishes_only_the_will_of_the_old_session()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        await AnnounceAsync(brokers, 0, delay: 1000);
+        await brokers[0].DisposeAsync();
+        await brokers.StartListenerAsync(0, Brokers.Defaults with { Acks = MqttAcks.Always });
+        var records = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
+        var client = await brokers.OpenAsync(0);
+        var connect = new MqttConnectPacket
+        {
+            ClientId = "device",
+            CleanSession = true,
+            SessionExpiryInterval = 3600,
+        };
+        AddWill(connect, delay: 0);
+        await client.SendAsync(connect);
+        await Brokers.UntilAsync(
+            async () => (await ReadRecordAsync(records)).DisconnectedAt is null);
+
+        await brokers[0].DisposeAsync();
+
+        Assert.Equal(1, brokers[0].Status().WillsPublished);
+    }
+
+    [Fact]
+    public async Task A_will_that_could_not_be_retained_does_not_block_a_second_attempt()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var watcher = await brokers.SubscriberAsync(0, "watcher", "status");
+        var device = await brokers.ConnectAsync(0, "device", connect => AddWill(connect, 1000));
+        await device.PublishAsync("other", "fills the topic", retain: true);
+        var node = brokers.Cluster[0].Node;
+        var records = await node.OpenLatestAsync("mqtt.clients");
+        device.Dispose();
+        await Brokers.UntilAsync(
+            async () => (await ReadRecordAsync(records)).DisconnectedAt is not null);
+        var pending = await ReadRecordAsync(records);
+        var stamper = node.Latest.Find(node.GetTopic(new("mqtt")).Id)!.Stamper;
+        stamper.LiveBytesMax = 1;
+        await (await brokers.ConnectAsync(0, "device", StartClean)).DisconnectAsync();
+
+        // This is the record that a crash right after the will would have left.
+        await records.PutAsync("client//device", SessionRecordFormat.Encode(pending));
+        stamper.LiveBytesMax = long.MaxValue;
+        var again = await brokers.ConnectAsync(0, "device", StartClean);
+
+        Assert.Equal(MqttConnectReasonCode.Success, again.ConnAck.ReasonCode);
+        await brokers.PublishAsync(0, "status", "end");
+        await watcher.ExpectTextsAsync("offline", "end");
+
+        static void StartClean(MqttConnectPacket connect) => connect.CleanSession = true;
     }
 
     [Fact]
@@ -165,6 +221,10 @@ public sealed class WillTests
         await device.PublishAsync("status", "online", retain: true);
         return device;
     }
+
+    private static async Task<SessionRecord> ReadRecordAsync(
+        ILatestValues<ReadOnlyMemory<byte>> records) =>
+        SessionRecordFormat.TryDecode((await records.GetAsync("client//device"))!.Value)!;
 
     private static void AddWill(MqttConnectPacket connect, uint delay)
     {

@@ -1,0 +1,47 @@
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Upkeep;
+
+namespace Gossip.Mqtt.Tests;
+
+public sealed class RecordQuotaTests
+{
+    private readonly ManualTime _time = new();
+
+    [Fact]
+    public void An_expired_record_is_charged_until_snapshots_omit_it()
+    {
+        var quota = new RecordQuota(10_000, _time);
+        quota.Update("key", "name", 6_000);
+        quota.NoteExpired("key");
+
+        _time.Elapsed = SessionStore.KeepExpired - TimeSpan.FromSeconds(1);
+        Assert.True(quota.IsExceededBy("name"));
+        Assert.False(quota.IsExceededBy("other"));
+
+        _time.Elapsed = SessionStore.KeepExpired;
+        Assert.False(quota.IsExceededBy("name"));
+    }
+
+    [Fact]
+    public void A_record_that_is_written_again_after_its_expiry_stays_charged()
+    {
+        var quota = new RecordQuota(10_000, _time);
+        quota.Update("key", "name", 6_000);
+        quota.NoteExpired("key");
+        quota.Update("key", "name", 6_000);
+
+        _time.Elapsed = SessionStore.KeepExpired;
+
+        Assert.True(quota.IsExceededBy("name"));
+        Assert.False(quota.IsExceededBy("other"));
+    }
+
+    private sealed class ManualTime : TimeProvider
+    {
+        public TimeSpan Elapsed { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Elapsed.Ticks;
+    }
+}
