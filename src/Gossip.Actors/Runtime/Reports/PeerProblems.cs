@@ -94,8 +94,12 @@ internal sealed class PeerProblems(GossipTimeoutOptions times, TimeProvider time
             return
             [
                 .. from seen in _seen.Values
-                   where seen.IsCertain && (Age(seen) < Lifetime
-                       || (!seen.Problem.IsRefusal && connected.Contains($"{seen.Problem.Peer}")))
+                   let isConnected = connected.Contains($"{seen.Problem.Peer}")
+                   where seen.IsCertain
+                       && (Age(seen) < Lifetime || (!seen.Problem.IsRefusal && isConnected))
+
+                   // A refusal can be recorded after the peer was invited and has dialed again.
+                   where !(isConnected && seen.Problem.Kind == PeerProblemKind.NotInvited)
                    orderby seen.Problem.IsIncoming, seen.At descending
                    select seen.Problem,
             ];

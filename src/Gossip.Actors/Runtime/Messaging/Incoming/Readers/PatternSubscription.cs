@@ -77,6 +77,8 @@ internal sealed class PatternSubscription<T>(
                 await foreach (var message in
                     subscribe(topic.Name, resumed).WithCancellation(stop).ConfigureAwait(false))
                 {
+                    // Another thread cancels the linked token, possibly after the leave has ended.
+                    topic.Left.ThrowIfCancellationRequested();
                     await _turns.OfferAsync(message, stop).ConfigureAwait(false);
                     last = message;
                 }
