@@ -133,6 +133,7 @@ public sealed class HostileSiteTests : IAsyncLifetime
         var site = await Fleet.StartSiteAsync("site", o => o with { GroupsMembersOnly = false });
         await Hub.Policies.InviteAsync(_own.Name, site.Did, new());
         await ExpectAsync(site, _own, "command");
+        await Cluster.CompareAsync(site, 1);
 
         await site.Groups.JoinAsync(_own.Name.Value, Group, AtOnce);
         await site.Groups.JoinAsync(_own.Name.Value, "another", AtOnce);

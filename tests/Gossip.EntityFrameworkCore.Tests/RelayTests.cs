@@ -190,10 +190,11 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
     private static long ReadMetric(ShopInstance app, string name)
     {
         var result = -1L;
+        var node = app.Node;
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument.Meter.Scope == app.Node && instrument.Name == $"gossip.outbox.{name}")
+            if (instrument.Meter.Scope == node && instrument.Name == $"gossip.outbox.{name}")
             {
                 listener.EnableMeasurementEvents(instrument);
             }

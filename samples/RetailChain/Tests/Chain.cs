@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
-using System.Net.Sockets;
+using System.Net.NetworkInformation;
 
 namespace RetailChain.Tests;
 
@@ -8,6 +8,9 @@ namespace RetailChain.Tests;
 public sealed class Chain : IAsyncLifetime
 {
     public static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
+
+    /// <summary>The one shop whose timeout is short enough for a test to wait for it.</summary>
+    public const string ImpatientShop = "tromso";
 
     private readonly string _hubAddress = FreeAddress();
 
@@ -20,7 +23,7 @@ public sealed class Chain : IAsyncLifetime
     {
         await Office.StartAsync();
         await SetPriceAsync("tea", 3.50m);
-        foreach (var name in new[] { "oslo", "bergen", "tromso" })
+        foreach (var name in new[] { "oslo", "bergen", ImpatientShop })
         {
             await StartShopAsync(name);
             await AddToFleetAsync(name);
@@ -38,6 +41,7 @@ public sealed class Chain : IAsyncLifetime
             "RetailChain.Shop",
             $"--Gossip:Bootstrap:0={_hubAddress}",
             $"--Gossip:JoinOffersFrom:0={Office.Did}",
+            $"--Shop:Timeout={TimeSpan.FromSeconds(name == ImpatientShop ? 10 : 60)}",
             $"--Shop:ReminderDelay={ReminderDelay}");
         await Shops[name].StartAsync();
         return Shops[name];
@@ -75,10 +79,14 @@ public sealed class Chain : IAsyncLifetime
         return Task.CompletedTask;
     }
 
+    /// <summary>
+    /// Avoids the ports that the system assigns, because another process could get such a port
+    /// while the office is down.
+    /// </summary>
     private static string FreeAddress()
     {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return $"{listener.LocalEndpoint}";
+        var used = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        var free = Enumerable.Range(10_000, 2_000).Except(used.Select(end => end.Port)).ToArray();
+        return $"{IPAddress.Loopback}:{free[Environment.ProcessId % free.Length]}";
     }
 }

@@ -91,14 +91,14 @@ public sealed class ChainTests(Chain chain, ITestOutputHelper output)
     [Fact]
     public async Task A_request_times_out_while_the_office_is_down_and_is_not_answered_later()
     {
-        var shop = chain.Shops["tromso"];
+        var shop = chain.Shops[Chain.ImpatientShop];
         await chain.WhileOfficeIsDownAsync(async () =>
         {
             using var response = await shop.Http.GetAsync("/customers/emil/points");
             Assert.Equal(HttpStatusCode.GatewayTimeout, response.StatusCode);
         });
 
-        const string Topic = "/gossip/topics/site%2Ftromso@hub";
+        const string Topic = $"/gossip/topics/site%2F{Chain.ImpatientShop}@hub";
         await Wait.UntilAsync(async () =>
         {
             Assert.Contains("emil", await chain.Office.Http.GetStringAsync($"{Topic}/entries"));

@@ -40,14 +40,16 @@ internal static class Brokers
     /// <summary>Three nodes of the gossip program, without a rate limit for requests.</summary>
     public static async Task<string[]> GossipAsync(NodeCluster cluster)
     {
-        var nodes = await StartGossipAsync(cluster, 3, "--topic", NodeWorker.Topic.Value);
+        var nodes = await StartGossipAsync(cluster, 3, ["--topic", NodeWorker.Topic.Value]);
         return [.. nodes.Select(ready => (string)ready["api"]!)];
     }
 
-    /// <summary>Nodes of the gossip program with the default settings for MQTT.</summary>
-    public static async Task<Uri[]> GossipMqttAsync(NodeCluster cluster, int count)
+    /// <summary>Nodes of the gossip program that serve MQTT.</summary>
+    public static async Task<Uri[]> GossipMqttAsync(
+        NodeCluster cluster, int count, string firstNodeSettings = "")
     {
-        var nodes = await StartGossipAsync(cluster, count, "--mqtt", NodeCluster.AnyPort);
+        var nodes = await StartGossipAsync(
+            cluster, count, ["--mqtt", NodeCluster.AnyPort], firstNodeSettings);
         return [.. nodes.Select(ready => new Uri((string)ready["mqtt"]![0]!))];
     }
 
@@ -97,18 +99,19 @@ internal static class Brokers
 
     /// <summary>Returns what each node printed when it was ready.</summary>
     private static async Task<List<JsonObject>> StartGossipAsync(
-        NodeCluster cluster, int count, params string[] arguments)
+        NodeCluster cluster, int count, string[] arguments, string firstNodeSettings = "")
     {
         var own = new DirectoryInfo(AppContext.BaseDirectory);
         var program = Path.Combine(own.Parent!.Parent!.FullName, "Gossip.Host", own.Name);
-        var settings = Path.Combine(cluster.Folder, "gossip.conf");
-        await File.WriteAllTextAsync(settings, """
-            gossip.http { requests-per-second = 1000000, requests-burst = 1000000 }
-            gossip.log-level = error
-            """);
         List<JsonObject> nodes = [];
         for (var i = 0; i < count; i++)
         {
+            var settings = Path.Combine(cluster.Folder, $"gossip{i}.conf");
+            await File.WriteAllTextAsync(settings, $$"""
+                gossip.http { requests-per-second = 1000000, requests-burst = 1000000 }
+                gossip.log-level = error
+                {{(i == 0 ? firstNodeSettings : "")}}
+                """);
             Start(cluster, [
                 "dotnet", "exec", Path.Combine(program, "gossip.dll"), "seed", "--json",
                 "--config", settings, "--data", Path.Combine(cluster.Folder, $"gossip{i}"),

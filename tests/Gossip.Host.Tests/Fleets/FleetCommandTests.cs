@@ -42,6 +42,7 @@ public sealed class FleetCommandTests : IAsyncLifetime
             (await hub.RunAsync("publish site/olso@hub --message close")).Error);
         await oslo.PublishAsync(FleetTopics.OwnSite, "sale");
         await hub.Node.ReadTextsAsync(FleetTopics.Site("oslo"), 2);
+        await hub.Node.WaitForSiteAsync("oslo", site => site.LastMessage is not null);
         Assert.DoesNotContain(" never ", await OutputAsync("fleet list"));
         Assert.StartsWith("revoked 1 node ", await OutputAsync($"fleet remove oslo {spare}"));
         Assert.Matches($"\noslo +connected .* {oslo.Did}\n", await OutputAsync("fleet list"));

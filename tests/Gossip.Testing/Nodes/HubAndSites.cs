@@ -13,6 +13,7 @@ internal sealed class HubAndSites : IAsyncDisposable
     private static readonly GossipTimeoutOptions Times = new()
     {
         RoundInterval = TimeSpan.FromHours(1),
+        RoundTimeout = TimeSpan.FromMinutes(1),
         PingInterval = TimeSpan.FromMinutes(30),
         IdleTimeout = TimeSpan.FromHours(1),
         HandshakeTimeout = TimeSpan.FromMinutes(10),

@@ -35,7 +35,7 @@ public sealed class SiteStatusTests
             "hub", o => o with { Times = o.Times with { PartitionThreshold = Moment } });
         var oslo = await cluster.EnrolAsync("oslo", hub);
         await cluster.KillAsync(oslo);
-        var offline = await hub.WaitForSiteAsync("oslo", site => site.State == SiteState.Offline);
+        await hub.WaitForSiteAsync("oslo", site => site.State == SiteState.Offline);
 
         // Enrolling another site takes far longer than the threshold of a partition.
         await cluster.EnrolAsync("bergen", hub);
@@ -44,6 +44,7 @@ public sealed class SiteStatusTests
         Assert.Empty(await hub.CheckAsync());
         Assert.Empty(log.With($"{oslo.Did} has been unreachable"));
 
+        var offline = await hub.WaitForSiteAsync("oslo", site => site.State == SiteState.Offline);
         await hub.Fleet.RemoveAsync("bergen");
         await cluster.StopAsync(hub);
         hub = await cluster.StartHubAsync(new() { OfflineWarning = Moment });

@@ -25,9 +25,10 @@ internal sealed class LatestCluster(Settings settings, string folder) : IAsyncDi
     /// <summary>The bytes of the keys and values alone.</summary>
     public long UserBytes => (long)Keys.Length * (Keys[0].Length + settings.Size);
 
-    /// <summary>The largest data directory.</summary>
+    /// <summary>The largest data directory. A listed file may have been renamed since.</summary>
     public long DiskBytes => Directory.GetDirectories(folder, "node*").Max(node =>
-        new DirectoryInfo(node).GetFiles("*", SearchOption.AllDirectories).Sum(f => f.Length));
+        new DirectoryInfo(node).GetFiles("*", SearchOption.AllDirectories)
+            .Where(file => file.Exists).Sum(file => file.Length));
 
     private TimeSpan Deadline => TimeSpan.FromMinutes(2) + (10 * settings.Grace);
 

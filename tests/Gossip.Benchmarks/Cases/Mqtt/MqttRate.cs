@@ -86,7 +86,8 @@ internal sealed class MqttRate : ICase
         async Task<long> RunRoundsAsync(double seconds)
         {
             var before = expected;
-            for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < seconds;)
+            var watch = Stopwatch.StartNew();
+            while (expected == before || watch.Elapsed.TotalSeconds < seconds)
             {
                 expected += turns * deliveriesPerTurn;
                 await Task.WhenAll(

@@ -25,7 +25,10 @@ internal sealed class MqttSessions : ICase
         var count = settings.Clients ?? 10_000;
         using var cluster = new NodeCluster(settings);
         using var clients = new MqttClients();
-        var addresses = await Brokers.GossipMqttAsync(cluster, 2);
+
+        // With the default, the node that is killed could acknowledge a session that has no copy.
+        var addresses = await Brokers.GossipMqttAsync(
+            cluster, 2, firstNodeSettings: "gossip.mqtt { acks = always, connect-timeout = 1 m }");
         var victim = cluster.Servers[0];
         await Task.Delay(TimeSpan.FromSeconds(settings.WarmUpSeconds), TimeProvider.System);
         long[] idle = [.. cluster.Processes.Select(Machine.MemoryBytes)];
