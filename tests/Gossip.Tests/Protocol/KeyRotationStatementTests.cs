@@ -76,6 +76,26 @@ public sealed class KeyRotationStatementTests
         SameInEveryOrder(all, rig, 200);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_revocation_of_a_rotated_key_reaches_its_successors_only_on_request(bool follows)
+    {
+        var (dan, thief) = (new SimulatedKeys(6), new SimulatedKeys(7));
+        var owner = new ReplicaRig(_owner.Topic, new(1));
+        owner.Announce(
+        [
+            _founding, _invite, .. _anns, End(Ann, Cat, _anns[^1]), End(Cat, dan, null),
+            End(Ann, thief, null, incarnation: 9),
+        ]);
+
+        owner.Govern(new PolicyCommand.Revoke(Ann.Self) { FollowsRotations = follows });
+
+        Assert.Equal(follows ? [] : ["member-unknown"], owner.Declined);
+        Assert.Equal(!follows, owner.Readers.Allow(dan.Self));
+        Assert.Equal(!follows, owner.Readers.Allow(thief.Self));
+    }
+
     [Fact]
     public void A_key_that_names_two_successors_has_both_until_the_owner_revokes_it()
     {

@@ -149,7 +149,11 @@ public abstract record PolicyCommand
     }
 
     /// <summary>Revokes all invitations and appointments of this identity.</summary>
-    public sealed record Revoke(Did Who) : PolicyCommand;
+    public sealed record Revoke(Did Who) : PolicyCommand
+    {
+        /// <summary>Whether to revoke the key's successor if the key has been rotated.</summary>
+        internal bool FollowsRotations { get; init; }
+    }
 
     public sealed record Appoint(Did Who, PolicyRole Role) : PolicyCommand;
 

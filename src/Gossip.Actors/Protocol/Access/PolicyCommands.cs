@@ -55,6 +55,8 @@ internal static class PolicyCommands
 
         return wish switch
         {
+            PolicyCommand.Revoke(var who) { FollowsRotations: true } =>
+                Revoke(CurrentKeyOf(who, permissions), self, delegation, topic),
             PolicyCommand.Revoke(var who) => Revoke(who, self, delegation, topic),
             PolicyCommand.Appoint or PolicyCommand.SetTerms
                 or PolicyCommand.Invite { Checkpoints: true }
@@ -107,6 +109,11 @@ internal static class PolicyCommands
                 $"{who} is already invited on other terms. Revoke it first, and then invite it "
                 + "again. Its existing logs are kept, and it starts new ones.");
     }
+
+    private static Did CurrentKeyOf(Did who, Permissions permissions) =>
+        permissions.RotatedInvitations
+            .Where(rotated => !rotated.IsRevoked && rotated.Replaced.Contains(who))
+            .SelectMany(rotated => rotated.Holders).FirstOrDefault(who);
 
     private static PolicyAnswer Revoke(
         Did who, Did self, PolicyDelegation delegation, TopicState topic)

@@ -62,11 +62,11 @@ internal sealed partial class SiteEnrolment(
             var leaving = roster.FindKeysIn(topic, topic, named);
             foreach (var affected in hub.Common.Append(topic))
             {
-                // A node can rotate its key meanwhile, so the keys are looked up again each time.
+                // A node must not escape by rotating its key while it is being removed.
                 while (roster.FindKeysIn(affected, topic, named) is [var did, ..])
                 {
-                    await topics.GovernAsync(affected, new PolicyCommand.Revoke(did), stop)
-                        .ConfigureAwait(false);
+                    var revocation = new PolicyCommand.Revoke(did) { FollowsRotations = true };
+                    await topics.GovernAsync(affected, revocation, stop).ConfigureAwait(false);
                 }
             }
 
@@ -98,8 +98,13 @@ internal sealed partial class SiteEnrolment(
         var replaced = roster.FindReplacedKeys();
         ThrowIfSecondHubIsIn(replaced);
         var (topic, _) = await PrepareTopicAsync(label, node.Stopping).ConfigureAwait(false);
-        var readers = hub.Sites.SelectMany(roster.SiteNodesOf).Except(replaced.Keys);
-        foreach (var some in readers.Chunk(SitesAtOnce))
+        var keys = hub.Sites.SelectMany(roster.SiteNodesOf).ToList();
+        foreach (var key in keys.Where(replaced.ContainsKey))
+        {
+            RotatedKeySkipped(node.Logger, key, label, replaced[key]);
+        }
+
+        foreach (var some in keys.Except(replaced.Keys).Chunk(SitesAtOnce))
         {
             await Task
                 .WhenAll(some.Select(did => InviteAsync(topic, did, writes: false, node.Stopping)))
@@ -114,6 +119,12 @@ internal sealed partial class SiteEnrolment(
 
     [LoggerMessage(991, LogLevel.Information, "Removed the node {did} from the site '{site}'.")]
     private static partial void NodeRemoved(ILogger logger, Did did, string site);
+
+    [LoggerMessage(994, LogLevel.Warning,
+        "The node {did} was not invited to the topic '{topic}', because its key was rotated to "
+        + "{successor}. If that is the node's new key, add it to its site with gossip fleet add.")]
+    private static partial void RotatedKeySkipped(
+        ILogger logger, Did did, string topic, Did successor);
 
     private static Did ParseNode(string? text) =>
         PastedText.TryParseDid(text ?? "", out var did, out var reason)
