@@ -41,9 +41,11 @@ public sealed class PartitionDetectorTests
         Assert.Contains(outbox.Drain(), effect => effect is Effect.RaiseEvent);
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Row("F9")]
-    public void A_peer_that_is_slow_to_name_its_topics_is_still_healed_once()
+    public void A_peer_that_is_slow_to_name_its_topics_is_still_healed_once(bool changesLink)
     {
         var (peer, outbox) = (Some.Author(1), new Outbox());
         var detector = new PartitionDetector(TimeSpan.FromSeconds(30));
@@ -51,6 +53,12 @@ public sealed class PartitionDetectorTests
         detector.Judge(peer, TimerOf(outbox).Number, At(30), outbox);
         detector.Connect(new(1), peer, At(40));
         detector.Release(_ => false, At(60), outbox);
+        if (changesLink)
+        {
+            detector.Connect(new(2), peer, At(60));
+            detector.Disconnect(new(new(1), "already connected"), _ => false, At(60), outbox);
+        }
+
         outbox.Drain();
 
         detector.Return(peer, outbox);

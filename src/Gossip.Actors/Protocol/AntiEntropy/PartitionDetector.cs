@@ -21,7 +21,13 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     private readonly SortedDictionary<Link, (Did Peer, TimeSpan Since)> _reconnected = [];
 
     /// <summary>Those whose peer shared no topic, and so no longer counts as absent.</summary>
-    private readonly SortedDictionary<Link, (Did Peer, Silence Silence)> _released = [];
+    private readonly SortedDictionary<Link, Did> _released = [];
+
+    /// <summary>
+    /// The suspicions of released peers, which may only be slow to name their topics. Watchers have
+    /// heard of each, and must also hear that it is healed, on whichever link.
+    /// </summary>
+    private readonly SortedDictionary<Did, Silence> _unhealed = [];
     private long _losses;
 
     /// <summary>Called when the last link with a peer has ended without a goodbye.</summary>
@@ -51,6 +57,7 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     public void Leave(Did peer, Outbox outbox)
     {
         _forgotten.Remove(peer);
+        _unhealed.Remove(peer);
         if (_silent.Remove(peer))
         {
             Show(outbox);
@@ -110,8 +117,13 @@ internal sealed class PartitionDetector(TimeSpan threshold)
             }
             else if (now.Elapsed - since >= threshold / 2 && !sharesTopic(peer))
             {
-                _released[link] = (peer, silence);
+                var suspicion = silence.IsSuspected ? silence : _unhealed.GetValueOrDefault(peer);
+                _released[link] = peer;
                 Leave(peer, outbox);
+                if (suspicion is not null)
+                {
+                    _unhealed[peer] = suspicion;
+                }
             }
         }
     }
@@ -121,10 +133,18 @@ internal sealed class PartitionDetector(TimeSpan threshold)
         Signal.PeerDown down, Func<Did, bool> sharesTopic, ClockReading now, Outbox outbox)
     {
         _reconnected.Remove(down.Link);
-        if (_released.Remove(down.Link, out var released) && !down.IsLeaving
-            && !sharesTopic(released.Peer))
+        if (!_released.Remove(down.Link, out var peer) || sharesTopic(peer))
         {
-            Lose(released.Peer, now, outbox);
+            return;
+        }
+
+        if (down.IsLeaving)
+        {
+            _unhealed.Remove(peer);
+        }
+        else
+        {
+            Lose(peer, now, outbox);
         }
     }
 
@@ -155,7 +175,12 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     /// <summary>Called when a round with this peer ended equal.</summary>
     public void Heal(Did peer, ClockReading now, Outbox outbox)
     {
-        var released = TakeReleased(peer);
+        foreach (var (link, _) in _released.Where(r => r.Value == peer).ToArray())
+        {
+            _released.Remove(link);
+        }
+
+        _unhealed.Remove(peer, out var released);
         if ((_silent.Remove(peer, out var absent) ? absent : released) is { } silence)
         {
             outbox.Count(Counter.PartitionsHealed);
@@ -163,22 +188,6 @@ internal sealed class PartitionDetector(TimeSpan threshold)
             outbox.Add(new Effect.RaiseEvent(
                 new NodeEvent.PartitionHealed(peer, now.Elapsed - silence.Since.Elapsed)));
         }
-    }
-
-    /// <summary>
-    /// Returns the suspicion of a released peer that was only slow to name its topics. Watchers
-    /// have heard of that suspicion, and must also hear that it is healed.
-    /// </summary>
-    private Silence? TakeReleased(Did peer)
-    {
-        Silence? suspected = null;
-        foreach (var (link, (_, silence)) in _released.Where(r => r.Value.Peer == peer).ToArray())
-        {
-            _released.Remove(link);
-            suspected = silence.IsSuspected ? silence : suspected;
-        }
-
-        return suspected;
     }
 
     private void JudgeLater(Did peer, Silence silence, ClockReading now, Outbox outbox)
@@ -197,7 +206,9 @@ internal sealed class PartitionDetector(TimeSpan threshold)
     {
         if (_silent.Count >= SilentMax)
         {
-            _silent.Remove(_silent.MinBy(s => (s.Value.IsSuspected, s.Value.Since.Elapsed)).Key);
+            var evicted = _silent.MinBy(s => (s.Value.IsSuspected, s.Value.Since.Elapsed)).Key;
+            _silent.Remove(evicted);
+            _unhealed.Remove(evicted);
         }
     }
 
