@@ -10,10 +10,16 @@ internal sealed class TurnQueue<T>
 {
     private readonly Channel<Turn> _turns = Channel.CreateUnbounded<Turn>();
 
-    /// <summary>Completes when the item's turn is over. Canceling withdraws the item.</summary>
-    public Task OfferAsync(T item, CancellationToken stop)
+    /// <summary>Completes when the item's turn is over.</summary>
+    /// <param name="item">What the consumer gets.</param>
+    /// <param name="stop">Withdraws the item, and ends the wait.</param>
+    /// <param name="source">
+    /// A token to which <paramref name="stop"/> is linked. It withdraws the item at once, whereas a
+    /// linked token can be canceled later, by another thread.
+    /// </param>
+    public Task OfferAsync(T item, CancellationToken stop, CancellationToken source = default)
     {
-        var turn = new Turn(item, stop);
+        var turn = new Turn(item, stop, source);
         _turns.Writer.TryWrite(turn);
         return turn.Ended.WaitAsync(stop);
     }
@@ -41,14 +47,15 @@ internal sealed class TurnQueue<T>
 
     public void Complete(Exception? error = null) => _turns.Writer.TryComplete(error);
 
-    internal sealed class Turn(T item, CancellationToken withdrawn) : IDisposable
+    internal sealed class Turn(T item, CancellationToken stop, CancellationToken source)
+        : IDisposable
     {
         private readonly TaskCompletionSource _ended =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public T Item => item;
 
-        public bool IsWithdrawn => withdrawn.IsCancellationRequested;
+        public bool IsWithdrawn => stop.IsCancellationRequested || source.IsCancellationRequested;
 
         public Task Ended => _ended.Task;
 

@@ -77,9 +77,7 @@ internal sealed class PatternSubscription<T>(
                 await foreach (var message in
                     subscribe(topic.Name, resumed).WithCancellation(stop).ConfigureAwait(false))
                 {
-                    // Another thread cancels the linked token, possibly after the leave has ended.
-                    topic.Left.ThrowIfCancellationRequested();
-                    await _turns.OfferAsync(message, stop).ConfigureAwait(false);
+                    await _turns.OfferAsync(message, stop, topic.Left).ConfigureAwait(false);
                     last = message;
                 }
             }
