@@ -67,6 +67,21 @@ internal sealed class Middle : IAsyncDisposable
         await _other.RepeatAsync(toOther);
     }
 
+    public async Task RepeatUntilClosedAsync(IEnumerable<byte[]> toOne, IEnumerable<byte[]> toOther)
+    {
+        foreach (var (side, frames) in new[] { (_one, toOne), (_other, toOther) })
+        {
+            try
+            {
+                await side.RepeatAsync(frames);
+            }
+            catch (TransportException)
+            {
+                // A second hello makes the node close the connection.
+            }
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();

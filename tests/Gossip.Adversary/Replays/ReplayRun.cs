@@ -37,7 +37,7 @@ internal sealed class ReplayRun : IAsyncDisposable
         yield return await run.TryAsync("same connection", session.Words, session.RepeatAsync);
         yield return await run.TryAsync(
             "same connection, with its hello", session.Words + 2,
-            () => middle.RepeatAsync(session.ToOne, session.ToOther));
+            () => middle.RepeatUntilClosedAsync(session.ToOne, session.ToOther));
         foreach (var verdict in await run.ElsewhereAsync("both nodes run on", session))
         {
             yield return verdict;

@@ -77,8 +77,13 @@ internal sealed class ApiRig : IAsyncDisposable
         return client;
     }
 
-    public SocketsHttpHandler Handler() =>
-        new ApiEndpoint(Server.Address, null, _certificate).Handler();
+    public SocketsHttpHandler Handler()
+    {
+        // By default, a body is sent after a second, although the server may still refuse it.
+        var handler = new ApiEndpoint(Server.Address, null, _certificate).Handler();
+        handler.Expect100ContinueTimeout = GossipProcess.Deadline;
+        return handler;
+    }
 
     public async Task<Socket> ConnectAsync()
     {

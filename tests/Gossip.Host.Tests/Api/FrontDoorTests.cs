@@ -46,11 +46,19 @@ public sealed class FrontDoorTests
             RateGrace = TimeSpan.FromMilliseconds(body),
         };
         var (refusals, places) = (new ApiRefusals(), new Connections(settings, new()));
-        await using var door = Open(settings, places, refusals);
+        var time = new ManualTimestamps();
+        await using var door = Open(settings, places, refusals, time);
         using var slow = await ConnectAsync(door, begun);
         using var reader = new StreamReader(new NetworkStream(slow));
-        var said = await reader.ReadToEndAsync().WaitAsync(GossipProcess.Deadline);
-        Assert.StartsWith("HTTP/1.1 408 ", said, StringComparison.Ordinal);
+        var answer = reader.ReadToEndAsync();
+        await Cluster.UntilAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromMilliseconds(5));
+                return Task.FromResult(answer.IsCompleted);
+            },
+            () => "no answer");
+        Assert.StartsWith("HTTP/1.1 408 ", await answer, StringComparison.Ordinal);
         Assert.Equal(1, refusals.Of(ApiLimit.Slow));
         await Cluster.UntilAsync(
             () => Task.FromResult(places.Count == 0), () => $"{places.Count} are open");
@@ -103,14 +111,15 @@ public sealed class FrontDoorTests
     private static int PortOf(EndPoint? endPoint) => ((IPEndPoint)endPoint!).Port;
 
     private static ApiConnectionListener Open(
-        ApiSettings settings, Connections? places = null, ApiRefusals? refusals = null) =>
+        ApiSettings settings, Connections? places = null, ApiRefusals? refusals = null,
+        TimeProvider? time = null) =>
         ApiConnectionListener.Open(
             new IPEndPoint(IPAddress.Loopback, 0),
             new SocketConnectionContextFactory(new(), NullLogger.Instance),
             settings,
             places ?? new(settings, new()),
             refusals ?? new(),
-            TimeProvider.System);
+            time ?? TimeProvider.System);
 
     private static async Task<ConnectionContext> AcceptAsync(ApiConnectionListener door) =>
         (await door.AcceptAsync().AsTask().WaitAsync(GossipProcess.Deadline))!;

@@ -80,9 +80,7 @@ public sealed class ConnectionFloodTests
     public async Task Strangers_hold_half_of_all_places_and_the_others_are_for_whom_we_dial()
     {
         await using var cluster = new Cluster();
-        var far = await cluster.StartAsync("far", null);
-        var address = far.Address!;
-        await cluster.StopAsync(far);
+        var address = Ports.FindAddress();
         var target = await cluster.StartAsync("target", o => o with
         {
             Bootstrap = [address],
@@ -101,7 +99,7 @@ public sealed class ConnectionFloodTests
         await Cluster.UntilAsync(() => IsToldAsync(target), () => "nobody says why");
 
         // Whoever this node dials still finds a place, however many knock.
-        far = await cluster.StartAsync("far", o => o with { Listen = address });
+        var far = await cluster.StartAsync("far", o => o with { Listen = address });
         await Cluster.PublishAsync(far, "hello");
         await Cluster.ConvergeAsync(1, target, far);
         Assert.True(target.Status().Counters["limit-rejected.connections-accepted"] >= 54);

@@ -128,7 +128,11 @@ public sealed class ClusterMembershipTests
         await cluster.KillAsync(d);
         await SeesGoneAsync(hub, "");
         Assert.Equal(3, hub.Peers().Length);
-        Assert.Equal($"{d.Did}", Assert.Single(hub.Peers(), p => p.Member!.GoneSince > 0).Did);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(
+                hub.Peers().Where(p => p.Member?.GoneSince > 0).ToArray() is [var gone]
+                && gone.Did == $"{d.Did}"),
+            () => string.Join("; ", hub.Peers()));
 
         d = await StartDialerAsync(cluster, "d", hub);
         await AllAreReachableAsync();
