@@ -14,11 +14,13 @@ namespace Gossip.Benchmarks.Cases;
 internal sealed class MqttSessions : ICase
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<long, bool> _undelivered = new();
     private long _published;
     private long _duplicates;
+    private int _interruptions;
 
     public async Task RunAsync(Settings settings, Report report)
     {
@@ -51,11 +53,11 @@ internal sealed class MqttSessions : ICase
         await Task.WhenAll(devices.Select(device => ResumeAsync(device, addresses[1])))
             .WaitAsync(MqttClients.Deadline);
         var resumeSeconds = watch.Elapsed.TotalSeconds;
-        await WaitForDeliveriesAsync();
+        await WaitForDeliveriesAsync([.. devices, .. publishers], addresses[1]);
         var catchUpSeconds = watch.Elapsed.TotalSeconds;
         ticks.Dispose();
         await publishing.WaitAsync(MqttClients.Deadline);
-        await WaitForDeliveriesAsync();
+        await WaitForDeliveriesAsync([.. devices, .. publishers], addresses[1]);
         report.Add(new()
         {
             ["case"] = "mqtt-sessions",
@@ -70,6 +72,7 @@ internal sealed class MqttSessions : ICase
             ["resume_seconds"] = Math.Round(resumeSeconds, 2),
             ["catch_up_seconds"] = Math.Round(catchUpSeconds, 2),
             ["duplicates"] = _duplicates,
+            ["interruptions_after_resume"] = _interruptions,
         });
     }
 
@@ -81,7 +84,7 @@ internal sealed class MqttSessions : ICase
             await Task.Delay(ReconnectDelay, TimeProvider.System);
         }
 
-        if (!device.HasResumed)
+        if (device.IsPersistent && !device.HasResumed)
         {
             throw new BenchmarkException("The second node did not have a client's session.");
         }
@@ -116,12 +119,29 @@ internal sealed class MqttSessions : ICase
         }
     }
 
-    /// <summary>Waits for all messages that have been published so far.</summary>
-    private Task WaitForDeliveriesAsync()
+    /// <summary>
+    /// Waits for all messages that have been published so far. An overloaded node may close a
+    /// connection, and its client then connects again, as real clients do.
+    /// </summary>
+    private async Task WaitForDeliveriesAsync(PlainMqttClient[] clients, Uri server)
     {
         var end = Interlocked.Read(ref _published);
-        return NodeCluster.UntilAsync(
-            () => Task.FromResult(_undelivered.All(message => message.Key >= end)),
-            MqttClients.Deadline, "Some messages were never delivered.");
+        var watch = Stopwatch.StartNew();
+        while (_undelivered.Keys.Where(number => number < end).Order().ToArray()
+            is [var first, ..] missing)
+        {
+            if (watch.Elapsed > MqttClients.Deadline)
+            {
+                throw new BenchmarkException(
+                    $"{missing.Length} of {end} messages were never delivered, from number {first} "
+                    + $"to {missing[^1]}. Clients were interrupted {_interruptions} times.");
+            }
+
+            var closed = Array.FindAll(clients, client => client.Closed.IsCompleted);
+            _interruptions += closed.Length;
+            await Task.WhenAll(closed.Select(client => ResumeAsync(client, server)))
+                .WaitAsync(MqttClients.Deadline);
+            await Task.Delay(PollInterval, TimeProvider.System);
+        }
     }
 }
