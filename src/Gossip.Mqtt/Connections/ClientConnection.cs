@@ -72,15 +72,28 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         }
     }
 
+    /// <summary>
+    /// The timeout cancels only this step. If it closed the connection, a client whose session was
+    /// stored at the last moment would be accepted and then disconnected.
+    /// </summary>
     private async Task OpenAsync(SessionLifecycle lifecycle, ConnectionTerms terms)
     {
-        using var timer = parts.Context.Time.CreateTimer(
-            _ => _control.Refuse(Reason.ServerBusy, "Its session was not stored in time."),
-            null, parts.Context.Options.ConnectTimeout, Timeout.InfiniteTimeSpan);
+        var (_, options, time, _) = parts.Context;
+        using var late = new CancellationTokenSource(options.ConnectTimeout, time);
+        using var stop =
+            CancellationTokenSource.CreateLinkedTokenSource(_control.Closing, late.Token);
         _control.NoteActivity();
         _control.Closing.ThrowIfCancellationRequested();
-        Array.ForEach(
-            await lifecycle.OpenAsync(terms, _control.Closing).ConfigureAwait(false), Write);
+        try
+        {
+            var packets = await lifecycle.OpenAsync(terms, stop.Token).ConfigureAwait(false);
+            Array.ForEach(packets, Write);
+        }
+        catch (OperationCanceledException) when (late.IsCancellationRequested)
+        {
+            _control.Refuse(Reason.ServerBusy, "Its session was not stored in time.");
+            throw;
+        }
     }
 
     /// <summary>Returns the expiry that the session has at the end.</summary>

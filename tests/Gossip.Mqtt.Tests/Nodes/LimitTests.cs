@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -184,6 +185,23 @@ public sealed class LimitTests
     }
 
     [Fact]
+    public async Task A_connect_timeout_that_comes_too_late_does_not_close_an_accepted_client()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var time = new LateTimers(Brokers.Defaults.ConnectTimeout);
+        await brokers[0].DisposeAsync();
+        await brokers.StartListenerAsync(0, time: time);
+        var client = await brokers.SubscriberAsync(0, "c", "a");
+
+        Assert.NotEmpty(time.Callbacks);
+        Array.ForEach([.. time.Callbacks], callback => callback());
+
+        await brokers.PublishAsync(0, "a", "still connected");
+        await client.ExpectTextsAsync("still connected");
+        Assert.Empty(brokers[0].Status().Refusals);
+    }
+
+    [Fact]
     public async Task Limits_are_announced_and_refuse_only_what_exceeds_them()
     {
         await using var brokers = await Brokers.StartAsync(1, Brokers.Defaults with
@@ -223,6 +241,26 @@ public sealed class LimitTests
         {
             connect.MaximumPacketSize = 64;
             connect.ReceiveMaximum = 1;
+        }
+    }
+
+    /// <summary>
+    /// Collects the callbacks of the timers with one due time. A real callback can also run after
+    /// its timer has been disposed of.
+    /// </summary>
+    private sealed class LateTimers(TimeSpan due) : TimeProvider
+    {
+        public ConcurrentQueue<Action> Callbacks { get; } = new();
+
+        public override ITimer CreateTimer(
+            TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime == due)
+            {
+                Callbacks.Enqueue(() => callback(state));
+            }
+
+            return base.CreateTimer(callback, state, dueTime, period);
         }
     }
 }

@@ -58,8 +58,9 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options) : IAsync
         }
     }
 
-    public async Task StartListenerAsync(int node, MqttOptions? own = null) =>
-        _listeners[node] = await MqttListener.StartAsync(cluster[node].Node, own ?? options);
+    public async Task StartListenerAsync(
+        int node, MqttOptions? own = null, TimeProvider? time = null) => _listeners[node] =
+        await MqttListener.StartAsync(cluster[node].Node, own ?? options, null, time);
 
     public Task PartitionAsync()
     {
