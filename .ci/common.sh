@@ -11,11 +11,11 @@ unset Configuration Dependencies
 mkdir -p "$HOME" artifacts
 
 # The releases whose programs must keep working, and whose nodes must replicate with this build.
-releases=(50a6274 b8309c05)
+releases=(50a6274 b8309c05 e742d7bf)
 
 # Prints the names of the library packages that a commit has.
 libraries_of() {
-    git ls-tree --name-only "$1:src" | grep -xE 'Gossip\.(Actors|AspNetCore|TestKit)'
+    git ls-tree --name-only "$1:src" | grep -xE 'Gossip\.(Actors|AspNetCore|EntityFrameworkCore|Mqtt|TestKit)'
 }
 
 # Prints the code block that follows <!-- ci: NAME --> in README.md. Fails if there is none.
