@@ -17,8 +17,13 @@ public sealed class Browser : IAsyncLifetime
 {
     private static readonly string[] Names = ["chromium", "chromium-browser", "google-chrome"];
 
+    /// <summary>Playwright's default of 30 seconds is too short for a busy machine.</summary>
+    private static readonly float TimeoutMilliseconds =
+        (float)GossipProcess.Deadline.TotalMilliseconds;
+
     private IPlaywright? _playwright;
     private IBrowser? _browser;
+    private IPage? _page;
 
     public static string? Executable { get; } =
         Environment.GetEnvironmentVariable("CHROMIUM")
@@ -32,23 +37,28 @@ public sealed class Browser : IAsyncLifetime
     {
         if (Executable is not null)
         {
-            Assertions.SetDefaultExpectTimeout((float)GossipProcess.Deadline.TotalMilliseconds);
+            Assertions.SetDefaultExpectTimeout(TimeoutMilliseconds);
             _playwright = await Playwright.CreateAsync();
             _browser = await _playwright.Chromium.LaunchAsync(
-                new() { ExecutablePath = Executable });
+                new() { ExecutablePath = Executable, Timeout = TimeoutMilliseconds });
         }
     }
 
-    /// <summary>Opens an address as somebody who has never been there.</summary>
+    /// <summary>
+    /// Opens an address as somebody who has never been there. It closes the previous page, which
+    /// would otherwise use the processor to reconnect to a node that has stopped.
+    /// </summary>
     public async Task<IPage> OpenAsync(string address, ColorScheme colors = ColorScheme.Light)
     {
-        var page = await _browser!.NewPageAsync(new()
+        await (_page?.CloseAsync() ?? Task.CompletedTask);
+        _page = await _browser!.NewPageAsync(new()
         {
             ColorScheme = colors,
             ViewportSize = new() { Width = 1280, Height = 1000 },
         });
-        await page.GotoAsync(address);
-        return page;
+        _page.SetDefaultTimeout(TimeoutMilliseconds);
+        await _page.GotoAsync(address);
+        return _page;
     }
 
     public async Task DisposeAsync()
