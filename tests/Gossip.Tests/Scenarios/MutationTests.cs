@@ -11,6 +11,21 @@ public sealed class MutationTests(ITestOutputHelper output)
 {
     private const int SeedsMax = 1000;
 
+    /// <summary>
+    /// The seeds to try first, because searching for them takes minutes. If a change of the
+    /// protocol outdates one, the search goes on, and the test's output names the new seed.
+    /// </summary>
+    private static readonly Dictionary<string, int> LikelySeeds = new()
+    {
+        ["arrival-closure"] = 5,
+        ["reused-number"] = 35,
+        ["silent-conditions"] = 6,
+        ["silent-hung-handler"] = 25,
+        ["silent-retries"] = 25,
+        ["snapshot-over-gap"] = 40,
+        ["unfit-workers"] = 18,
+    };
+
     public static TheoryData<string> Mutations => [.. Mutation.All.Keys];
 
     [Theory]
@@ -20,6 +35,7 @@ public sealed class MutationTests(ITestOutputHelper output)
     {
         var scenario = Scenario.All[Mutation.All[mutation].Scenario];
         var found = Enumerable.Range(1, SeedsMax)
+            .OrderByDescending(seed => seed == LikelySeeds.GetValueOrDefault(mutation))
             .Select(seed => scenario.Run(5, seed, Mutation.All[mutation]))
             .FirstOrDefault(outcome => outcome.Failure is not null);
         Assert.NotNull(found);
