@@ -105,7 +105,8 @@ public sealed partial class MetricsTests : IDisposable
     {
         await using var one = await StartAsync([], TimeProvider.System);
         using var histograms = new HistogramListener(one);
-        await using var other = await StartAsync([one.Address!], new HourAhead());
+        var ahead = new ShiftedClock { Shift = TimeSpan.FromHours(1) };
+        await using var other = await StartAsync([one.Address!], ahead);
         using var others = new HistogramListener(other);
         await UntilAsync(() => Rounds(one) > 0 && Rounds(other) > 0);
         var met = Rounds(one);
@@ -178,11 +179,6 @@ public sealed partial class MetricsTests : IDisposable
             .Add("a.b", false, "Help.", -1, KeyValuePair.Create("c", (object?)"\"\n\\"))
             .ToString();
         Assert.Equal("# HELP a_b Help.\n# TYPE a_b gauge\na_b{c=\"\\\"\\n\\\\\"} -1\n", text);
-    }
-
-    private sealed class HourAhead : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddHours(1);
     }
 
     [GeneratedRegex("(?<!^)([A-Z])")]

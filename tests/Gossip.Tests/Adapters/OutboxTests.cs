@@ -171,7 +171,7 @@ public sealed class OutboxTests : IDisposable
     [Fact]
     public async Task The_events_of_an_actor_share_a_commit_and_are_recognized_days_later()
     {
-        var clock = new MessageIdTests.ShiftedTime();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => clock };
         foreach (var days in new[] { 0, 3 })
         {

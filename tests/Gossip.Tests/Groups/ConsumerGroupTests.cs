@@ -235,7 +235,7 @@ public sealed class ConsumerGroupTests
     [Fact]
     public async Task Entries_that_retention_deleted_first_are_reported_and_the_rest_is_handled()
     {
-        var clock = new SkippingTime();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster(onDisk: false) { Time = _ => clock };
         var node = await cluster.StartAsync("a", options => options with
         {

@@ -107,7 +107,7 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public async Task An_id_that_is_used_again_after_its_window_gets_a_result_of_its_own()
     {
-        var clock = new ShiftedTime();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => clock };
         var node = await cluster.StartAsync("a", null);
         await node.PublishAsync("orders", "paid", Order);
@@ -130,7 +130,7 @@ public sealed class IdempotencyKeyTests
     public async Task A_recent_result_does_not_hide_that_for_a_reused_id(
         int hoursOfLag, bool isFirstInputDeleted)
     {
-        var clock = new ShiftedTime();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => clock };
         var node = await cluster.StartAsync("a", null);
         await node.PublishAsync("orders", "paid", Order);
@@ -165,7 +165,7 @@ public sealed class IdempotencyKeyTests
     public async Task A_second_run_finds_the_result_of_the_first_at_any_age_of_the_input(
         int firstHour, int secondHour)
     {
-        var clock = new ShiftedTime();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => clock };
         var node = await cluster.StartAsync("a", null);
         await node.PublishAsync("orders", "paid", Order);
@@ -204,12 +204,5 @@ public sealed class IdempotencyKeyTests
             await node.PublishAsync("news", "invoice", cancellationToken: token);
             _handled.Enqueue(message);
         }
-    }
-
-    private sealed class ShiftedTime : TimeProvider
-    {
-        public TimeSpan Shift { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
     }
 }

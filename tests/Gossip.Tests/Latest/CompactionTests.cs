@@ -79,7 +79,7 @@ public sealed class CompactionTests
     [Fact]
     public async Task A_node_that_returns_after_a_deletion_was_forgotten_loses_the_key()
     {
-        var time = new ShiftedTime();
+        var time = new ShiftedClock();
         await using var cluster = new Cluster { Tune = Hurried, Time = _ => time };
         var a = await cluster.StartAsync("a", null);
         var away = await cluster.StartAsync("away", null, a);
@@ -89,7 +89,7 @@ public sealed class CompactionTests
         await values.BecomesAsync("gone=1 kept=1");
         await cluster.StopAsync(away);
         var deletion = await values.DeleteAsync("gone");
-        time.Error = TimeSpan.FromHours(25);
+        time.Shift = TimeSpan.FromHours(25);
         await values.SnapshotAsync();
         await UntilDeletedAsync(a, deletion);
         Assert.Null(await values.GetVersionAsync("gone"));
@@ -150,7 +150,7 @@ public sealed class CompactionTests
     [Fact]
     public async Task Reads_wait_again_when_the_topic_arrives_after_the_timeout()
     {
-        var time = new ShiftedTime();
+        var time = new ShiftedClock();
         await using var cluster = new Cluster { Tune = Hurried, Time = _ => time };
         var a = await cluster.StartAsync("a", null);
         var topic = await a.Policies.CreateAsync("prices", new());
@@ -160,7 +160,7 @@ public sealed class CompactionTests
         await UntilDeletedAsync(a, write);
         var b = await cluster.StartAsync("b", null, a);
         var waiting = await b.OpenLatestAsync<string>($"{topic}", new() { WaitForCatchUp = true });
-        time.Passed = new GossipTimeoutOptions().CatchUpTimeout;
+        time.Skipped = new GossipTimeoutOptions().CatchUpTimeout;
         Assert.Equal("", await waiting.ShowAsync());
 
         await a.Policies.InviteAsync(topic.Name, b.Did, new());
@@ -173,25 +173,25 @@ public sealed class CompactionTests
     [Fact]
     public async Task An_expired_value_hides_older_ones_and_goes_only_by_a_trusted_clock()
     {
-        var time = new ShiftedTime();
+        var time = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => time };
         var values = await (await cluster.StartAsync("a", null)).OpenLatestAsync<string>(Topic);
         await values.PutAsync("k", "old");
         await values.PutAsync("k", "new", new() { TimeToLive = TimeSpan.FromHours(1) });
         await values.SnapshotAsync();
 
-        time.Error = TimeSpan.FromDays(365);
+        time.Shift = TimeSpan.FromDays(365);
         Assert.Null(await values.GetAsync("k"));
         await values.SnapshotAsync();
-        time.Error = TimeSpan.Zero;
+        time.Shift = TimeSpan.Zero;
         Assert.Equal("k=new", await values.ShowAsync());
         await values.SnapshotAsync();
 
-        time.Passed = TimeSpan.FromHours(24);
+        time.Skipped = TimeSpan.FromHours(24);
         await values.SnapshotAsync();
         await values.WriteAsync([LatestWrite.Put("k", "late") with { Version = 1 }]);
         Assert.True(await values.GetStatusAsync() is { Keys: 0, Deletions: 1 });
-        time.Passed = TimeSpan.FromHours(26);
+        time.Skipped = TimeSpan.FromHours(26);
         await values.SnapshotAsync();
         Assert.True(await values.GetStatusAsync() is { Keys: 0, Deletions: 0 });
     }
@@ -221,7 +221,7 @@ public sealed class CompactionTests
     [Fact]
     public async Task No_quota_deletes_an_entry_before_a_snapshot_has_covered_it_for_a_while()
     {
-        var time = new ShiftedTime();
+        var time = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => time };
         var node = await cluster.StartAsync("a", options => options with
         {
@@ -243,7 +243,7 @@ public sealed class CompactionTests
         await UntilDeletedAsync(node, ordinary);
         Assert.True(await HoldsAsync(node, covered));
 
-        time.Passed = TimeSpan.FromHours(2);
+        time.Skipped = TimeSpan.FromHours(2);
         await UntilDeletedAsync(node, covered);
         Assert.True(await HoldsAsync(node, uncovered));
         Assert.False((await values.GetStatusAsync()).IsIncomplete);

@@ -47,18 +47,4 @@ internal static class LatestNodes
 
     public static async Task<string> CodeOfAsync(Func<Task> call) =>
         (await Assert.ThrowsAnyAsync<GossipException>(call)).Code;
-
-    /// <summary>A clock on which a test lets time pass. Timers keep their real speed.</summary>
-    public sealed class ShiftedTime : TimeProvider
-    {
-        public TimeSpan Passed { get; set; }
-
-        /// <summary>Moves only the wall clock.</summary>
-        public TimeSpan Error { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Passed + Error;
-
-        public override long GetTimestamp() =>
-            base.GetTimestamp() + (long)(Passed.TotalSeconds * TimestampFrequency);
-    }
 }

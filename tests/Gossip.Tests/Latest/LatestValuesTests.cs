@@ -63,7 +63,7 @@ public sealed class LatestValuesTests
     [Fact]
     public async Task A_write_wins_over_what_its_node_has_seen_although_its_clock_is_behind()
     {
-        var slow = new ShiftedTime { Error = TimeSpan.FromHours(-1) };
+        var slow = new ShiftedClock { Shift = TimeSpan.FromHours(-1) };
         await using var cluster = new Cluster { Time = n => n == "b" ? slow : TimeProvider.System };
         var a = await cluster.StartAsync("a", null);
         var first = await a.OpenLatestAsync<string>(Topic);
@@ -128,7 +128,7 @@ public sealed class LatestValuesTests
     [Fact]
     public async Task A_watcher_gets_the_values_and_then_their_changes_until_the_node_stops()
     {
-        var time = new ShiftedTime();
+        var time = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => time };
         var node = await cluster.StartAsync("a", null);
         var values = await node.OpenLatestAsync<string>(Topic);
@@ -143,7 +143,7 @@ public sealed class LatestValuesTests
         Assert.Equal(("a/2", "y", false), await NextAsync());
         await values.DeleteAsync("a/1");
         Assert.Equal(("a/1", null, false), await NextAsync());
-        time.Error = TimeSpan.FromHours(2);
+        time.Shift = TimeSpan.FromHours(2);
         Assert.Equal(("a/2", null, false), await NextAsync());
         await cluster.StopAsync(node);
         Assert.False(await changes.MoveNextAsync());

@@ -12,7 +12,7 @@ namespace Gossip.Tests.Nodes;
 public sealed class AbsentPeerTests : IAsyncLifetime
 {
     private readonly LoggedWarnings _log = new() { Level = LogLevel.Information };
-    private readonly SkippingClock _clock = new();
+    private readonly ShiftedClock _clock = new();
     private readonly Cluster _cluster;
 
     public AbsentPeerTests() => _cluster = new()
@@ -48,7 +48,7 @@ public sealed class AbsentPeerTests : IAsyncLifetime
         Assert.InRange(before.LastSeen, began, _clock.GetUtcNow().ToUnixTimeMilliseconds());
 
         await _cluster.StopAsync(hub);
-        _clock.Ahead = TimeSpan.FromDays(100);
+        _clock.Skipped = TimeSpan.FromDays(100);
         hub = await _cluster.StartAsync("hub", null);
 
         await ListsAsync(hub, "? away", "shop 1% away");
@@ -70,9 +70,9 @@ public sealed class AbsentPeerTests : IAsyncLifetime
 
         await ListsAsync(hub, "pod away", "shop away");
         Assert.Contains(hub.Peers(), peer => peer.Did == $"{replacement}");
-        _clock.Ahead = TimeSpan.FromDays(2);
+        _clock.Skipped = TimeSpan.FromDays(2);
         Assert.Equal("shop", Assert.Single(hub.Peers()).Name);
-        _clock.Ahead = TimeSpan.FromDays(8);
+        _clock.Skipped = TimeSpan.FromDays(8);
         Assert.Empty(hub.Peers());
     }
 

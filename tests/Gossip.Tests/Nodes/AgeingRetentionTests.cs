@@ -20,7 +20,7 @@ public sealed class AgeingRetentionTests : IAsyncLifetime
     private static readonly TopicId Topic = TopicId.OfPublic(Cluster.Topic);
     private static readonly GossipRetentionOptions Month = new() { Keep = TimeSpan.FromDays(30) };
 
-    private readonly ConcurrentDictionary<string, SkippingTime> _clocks = new();
+    private readonly ConcurrentDictionary<string, ShiftedClock> _clocks = new();
 
     /// <summary>Set it before the first start. Its nodes are members only with a secret.</summary>
     private MemoryNetwork? _network;

@@ -27,7 +27,7 @@ public sealed class FailedTopicTests
     public async Task A_full_disk_is_logged_again_only_after_the_topic_has_stored_something()
     {
         using var log = new LoggedWarnings();
-        var clock = new SkippingClock();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster { Logs = log, Time = _ => clock };
         Directory.CreateDirectory(cluster.DirectoryOf("store"));
         await using var store = await SqliteStore.OpenAsync(cluster.DirectoryOf("store"), default);
@@ -44,7 +44,7 @@ public sealed class FailedTopicTests
 
         async Task FailLaterAsync()
         {
-            clock.Ahead += TimeSpan.FromMinutes(1);
+            clock.Skip(TimeSpan.FromMinutes(1));
             store.Writer.Committing = _ => throw new StoreException(StoreFault.Full, "No room.");
             await Assert.ThrowsAsync<GossipException>(() => Cluster.PublishAsync(node, "refused"));
             store.Writer.Committing = _ => { };

@@ -61,14 +61,14 @@ public sealed class MembersOnlyTests : IAsyncLifetime
     [Fact]
     public async Task A_stranger_that_keeps_trying_is_logged_once_and_does_not_hide_another()
     {
-        var clock = new SkippingClock();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster(onDisk: false) { Logs = _log, Time = _ => clock };
         var node = await cluster.StartAsync(
             "node", o => o with { Members = [_peer.Self], MembersOnly = true });
         var first = await _cluster.StartAsync("first", null, node);
         await RefusedAsync(node, 2);
 
-        clock.Ahead = TimeSpan.FromMinutes(2);
+        clock.Skipped = TimeSpan.FromMinutes(2);
         await RefusedAsync(node, (int)node.Status().Counters[Refusals] + 2);
 
         Assert.Single(_log.With($"Refused {first.Did}"));

@@ -144,7 +144,7 @@ public sealed class MessageIdTests
     [Fact]
     public async Task After_the_window_an_id_means_a_new_message()
     {
-        var clock = new ShiftedTime();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster { Time = _ => clock };
         var node = await cluster.StartAsync("a", null);
         var first = await node.PublishAsync("news", "paid", Order);
@@ -227,11 +227,4 @@ public sealed class MessageIdTests
 
     private static async Task RefusedAsync(string code, Task publish) =>
         Assert.Equal(code, (await Assert.ThrowsAsync<GossipException>(() => publish)).Code);
-
-    internal sealed class ShiftedTime : TimeProvider
-    {
-        public TimeSpan Shift { get; set; }
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
-    }
 }

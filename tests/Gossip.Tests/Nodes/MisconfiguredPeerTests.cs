@@ -18,7 +18,9 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
     public MisconfiguredPeerTests() => _cluster = new(new MemoryNetwork(), onDisk: false)
     {
         Logs = _log,
-        Time = name => name == "late" ? new LateClock() : TimeProvider.System,
+        Time = name => name == "late"
+            ? new ShiftedClock { Shift = TimeSpan.FromDays(-400) }
+            : TimeProvider.System,
     };
 
     private string Secret => _cluster.DirectoryOf("secret");
@@ -157,9 +159,4 @@ public sealed class MisconfiguredPeerTests : IAsyncLifetime
 
     private Task LoggedAsync(string text) => Cluster.UntilAsync(
         () => Task.FromResult(_log.With(text).Length > 0), () => $"'{text}' was not logged.");
-
-    private sealed class LateClock : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(-400);
-    }
 }

@@ -24,7 +24,7 @@ public abstract class RetentionSuite
     public async Task The_oldest_goes_and_whoever_comes_later_gets_it_late_from_an_archive(
         bool hasOwnStore)
     {
-        var clock = new SkippingTime();
+        var clock = new ShiftedClock();
         await using var cluster =
             NewCluster(name => name == "author" ? clock : TimeProvider.System);
         var store = hasOwnStore ? DispatchProxy.Create<IEntryStore, FaultyStore>() : null;

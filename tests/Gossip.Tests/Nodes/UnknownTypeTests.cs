@@ -92,7 +92,7 @@ public sealed class UnknownTypeTests
     public async Task Retention_keeps_skipped_messages_up_to_a_limit_and_a_loss_parks_the_actor(
         bool fits)
     {
-        var clock = new SkippingTime();
+        var clock = new ShiftedClock();
         await using var cluster = new Cluster(new(), onDisk: false) { Time = _ => clock };
         var node = await cluster.StartAsync("a", options => options with
         {

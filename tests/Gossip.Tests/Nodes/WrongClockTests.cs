@@ -23,7 +23,8 @@ public sealed class WrongClockTests
             }
         }
 
-        await using var wrong = await StartAsync(store, new AheadTime());
+        var clock = new ShiftedClock { Shift = TimeSpan.FromDays(400) };
+        await using var wrong = await StartAsync(store, clock);
         await Cluster.UntilAsync(
             () => Task.FromResult(wrong.Status().ForgettingSuspended is not null),
             () => "nothing is said of the clock");
@@ -34,7 +35,7 @@ public sealed class WrongClockTests
     [Fact]
     public async Task Peers_see_its_offset_and_its_timestamps_follow_the_corrected_clock()
     {
-        var clock = new AheadTime();
+        var clock = new ShiftedClock { Shift = TimeSpan.FromDays(400) };
         await using var cluster = new Cluster(new MemoryNetwork(), onDisk: false)
         {
             Time = name => name == "wrong" ? clock : TimeProvider.System,
@@ -49,7 +50,7 @@ public sealed class WrongClockTests
         await OffsetAsync(peer, days: 400);
         await OffsetAsync(wrong, days: -400);
 
-        clock.Days = 0;
+        clock.Shift = TimeSpan.Zero;
         await Cluster.PublishAsync(wrong, "corrected");
 
         await OffsetAsync(peer, days: 0);
@@ -86,11 +87,4 @@ public sealed class WrongClockTests
             NullLoggerFactory.Instance,
             time,
             CancellationToken.None);
-
-    private sealed class AheadTime : TimeProvider
-    {
-        public int Days { get; set; } = 400;
-
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddDays(Days);
-    }
 }
