@@ -7,7 +7,7 @@ export LC_ALL=C.UTF-8 DOTNET_CLI_UI_LANGUAGE=en DOTNET_NOLOGO=1 DOTNET_CLI_TELEM
 export MSBUILDTERMINALLOGGER=off MSBUILDDISABLENODEREUSE=1
 export HOME="${HOME:-$PWD/artifacts/home}"
 unset LANGUAGE Platform TargetFramework RuntimeIdentifier NUGET_XMLDOC_MODE VSTEST_HOST_DEBUG
-unset Configuration Dependencies
+unset Configuration Dependencies Lint Precompile
 mkdir -p "$HOME" artifacts
 
 # The releases whose programs must keep working, and whose nodes must replicate with this build.
@@ -28,20 +28,36 @@ readme_block() {
     ' "${2:-README.md}"
 }
 
-# Runs a command as a named step and records the result. A failure does not end the script.
-# A step must be a program, not a function: bash ignores `set -e` in a function called this way.
-step_results=()
-steps_failed=0
-step() {
-    local name=$1 started=$SECONDS result=passed
-    shift
-    echo "== $name"
-    "$@" || { result=FAILED; steps_failed=$((steps_failed + 1)); }
-    step_results+=("$result in $((SECONDS - started)) s: $name")
+# Prints for how many clock ticks the cores have been idle, and how many have passed on all of them.
+cpu_ticks() {
+    awk '/^cpu / { print $5 + $6, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9 }' /proc/stat
 }
 
-install_on_ci() {
-    if [[ ${CI:-} == true && $(id -u) == 0 ]] && command -v apt-get > /dev/null; then
-        step "install programs" .ci/install
-    fi
+# Prints the time since a moment, and how idle the whole machine was. The arguments are the value of
+# $SECONDS and the output of cpu_ticks at that moment.
+describe_time_since() {
+    local idle total idle_before total_before
+    read -r idle_before total_before <<< "$2"
+    read -r idle total < <(cpu_ticks)
+    echo "$((SECONDS - $1)) s, $((100 * (idle - idle_before) / (total - total_before + 1)))% idle"
+}
+
+# Runs a command as a named step, and writes one line with the result to the file $step_results/NAME.
+# A failure does not end the script, and steps can run side by side.
+# A step must be a program, not a function: bash ignores `set -e` in a function called this way.
+step() {
+    local name=$1 started=$SECONDS ticks result=passed
+    ticks=$(cpu_ticks)
+    shift
+    echo "== $name"
+    "$@" || result=FAILED
+    echo "$result: $name ($(describe_time_since "$started" "$ticks"))" > "$step_results/$name"
+}
+
+has_passed() {
+    grep -qs '^passed' "$step_results/$1"
+}
+
+can_install() {
+    [[ ${CI:-} == true && $(id -u) == 0 ]] && command -v apt-get > /dev/null
 }
