@@ -13,9 +13,18 @@ mkdir -p "$HOME" artifacts
 # The releases whose programs must keep working, and whose nodes must replicate with this build.
 releases=(50a6274 b8309c05 e742d7bf)
 
+# Options of `dotnet test` that end a project in which no test has started or finished for this long,
+# and name the tests that were still running. The longest deadline that a test sets is ten minutes.
+on_hang=(--blame-hang-timeout 12min --blame-hang-dump-type none)
+
 # Prints the names of the library packages that a commit has.
 libraries_of() {
     git ls-tree --name-only "$1:src" | grep -xE 'Gossip\.(Actors|AspNetCore|EntityFrameworkCore|Mqtt|TestKit)'
+}
+
+# Prints parts of the names of the tests that may be skipped.
+allowed_skips() {
+    sed -E '/^(#|$)/d' .ci/skips-allowed
 }
 
 # Prints the code block that follows <!-- ci: NAME --> in README.md. Fails if there is none.
@@ -28,7 +37,7 @@ readme_block() {
     ' "${2:-README.md}"
 }
 
-# Prints for how many clock ticks the cores have been idle, and how many have passed on all of them.
+# Prints the idle and the total clock ticks of all cores.
 cpu_ticks() {
     awk '/^cpu / { print $5 + $6, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9 }' /proc/stat
 }
