@@ -75,7 +75,7 @@ internal sealed class Association : AssociationHandle
     private bool ReachesActors => IsMember && _connections.MembersReachActors;
 
     /// <inheritdoc cref="Greeting.KnownMembers"/>
-    public IReadOnlyList<KeyValuePair<Did, long>> KnownMembers { get; init; } = [];
+    public IReadOnlyList<KeyValuePair<Did, long>>? KnownMembers { get; init; }
 
     /// <summary>Whether the peer opened the connection.</summary>
     public required bool IsAccepted { get; init; }

@@ -27,9 +27,11 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
     /// <summary>Milliseconds by which the peer's clock is ahead; null if it sent no time.</summary>
     public long? ClockOffset { get; init; }
 
-    /// <summary>What the peer said in its <see cref="KnownMemberList"/>, if it is a member.
+    /// <summary>
+    /// What the peer said in its <see cref="KnownMemberList"/>, if it is a member. It is null for
+    /// a peer that sends no list.
     /// </summary>
-    public IReadOnlyList<KeyValuePair<Did, long>> KnownMembers { get; init; } = [];
+    public IReadOnlyList<KeyValuePair<Did, long>>? KnownMembers { get; init; }
 
     /// <exception cref="TransportException">The peer disconnected, or does not greet.</exception>
     public static Task<Greeting> ExchangeAsync(
@@ -166,7 +168,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             KnownMembers = self.KnownMembers is { } known && received.ListsMembers
                 ? await ExchangeMembersAsync(connection, isMember, known, stop)
                     .ConfigureAwait(false)
-                : [],
+                : null,
             Problem = !isForeign ? problem : ProblemOf(
                 PeerProblemKind.WrongNetwork, Handshake.NetworkMismatch(network, self.Network)),
             ClockOffset = received.TimeMs is > 0 and <= ProtocolLimits.TimeMax

@@ -43,6 +43,9 @@ internal sealed class PeerLink(
 
     public Did Peer => peer;
 
+    /// <summary>Whether the peer is a member, and has said which members it has known.</summary>
+    public bool HasListedMembers { get; init; }
+
     /// <summary>The peer's last answer about its topics; null if it has given none.</summary>
     public ProbeAnswer? ProbeAnswer { get; set; }
 

@@ -140,6 +140,23 @@ public sealed class TopicFitnessTests
     }
 
     [Fact]
+    public void Among_new_members_only_the_owner_ends_the_search_for_an_owned_topic()
+    {
+        var idle = Fetched with { Stage = CatchUpStage.Idle };
+        var owned = With(idle) with { IsOwned = true, Owner = Other.Did };
+        var emptyOwner = new MemberCopy(Other.Did) { Stage = CatchUpStage.Idle };
+        var owner = Other with { Stage = CatchUpStage.Searching };
+
+        Assert.True(Judge(1, owned) is { IsFirstWait: true, Stage: CatchUpStage.Searching });
+        Assert.True(Judge(2, owned with { Members = [idle, emptyOwner] })
+            is { IsFirstWait: true, Stage: CatchUpStage.Searching });
+        Assert.True(Judge(3, owned with { Members = [idle, owner] })
+            is { IsFirstWait: true, Stage: CatchUpStage.Idle });
+        Assert.True(Judge(4, owned with { Members = [idle, idle with { Did = Other.Did }] })
+            .IsConfirmed);
+    }
+
+    [Fact]
     public void Delivery_and_entities_must_reach_what_arrived_but_not_what_follows()
     {
         var seen = With(Fetched);

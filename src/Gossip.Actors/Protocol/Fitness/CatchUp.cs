@@ -87,6 +87,13 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
 
     private static bool IsSettled(MemberCopy member) => member.IsFetchedWhole || !member.HasTopic;
 
+    /// <summary>
+    /// An owned topic began at its owner, so the search goes on until that one is connected. The
+    /// owner need not be established: in a new cluster, it waits for this node in other topics.
+    /// </summary>
+    private static bool AwaitsOwner(TopicObservation seen) =>
+        seen.IsOwned && !seen.Members.Any(member => member.Did == seen.Owner && member.HasTopic);
+
     /// <summary>Whether a member is catching up, or has just done so and has more now.</summary>
     private static bool IsPassingOn(MemberCopy member) => member.Stage switch
     {
@@ -127,8 +134,9 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     private FitnessCause Search(TopicObservation seen, bool hasSource)
     {
         var members = seen.Members;
+        var expectsSource = seen.Search.ExpectsMore || AwaitsOwner(seen) || IsInterrupted(seen);
         if (members.IsEmpty || seen.Search.IsDialing || members.Any(IsUnanswered)
-            || (!hasSource && (seen.Search.ExpectsMore || seen.IsOwned || IsInterrupted(seen))))
+            || (!hasSource && expectsSource))
         {
             return FitnessCause.Searching;
         }

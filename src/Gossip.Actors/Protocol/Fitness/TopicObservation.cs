@@ -20,6 +20,9 @@ internal sealed record TopicObservation
     /// <summary>Whether the topic has an owner, so that some peer must have it.</summary>
     public bool IsOwned { get; init; }
 
+    /// <summary>The topic's owner; null if it has none, or the policy has not arrived.</summary>
+    public Did? Owner { get; init; }
+
     /// <summary>Whether stored entries are still being put into causal order.</summary>
     public bool IsDelivering { get; init; }
 
@@ -78,6 +81,6 @@ internal readonly record struct MemberSearch
     /// <summary>Whether the first attempt to connect to such an address is still running.</summary>
     public bool IsDialing { get; init; }
 
-    /// <summary>Whether it started so recently that further members may yet connect.</summary>
+    /// <summary>Whether it has just started, and further members may yet connect.</summary>
     public bool ExpectsMore { get; init; }
 }

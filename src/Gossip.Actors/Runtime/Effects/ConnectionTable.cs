@@ -82,7 +82,7 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
         facts.Members.Note(connection.Peer, connection.IsMember, now);
 
         // A connected peer has shown itself whether it is a member, and may have stopped being one.
-        foreach (var (member, seen) in connection.KnownMembers
+        foreach (var (member, seen) in (connection.KnownMembers ?? [])
             .Where(known => known.Key != node.Self.Did && !All.Any(l => l.Peer == known.Key)))
         {
             facts.Members.Learn(member, seen, now);
@@ -94,7 +94,10 @@ internal sealed class ConnectionTable(NodeContext node, NodeFacts facts)
     {
         var id = new Link(Interlocked.Increment(ref _last));
         var peer = connection.Peer;
-        var link = _links[id] = new(id, peer, remoteAddress, recipient, node.Options.Sizes);
+        var link = _links[id] = new(id, peer, remoteAddress, recipient, node.Options.Sizes)
+        {
+            HasListedMembers = connection is { IsMember: true, KnownMembers: not null },
+        };
         if (facts.Restrictions?.Barred.GetValueOrDefault(peer) is { } reason)
         {
             // A barred peer only gets a goodbye; its messages are not read.

@@ -11,6 +11,7 @@ internal sealed class TopicObserver(
     ConnectionTable connections, SignalRouter router)
 {
     private readonly bool _isKnownToMembers = node.Options.IsKnownToMembers;
+    private readonly ExpectedPeers _expected = new(node, facts.Members);
 
     /// <summary>Whether the node knows a peer, or has a way to find one.</summary>
     public required Func<bool> SeeksPeers { get; init; }
@@ -35,7 +36,6 @@ internal sealed class TopicObserver(
         var (options, times) = (node.Options, node.Options.Times);
         var given = options.Bootstrap.Concat(Discovered()).ToHashSet();
         var dialed = facts.Peers.Where(peer => given.Contains(peer.Address)).ToList();
-        var silent = dialed.FindAll(peer => peer.State is "dialing" or "waiting");
         var isStarting = uptime < times.CatchUpTimeout;
 
         // Without any members, the nodes that this one was told to dial are all that it has.
@@ -45,6 +45,12 @@ internal sealed class TopicObserver(
         var now = node.Now.UnixMilliseconds;
         var byTrust = connections.All.ToLookup(link =>
             facts.Members.Includes(link.Peer, now) || chosen.Contains(link.Peer.ToString()));
+        var answered = ExpectedPeers.FindAnsweredAddresses(dialed, byTrust[true]);
+        var silent = dialed.FindAll(peer => peer.IsDialed && !answered.Contains(peer.Address));
+
+        // Members that dial this node try again within redial-max.
+        var mayBeDialed = AwaitsMembers && uptime < times.RedialMax * 1.2
+            && !_expected.AreAllConnected(answered, byTrust[true]);
         return new(
             [.. byTrust[true]],
             byTrust[false].ToLookup(link => link.Peer),
@@ -53,10 +59,7 @@ internal sealed class TopicObserver(
                 MayHaveMembers = SeeksPeers(),
                 HasSilentAddress = silent.Count > 0,
                 IsDialing = isStarting && silent.Exists(peer => peer.Attempts == 0),
-
-                // Members that dial this node try again within redial-max.
-                ExpectsMore = isStarting
-                    && (silent.Count > 0 || (AwaitsMembers && uptime < times.RedialMax * 1.2)),
+                ExpectsMore = isStarting && (silent.Count > 0 || mayBeDialed),
             },
             new(() => Actors().ToLookup(actor => actor.Topic)));
     }
@@ -78,6 +81,7 @@ internal sealed class TopicObserver(
                 : around.Search,
             CannotStore = store.Fault is not null || faults.Of(id) is not null,
             IsOwned = !name.IsPublic,
+            Owner = policy?.Owner,
             LacksPolicy = !name.IsPublic && policy?.Owner is null,
             LacksInvitation = policy is { Owner: not null, MayRead: false },
             IsDelivering = delivery?.IsDelivering == true,
@@ -151,5 +155,7 @@ internal sealed class TopicObserver(
         Lazy<ILookup<TopicName, TopicActorStatus>> Actors)
     {
         public bool HasMember => !Trusted.IsEmpty;
+
+        public bool HasPeer => HasMember || Others.Count > 0;
     }
 }

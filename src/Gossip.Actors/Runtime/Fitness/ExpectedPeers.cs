@@ -1,0 +1,48 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Compares the peers that a node expects with those that are connected.</summary>
+internal sealed class ExpectedPeers(NodeContext node, MemberHistory members)
+{
+    /// <summary>
+    /// Returns the addresses at which a peer is connected. A member that has dialed this node
+    /// counts at the address that it names, because the next attempt to dial it can be seconds
+    /// away. A stranger could name any address.
+    /// </summary>
+    /// <param name="peers">The peers that are connected, and the addresses that are dialed.</param>
+    /// <param name="trusted">The links with members and with bootstrap peers.</param>
+    public static HashSet<string> FindAnsweredAddresses(
+        IEnumerable<PeerView> peers, IEnumerable<PeerLink> trusted) =>
+    [
+        .. from peer in peers
+           where peer.State == "connected"
+           where peer.IsDialed || trusted.Any(link => link.Peer.ToString() == peer.Did)
+           select peer.Address,
+    ];
+
+    /// <summary>
+    /// Returns whether all bootstrap addresses have answered, and no known member is missing.
+    /// </summary>
+    /// <remarks>
+    /// Members tell each other which members they have known. A replacement therefore learns of
+    /// its predecessor, and of any member that has not dialed it yet. A node that has no bootstrap
+    /// address, or whose own address is one, is a seed and cannot know who will dial it.
+    /// </remarks>
+    /// <param name="answered">The result of <see cref="FindAnsweredAddresses"/>.</param>
+    /// <param name="trusted">The links with members and with bootstrap peers.</param>
+    public bool AreAllConnected(HashSet<string> answered, IEnumerable<PeerLink> trusted)
+    {
+        var bootstrap = node.Options.Bootstrap;
+        if (bootstrap.Count == 0 || !answered.IsSupersetOf(bootstrap)
+            || !trusted.All(link => link.HasListedMembers))
+        {
+            return false;
+        }
+
+        var present = trusted.Select(link => link.Peer).Append(node.Self.Did).ToHashSet();
+        var remembered = members.All.Where(row => row.Value > 0).Select(row => row.Key);
+        return present.IsSupersetOf(remembered.Concat(node.Options.Members));
+    }
+}
