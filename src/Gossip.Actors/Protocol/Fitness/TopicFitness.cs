@@ -31,8 +31,11 @@ internal sealed class TopicFitness(bool hasCaughtUp, TimeSpan timeout, TimeSpan 
     /// <summary>Whether the first catch-up has ended, now or in an earlier run.</summary>
     public bool HasCaughtUp { get; private set; } = hasCaughtUp;
 
+    /// <summary>Whether the catch-up that follows every start or join is still running.</summary>
+    public bool IsCatchingUp => !_catchUp.IsDone;
+
     /// <summary>Whether it needs <see cref="MemberCopy.Stage"/>.</summary>
-    public bool NeedsAnswers => !_catchUp.IsDone && !_lackedPolicy;
+    public bool NeedsAnswers => IsCatchingUp && !_lackedPolicy;
 
     /// <summary>Skips the catch-up of a topic that this node has just created.</summary>
     public void SkipCatchUp()

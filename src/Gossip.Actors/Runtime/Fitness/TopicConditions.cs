@@ -40,12 +40,24 @@ internal sealed class TopicConditions(
     private readonly ConcurrentDictionary<TopicId, TopicName> _joining = new();
 
     private readonly Dictionary<TopicId, TrackedTopic> _tracked = [];
+
+    /// <summary>
+    /// The topics that are catching up, or were when they were last logged. Only these are judged
+    /// more often than once a second, so that a join costs the same however many topics there are.
+    /// </summary>
+    private readonly Dictionary<TopicId, TrackedTopic> _unsettled = [];
+
+    /// <summary>The topics whose marks may differ from those in the store.</summary>
+    private readonly Dictionary<TopicId, TrackedTopic> _unsaved = [];
+
     private readonly List<(TopicRef Topic, TopicOrigin Origin, CatchUpMark Mark)> _early = [];
     private readonly ConditionLog _log = new(node);
     private readonly Pulse _additions = new();
     private TimeSpan? _startedAt;
     private TimeSpan _memberSeenAt;
     private bool _hasReportedReady;
+    private bool _expectsAnswers;
+    private bool _hadPeer;
 
     /// <summary>Completes when the node has stopped, and the last marks are stored.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
@@ -251,7 +263,11 @@ internal sealed class TopicConditions(
             Role = ChooseRole(mark, around),
             Report = _tracked.GetValueOrDefault(topic.Id)?.Report ?? default,
         };
+        _unsettled[topic.Id] = tracked;
+        _unsaved.Remove(topic.Id);
         Judge(tracked, around);
+        _expectsAnswers |= tracked.ExpectsAnswers;
+        facts.Stage = tracked.Stage > facts.Stage ? tracked.Stage : facts.Stage;
     }
 
     /// <summary>
@@ -290,6 +306,11 @@ internal sealed class TopicConditions(
             facts.FirstCopies.TryRemove(tracked.Topic.Id, out _);
         }
 
+        if (tracked.Mark != tracked.StoredMark)
+        {
+            _unsaved[tracked.Topic.Id] = tracked;
+        }
+
         if (tracked.Report.Condition != before)
         {
             router.Tell(
@@ -297,55 +318,76 @@ internal sealed class TopicConditions(
         }
     }
 
-    /// <summary>A node that is ready only because of the timeout must not vouch for its copy.
-    /// </summary>
-    private void PublishStage() => facts.Stage = _tracked.Values
-        .Where(tracked => tracked.HoldsReadiness
-            || tracked is { Role: ReadinessRole.HoldsIfReceiving, Report.IsOverdue: true })
-        .Select(tracked => tracked.Report.Stage).DefaultIfEmpty().Max();
+    private void PublishStage() =>
+        facts.Stage = _unsettled.Values.Select(tracked => tracked.Stage).DefaultIfEmpty().Max();
 
     private async Task FollowAsync()
     {
         var saving = Task.CompletedTask;
+        var allDue = Task.CompletedTask;
         while (!node.Stopping.IsCancellationRequested)
         {
             var added = _additions.Next;
-            var isUrgent = JudgeAll();
+            var judgesAll = allDue.IsCompleted;
+            allDue = judgesAll ? Task.Delay(Interval, node.Time, node.Stopping) : allDue;
+            var isUrgent = JudgeDueTopics(judgesAll);
 
             // Not awaited, because a store that hangs is one of the things to report.
             saving = saving.IsCompleted ? SaveMarksAsync() : saving;
-            var due = Task.Delay(isUrgent ? ShortInterval : Interval, node.Time, node.Stopping);
-            await Task.WhenAny(due, isUrgent ? due : added).ConfigureAwait(false);
+            var next = isUrgent ? Task.Delay(ShortInterval, node.Time, node.Stopping) : added;
+            await Task.WhenAny(allDue, next).ConfigureAwait(false);
         }
 
         await saving.ConfigureAwait(false);
         await SaveMarksAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Returns whether a topic expects an answer from members soon.</summary>
-    private bool JudgeAll()
+    /// <summary>
+    /// Judges all topics, or else the unsettled ones if a peer can have changed their condition.
+    /// Returns whether a topic expects an answer from members soon.
+    /// </summary>
+    private bool JudgeDueTopics(bool judgesAll)
     {
         lock (_gate)
         {
             var around = ReadSurroundings();
-            foreach (var (id, tracked) in _tracked)
+            if (judgesAll)
             {
-                if (topics.Has(id))
-                {
-                    Judge(tracked, around);
-                }
-                else
-                {
-                    _tracked.Remove(id);
-                }
+                JudgeAndProbe([.. _tracked.Values], around);
+            }
+            else if (_expectsAnswers && (around.HasPeer || _hadPeer))
+            {
+                JudgeAndProbe([.. _unsettled.Values], around);
             }
 
-            PublishStage();
-            _log.ReportChanges(_tracked.Values, around.HasMember);
-            var open = _tracked.Values.Where(tracked => tracked.Fitness.NeedsAnswers).ToList();
-            observer.Probe(open, around);
-            return open.Exists(tracked => tracked.Report is { IsSyncing: true, IsProblem: false });
+            _hadPeer = around.HasPeer;
+            return _expectsAnswers;
         }
+    }
+
+    private void JudgeAndProbe(List<TrackedTopic> due, TopicObserver.Surroundings around)
+    {
+        var isJoined = due.ToLookup(tracked => topics.Has(tracked.Topic.Id));
+        foreach (var left in isJoined[false])
+        {
+            _tracked.Remove(left.Topic.Id);
+            _unsettled.Remove(left.Topic.Id);
+            _unsaved.Remove(left.Topic.Id);
+        }
+
+        foreach (var tracked in isJoined[true])
+        {
+            Judge(tracked, around);
+            if (!tracked.Fitness.IsCatchingUp)
+            {
+                _unsettled.Remove(tracked.Topic.Id);
+            }
+        }
+
+        PublishStage();
+        _log.ReportChanges(isJoined[true], around.HasMember);
+        observer.Probe(_unsettled.Values.Where(tracked => tracked.Fitness.NeedsAnswers), around);
+        _expectsAnswers = _unsettled.Values.Any(tracked => tracked.ExpectsAnswers);
     }
 
     /// <summary>A write that fails is repeated in the next turn.</summary>
@@ -354,8 +396,9 @@ internal sealed class TopicConditions(
         List<(TrackedTopic Tracked, CatchUpMark Mark)> changed;
         lock (_gate)
         {
-            changed =
-                [.. _tracked.Values.Where(t => t.Mark != t.StoredMark).Select(t => (t, t.Mark))];
+            var saved = _unsaved.Values.Where(t => t.Mark == t.StoredMark).ToList();
+            saved.ForEach(tracked => _unsaved.Remove(tracked.Topic.Id));
+            changed = [.. _unsaved.Values.Select(tracked => (tracked, tracked.Mark))];
         }
 
         foreach (var (tracked, mark) in changed)

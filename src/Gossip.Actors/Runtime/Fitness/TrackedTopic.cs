@@ -27,6 +27,19 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
 
     public bool HoldsReadiness => Role == ReadinessRole.Holds;
 
+    /// <summary>Whether the catch-up is likely to end with the next answers of members.</summary>
+    public bool ExpectsAnswers =>
+        fitness.IsCatchingUp && Report is { IsSyncing: true, IsProblem: false };
+
+    /// <summary>
+    /// What this topic contributes to the stage that the node tells its peers. A node that is ready
+    /// only because of the timeout must not vouch for its copy.
+    /// </summary>
+    public CatchUpStage Stage =>
+        HoldsReadiness || (Role == ReadinessRole.HoldsIfReceiving && Report.IsOverdue)
+            ? Report.Stage
+            : CatchUpStage.Established;
+
     public CatchUpMark Mark => fitness.HasCaughtUp ? CatchUpMark.None
         : Report.Cause is FitnessCause.NoAnswer or FitnessCause.NotInvited
             || Report is { Cause: FitnessCause.NoPolicy, IsProblem: true } ? CatchUpMark.TimedOut

@@ -1,0 +1,89 @@
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Gossip.Tests.Groups;
+using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Gossip.Tests.Fitness;
+
+/// <summary>
+/// Counts how often topics are judged. The node's clock stands still, so no periodic work counts.
+/// </summary>
+[Row("G27")]
+public sealed class JoinCostTests : IAsyncLifetime
+{
+    private const int Topics = 200;
+
+    private readonly FakeTimeProvider _clock = new(TimeProvider.System.GetUtcNow());
+    private readonly JudgmentCounter _judgments = new();
+    private readonly Cluster _cluster;
+    private GossipNode _node = null!;
+
+    public JoinCostTests() => _cluster = new(onDisk: false)
+    {
+        Time = name => name == "node" ? _clock : TimeProvider.System,
+        Tune = (_, options) => options with { Topics = [] },
+    };
+
+    public async Task InitializeAsync() =>
+        _node = await _cluster.StartAsync("node", null, _judgments);
+
+    /// <summary>A node that stops can wait for its clock.</summary>
+    public async Task DisposeAsync()
+    {
+        var stopping = _cluster.DisposeAsync().AsTask();
+        await GroupRig.UntilAsync(AdvanceAndCheck, () => "the nodes have not stopped");
+        await stopping;
+
+        bool AdvanceAndCheck()
+        {
+            _clock.Advance(TimeSpan.FromMilliseconds(20));
+            return stopping.IsCompleted;
+        }
+    }
+
+    [Fact]
+    public async Task Joining_a_topic_does_not_judge_the_other_topics()
+    {
+        for (var i = 0; i < Topics; i++)
+        {
+            await _node.JoinAsync(new TopicName($"topic-{i}"), default);
+        }
+
+        Assert.InRange(_judgments.Count, Topics, 3 * Topics);
+    }
+
+    [Fact]
+    public async Task Creating_a_topic_beside_a_peer_does_not_judge_the_other_topics()
+    {
+        await _cluster.StartAsync("peer", null, _node);
+        await GroupRig.UntilAsync(
+            () => _node.Peers().Any(peer => peer.State == "connected"),
+            () => "the peer has not connected");
+
+        for (var i = 0; i < Topics; i++)
+        {
+            await _node.Policies.CreateAsync($"topic-{i}", new(), default);
+        }
+
+        Assert.InRange(_judgments.Count, Topics, 3 * Topics);
+    }
+
+    /// <summary>Each judgment of a topic reads the store's fault once.</summary>
+    private sealed class JudgmentCounter() : DelegatingStore(new MemoryStore())
+    {
+        private int _count;
+
+        public int Count => Volatile.Read(ref _count);
+
+        public override string? Fault
+        {
+            get
+            {
+                Interlocked.Increment(ref _count);
+                return base.Fault;
+            }
+        }
+    }
+}
