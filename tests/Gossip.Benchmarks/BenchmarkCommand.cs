@@ -17,6 +17,7 @@ internal static class BenchmarkCommand
         ["slow-link"] = () => new SlowLink(),
         ["restart"] = () => new Restart(),
         ["many-logs"] = () => new ManyLogs(),
+        ["joins"] = () => new Joins(),
         ["ageing"] = () => new Ageing(),
         ["idle"] = () => new Idle(),
         ["fleet"] = () => new FleetCost(),
@@ -97,7 +98,7 @@ internal static class BenchmarkCommand
         Description =
             "Payloads: catch-up 100,000; restart 1,000,000; else the time ends it. reconcile, "
             + "verify: entries. ageing: replacements, 300. latest: keys, 100,000. "
-            + "Sites: fleet 500, fleet-failover 50.",
+            + "Sites: fleet 500, fleet-failover 50. joins: topics, 3,000.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")
@@ -156,6 +157,11 @@ internal static class BenchmarkCommand
         Description = "compare, groups, latest: the other systems, by name.",
     };
 
+    private static readonly Option<DirectoryInfo[]> Builds = new("--build")
+    {
+        Description = "joins: the folder of another build of gossip to measure. Can be repeated.",
+    };
+
     private static readonly Option<DirectoryInfo?> Data = new("--data")
     {
         Description = "Where the nodes keep their data while it runs. Default: a temporary folder.",
@@ -177,7 +183,7 @@ internal static class BenchmarkCommand
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
             Publishers, Profile, Against, Data, PictureFile, Json, Kilobits, RoundTrip, Topics,
-            Histories, WritesPerKey, Grace, Clients,
+            Histories, WritesPerKey, Grace, Clients, Builds,
         };
         root.Validators.Add(result =>
         {
@@ -240,6 +246,7 @@ internal static class BenchmarkCommand
             "scale" => Scale.NodesUnlessSaid,
             "budgets" => Budgets.NodesUnlessSaid,
             "latest" or "latest-size" => 3,
+            "joins" => 1,
             _ => 5,
         },
         Seconds = result.GetValue(Seconds) ?? result.GetValue(Case) switch
@@ -269,6 +276,7 @@ internal static class BenchmarkCommand
         IsProfiled = result.GetValue(Profile),
         Against = (result.GetValue(Against) ?? Compare.DefaultSystems(result.GetValue(Concurrency)))
             .Split(',', StringSplitOptions.RemoveEmptyEntries),
+        Builds = [.. (result.GetValue(Builds) ?? []).Select(folder => folder.FullName)],
         Directory = result.GetValue(Data)?.FullName ?? Path.GetTempPath(),
     };
 }

@@ -41,6 +41,9 @@ internal sealed record Settings
     /// <summary>The number of MQTT clients; null leaves it to the case.</summary>
     public int? Clients { get; init; }
 
+    /// <summary>The folders of other builds of the gossip program.</summary>
+    public string[] Builds { get; init; } = [];
+
     /// <summary>Each payload in an entry of its own: the next call waits for the last.</summary>
     public required bool IsOneByOne { get; init; }
 

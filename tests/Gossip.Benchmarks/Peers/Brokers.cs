@@ -11,6 +11,16 @@ internal static class Brokers
 {
     private static readonly TimeSpan StartDeadline = TimeSpan.FromMinutes(1);
 
+    /// <summary>The folder of the gossip program that was built beside this one.</summary>
+    public static string CurrentGossip
+    {
+        get
+        {
+            var own = new DirectoryInfo(AppContext.BaseDirectory);
+            return Path.Combine(own.Parent!.Parent!.FullName, "Gossip.Host", own.Name);
+        }
+    }
+
     /// <summary>One server or a cluster, which drops nothing for a slow subscriber.</summary>
     public static async Task<string[]> NatsAsync(NodeCluster cluster, int servers)
     {
@@ -40,7 +50,17 @@ internal static class Brokers
     /// <summary>Three nodes of the gossip program, without a rate limit for requests.</summary>
     public static async Task<string[]> GossipAsync(NodeCluster cluster)
     {
-        var nodes = await StartGossipAsync(cluster, 3, ["--topic", NodeWorker.Topic.Value]);
+        var nodes = await StartGossipAsync(
+            cluster, new int[3], ["--topic", NodeWorker.Topic.Value]);
+        return [.. nodes.Select(ready => (string)ready["api"]!)];
+    }
+
+    /// <summary>Nodes of the gossip program without topics, at ports that members can know.
+    /// </summary>
+    public static async Task<string[]> GossipSeedsAsync(
+        NodeCluster cluster, int count, string program)
+    {
+        var nodes = await StartGossipAsync(cluster, FreePorts(count), [], program: program);
         return [.. nodes.Select(ready => (string)ready["api"]!)];
     }
 
@@ -49,7 +69,7 @@ internal static class Brokers
         NodeCluster cluster, int count, string firstNodeSettings = "")
     {
         var nodes = await StartGossipAsync(
-            cluster, count, ["--mqtt", NodeCluster.AnyPort], firstNodeSettings);
+            cluster, new int[count], ["--mqtt", NodeCluster.AnyPort], firstNodeSettings);
         return [.. nodes.Select(ready => new Uri((string)ready["mqtt"]![0]!))];
     }
 
@@ -97,14 +117,14 @@ internal static class Brokers
         return [.. ports.Select(port => $"127.0.0.1:{port}")];
     }
 
-    /// <summary>Returns what each node printed when it was ready.</summary>
+    /// <summary>Returns what each node printed when it was ready. Port 0 means any port.</summary>
     private static async Task<List<JsonObject>> StartGossipAsync(
-        NodeCluster cluster, int count, string[] arguments, string firstNodeSettings = "")
+        NodeCluster cluster, int[] ports, string[] arguments, string firstNodeSettings = "",
+        string? program = null)
     {
-        var own = new DirectoryInfo(AppContext.BaseDirectory);
-        var program = Path.Combine(own.Parent!.Parent!.FullName, "Gossip.Host", own.Name);
+        program ??= CurrentGossip;
         List<JsonObject> nodes = [];
-        for (var i = 0; i < count; i++)
+        for (var i = 0; i < ports.Length; i++)
         {
             var settings = Path.Combine(cluster.Folder, $"gossip{i}.conf");
             await File.WriteAllTextAsync(settings, $$"""
@@ -115,7 +135,7 @@ internal static class Brokers
             Start(cluster, [
                 "dotnet", "exec", Path.Combine(program, "gossip.dll"), "seed", "--json",
                 "--config", settings, "--data", Path.Combine(cluster.Folder, $"gossip{i}"),
-                "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0", .. arguments,
+                "--listen", $"127.0.0.1:{ports[i]}", "--api", "127.0.0.1:0", .. arguments,
                 .. nodes.SelectMany(peer => new[] { "--bootstrap", (string)peer["listen"]! }),
             ]);
             nodes.Add(await cluster.Servers[^1].ReadAsync("seed"));
