@@ -6,6 +6,12 @@ namespace Gossip.Actors;
 /// <summary>Operations on other nodes.</summary>
 public sealed partial class GossipNode
 {
+    /// <summary>
+    /// Whether this node has had a peer, in this run or an earlier one, or is configured to have
+    /// one: it has a bootstrap address, looks for peers, lists members, or has invited a node.
+    /// </summary>
+    public bool ExpectsPeers => _node.ExpectsPeers;
+
     /// <summary>All peers that this node knows, connected or not, with their reputation.</summary>
     public ImmutableArray<PeerView> Peers() => _node.PeerAdministration.Peers;
 

@@ -76,10 +76,20 @@ internal sealed class ListenerParts
         var records =
             await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false);
         var peers = new PeerWatch(context);
-        await peers.CatchUpAsync(stop).ConfigureAwait(false);
+        var entries = await node.CountAsync(new(records.Topic), 0, stop).ConfigureAwait(false);
+        await peers.CatchUpAsync(isFirstStart: entries == 0, stop).ConfigureAwait(false);
         var topic = new ListenerTopic(context, messages, peers);
         var end = await new MessageStore(context, topic).FindEndAsync(stop).ConfigureAwait(false);
-        return new(context, peers, topic, new(context, records, peers), end);
+        var parts = new ListenerParts(context, peers, topic, new(context, records, peers), end);
+        if (peers.HasWaited && !node.ExpectsPeers)
+        {
+            // This makes the next start a restart, even if no client connects. If the write fails,
+            // that start only waits again.
+            await parts.Records.SaveHeartbeatAsync(stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return parts;
     }
 
     public Task RunAsync(CancellationToken stop)

@@ -18,12 +18,20 @@ internal sealed class PeerWatch(ListenerContext context)
     private readonly ConcurrentDictionary<string, long> _seenAt = new();
     private long _lastDoubt;
 
+    /// <summary>Whether the start has waited for a peer.</summary>
+    public bool HasWaited { get; private set; }
+
     /// <summary>Waits until the node has what its peers have, or has been alone for a while.
     /// </summary>
-    public async Task CatchUpAsync(CancellationToken stop)
+    /// <param name="isFirstStart">
+    /// Whether the clients topic is empty. The node may then replace another one, whose peers it
+    /// does not know until they dial it.
+    /// </param>
+    /// <param name="stop">Cancels the wait.</param>
+    public async Task CatchUpAsync(bool isFirstStart, CancellationToken stop)
     {
         var (node, options, _, _) = context;
-        if (!await WaitForPeerAsync(stop).ConfigureAwait(false))
+        if (!await WaitForPeerAsync(isFirstStart, stop).ConfigureAwait(false))
         {
             return;
         }
@@ -87,12 +95,15 @@ internal sealed class PeerWatch(ListenerContext context)
         return doubt != 0 && context.Time.GetElapsedTime(doubt) < RecoveryTime;
     }
 
-    private async Task<bool> WaitForPeerAsync(CancellationToken stop)
+    private async Task<bool> WaitForPeerAsync(bool isFirstStart, CancellationToken stop)
     {
         var (node, options, time, reports) = context;
-        var mayHavePeers = node.Address is not null || !node.Peers().IsEmpty;
+        var mayHavePeers = node.Address is null
+            ? !node.Peers().IsEmpty
+            : isFirstStart || node.ExpectsPeers;
         if (mayHavePeers && options.StartTimeout > TimeSpan.Zero && !HasPeer())
         {
+            HasWaited = true;
             reports.Logger.WaitingForPeers(options.StartTimeout);
             var start = time.GetTimestamp();
             while (!HasPeer() && time.GetElapsedTime(start) < options.StartTimeout)

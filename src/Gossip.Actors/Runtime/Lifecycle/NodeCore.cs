@@ -243,8 +243,11 @@ internal sealed class NodeCore : IAsyncDisposable
     /// Whether the node accepts no connections, has no way to find a peer, and remembers none from
     /// an earlier run.
     /// </summary>
-    public bool IsStandalone => Options.Listen is null && !MayHavePeers()
-        && Outputs.Facts.Members.All.Length == 0 && _knownPeers.Load().IsEmpty;
+    public bool IsStandalone => Options.Listen is null && !SeeksOrRemembersPeers();
+
+    /// <inheritdoc cref="GossipNode.ExpectsPeers"/>
+    public bool ExpectsPeers => SeeksOrRemembersPeers() || !Outputs.PeerHistory.IsEmpty
+        || !PeerAdministration.Peers.IsEmpty || Options.Members.Any(key => key != Self.Did);
 
     public PeerAdministration PeerAdministration { get; }
 
@@ -423,6 +426,10 @@ internal sealed class NodeCore : IAsyncDisposable
         Options is not { Bootstrap: [], Discovery.Multicast: not MulticastMode.On }
         || _setup.Parts.PeerSources.Any() || PeerAdministration.Discovered.Any()
         || PeerAdministration.HasPeers;
+
+    /// <summary>The file of known peers also has the address of this node.</summary>
+    private bool SeeksOrRemembersPeers() => MayHavePeers() || Outputs.Facts.Members.All.Length > 0
+        || _knownPeers.Load().Any(peer => peer.Did != Self.Did);
 
     private async Task StopPartsAsync(TimeSpan spent)
     {

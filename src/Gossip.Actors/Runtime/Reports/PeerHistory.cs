@@ -5,7 +5,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// The peers that have been connected, with their names and the time of their last connection. It
-/// is only shown to operators, and the node decides nothing by it. Thread-safe.
+/// is shown to operators, and tells whether the node has ever had a peer. Thread-safe.
 /// </summary>
 internal sealed class PeerHistory
 {
@@ -16,6 +16,17 @@ internal sealed class PeerHistory
 
     /// <summary>Grows whenever a peer connects, disconnects or is removed.</summary>
     public long Changes => Interlocked.Read(ref _changes);
+
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _peers.Count == 0;
+            }
+        }
+    }
 
     /// <summary>Returns all peers. Those that are connected have been seen just now.</summary>
     public ImmutableArray<RememberedPeer> At(long now)
