@@ -1,15 +1,16 @@
-using System.Diagnostics.Metrics;
 using System.Text.RegularExpressions;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Server;
+using Gossip.Host.Tests.Mqtt;
+using Gossip.Tests.Releases;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Compatibility;
 
 /// <summary>
-/// Lists the instruments of a running node and its metrics at /metrics. Each label is an item of
-/// its own, so that a metric can get further labels.
+/// Lists the instruments of a running node and an MQTT listener, and their metrics at /metrics.
+/// Each label is an item of its own, so that a metric can get further labels.
 /// </summary>
 internal static partial class MetricSurface
 {
@@ -25,7 +26,10 @@ internal static partial class MetricSurface
         Retention = new() { BytesMax = 1 << 30, SweepInterval = TimeSpan.FromMilliseconds(100) },
     };
 
-    public static async Task<IEnumerable<string>> ListAsync()
+    public static async Task<IEnumerable<string>> ListAsync() =>
+        [.. await ListNodeAsync(), .. await ListMqttAsync()];
+
+    private static async Task<IEnumerable<string>> ListNodeAsync()
     {
         using var deadline = new CancellationTokenSource(GossipProcess.Deadline);
         var (logs, time, stop) = (NullLoggerFactory.Instance, TimeProvider.System, deadline.Token);
@@ -47,41 +51,35 @@ internal static partial class MetricSurface
             await Task.Delay(TimeSpan.FromMilliseconds(10), time, stop);
         }
 
-        using var client = new HttpClient();
-        var scrape = await client.GetStringAsync($"{api.Address}/metrics", stop);
-        return [.. InstrumentsOf(node), .. scrape.Split('\n').SelectMany(Describe)];
+        // The route waits only briefly for these figures, and serves the metrics without them.
+        await node.MeasureConsumersAsync();
+        await node.MeasureTopicsAsync();
+        return await ReadAsync(node, api);
     }
 
-    private static List<string> InstrumentsOf(GossipNode node)
+    /// <summary>
+    /// The listener gets a node of its own, because the node's metrics for the listener's topics
+    /// appear at unpredictable times.
+    /// </summary>
+    private static async Task<IEnumerable<string>> ListMqttAsync()
     {
-        var items = new List<string>();
-        using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, _) =>
-        {
-            if (ReferenceEquals(instrument.Meter.Scope, node))
-            {
-                items.AddRange(Describe(instrument));
+        await using var rig = await MqttRig.StartAsync(new(new(), "127.0.0.1:0"));
 
-                // Other instruments report from the node's threads, and only by chance.
-                if (instrument.IsObservable)
-                {
-                    listener.EnableMeasurementEvents(instrument);
-                }
-            }
-        };
-        listener.SetMeasurementEventCallback<long>((instrument, _, tags, _) => items.AddRange(
-            tags.ToArray().Select(tag => $"instrument {instrument.Name} {tag.Key}={tag.Value}")));
-        listener.Start();
-        listener.RecordObservableInstruments();
-        return items;
+        // The counter of refusals has labels only after the first refusal.
+        var client = await rig.ConnectAsync();
+        await client.SubscribeAsync(new string('x', 2000));
+
+        var items = await ReadAsync(rig.Api.Node, rig.Api.Server);
+        return items.Where(item => item.Contains("gossip.mqtt.", StringComparison.Ordinal)
+            || item.Contains("gossip_mqtt_", StringComparison.Ordinal));
     }
 
-    private static IEnumerable<string> Describe(Instrument instrument) =>
-    [
-        $"instrument {instrument.Name}: {instrument.GetType().Name.Split('`')[0]} of "
-            + $"{instrument.Meter.Name}{(instrument.Unit is { } unit ? $", in {unit}" : "")}",
-        .. (instrument.Meter.Tags ?? []).Select(tag => $"meter {instrument.Meter.Name} {tag.Key}"),
-    ];
+    private static async Task<IEnumerable<string>> ReadAsync(GossipNode node, ApiServer api)
+    {
+        using var client = new HttpClient { Timeout = GossipProcess.Deadline };
+        var scrape = await client.GetStringAsync($"{api.Address}/metrics");
+        return [.. InstrumentSurface.List(node), .. scrape.Split('\n').SelectMany(Describe)];
+    }
 
     private static IEnumerable<string> Describe(string line) => line.Split(' ', '{') switch
     {

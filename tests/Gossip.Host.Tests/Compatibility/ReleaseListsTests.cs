@@ -1,3 +1,5 @@
+using Gossip.Tests.Releases;
+
 namespace Gossip.Host.Tests.Compatibility;
 
 /// <summary>Checks how the lists of releases are recorded and compared.</summary>

@@ -1,10 +1,10 @@
-namespace Gossip.Host.Tests.Compatibility;
+namespace Gossip.Tests.Releases;
 
 /// <summary>
 /// Stores what each release offered, as one sorted text file for each release and kind of item.
 /// To record a new release, run this command at its commit and commit the new folder:
 /// <code>
-/// RECORD_RELEASE=COMMIT dotnet test tests/Gossip.Host.Tests --filter ReleasedSurfaceTests
+/// RECORD_RELEASE=COMMIT dotnet test GossipActors.sln --filter ReleasedSurfaceTests
 /// </code>
 /// </summary>
 internal sealed class ReleaseLists(string folder)
@@ -14,7 +14,8 @@ internal sealed class ReleaseLists(string folder)
     /// <summary>It has no GOSSIP_ prefix, because commands refuse unknown ones.</summary>
     public const string RecordVariable = "RECORD_RELEASE";
 
-    public static ReleaseLists OfRepository { get; } = new(Fixtures.PathOf("Releases"));
+    public static ReleaseLists OfRepository { get; } =
+        new(Path.Combine(SourceTree.Root, "tests/Gossip.Host.Tests/Compatibility/Releases"));
 
     public string[] Read(string release, string kind) => File.ReadAllLines(PathOf(release, kind));
 

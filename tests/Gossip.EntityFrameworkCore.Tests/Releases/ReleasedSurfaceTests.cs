@@ -1,0 +1,35 @@
+using Gossip.EntityFrameworkCore.Trials;
+using Gossip.Tests.Releases;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace Gossip.EntityFrameworkCore.Tests;
+
+/// <summary>
+/// Checks that the outbox still reports what it did in each release. The class with this name in
+/// the tests of the command checks everything else, and one command records the lists of both.
+/// </summary>
+public sealed class ReleasedSurfaceTests
+{
+    [Fact]
+    public async Task Released_metrics_and_health_checks_of_the_outbox_still_exist()
+    {
+        await using var shop = await Shop.CreateAsync(null);
+        var app = await shop.StartAsync();
+
+        // The relay creates its metrics before it publishes anything.
+        await app.SaveAsync("text");
+        await shop.WaitForRowsAsync(0);
+        var health = await app.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        string[] items =
+        [
+            .. InstrumentSurface.List(app.Node),
+            .. from check in health.Entries
+               from tag in check.Value.Tags
+               select $"health check {check.Key} with the tag {tag}",
+        ];
+
+        var ofOutbox = items.Where(item => item.Contains("outbox", StringComparison.Ordinal));
+        ReleasedItems.AssertNoneIsMissing("outbox", ofOutbox, since: "e742d7bf");
+    }
+}

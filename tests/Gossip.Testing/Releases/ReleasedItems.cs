@@ -1,0 +1,33 @@
+namespace Gossip.Tests.Releases;
+
+/// <summary>Compares what the current build offers with the lists of the releases.</summary>
+internal static class ReleasedItems
+{
+    /// <summary>Records the items first if <see cref="ReleaseLists.RecordVariable"/> is set.
+    /// </summary>
+    /// <param name="kind">The name of the lists.</param>
+    /// <param name="surface">The current items.</param>
+    /// <param name="since">The first release that has a list of this kind.</param>
+    public static void AssertNoneIsMissing(
+        string kind, IEnumerable<string> surface, string since = ReleaseLists.FirstRelease)
+    {
+        string[] current = [.. surface];
+        var lists = ReleaseLists.OfRepository;
+        if (Environment.GetEnvironmentVariable(ReleaseLists.RecordVariable) is { Length: > 0 } name)
+        {
+            lists.Record(name, kind, current);
+        }
+
+        if (lists.Read(since, kind).Length == 0)
+        {
+            throw new InvalidOperationException($"The list '{kind}' of {since} is empty.");
+        }
+
+        if (lists.Missing(kind, current) is [_, ..] missing)
+        {
+            throw new InvalidOperationException(
+                "Programs may depend on these items of a release, but they no longer exist. "
+                + $"Restore them; do not edit the release's list.\n{string.Join('\n', missing)}");
+        }
+    }
+}
