@@ -12,7 +12,10 @@ public sealed class TidyTests
     [Fact]
     public void Sources_are_narrow_and_plain()
     {
-        var files = SourceTree.Files.Where(f => Path.GetExtension(f) == ".cs").ToArray();
+        var files = SourceTree.Files
+            .Where(f => Path.GetExtension(f) == ".cs")
+            .Where(f => !f.EndsWith(".g.cs", StringComparison.Ordinal))
+            .ToArray();
         Assert.Contains("tests/Gossip.Tests/TidyTests.cs", files);
         Report(files.SelectMany(f => Complaints(f, SourceTree.Read(f))));
     }

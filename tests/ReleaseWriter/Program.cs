@@ -1,7 +1,18 @@
 using Gossip.Actors;
 using Gossip.Tests.Releases;
 
-// Usage: (write | report | die) DIRECTORY [CONNECTION-STRING]
+// Usage: (write | report | die)[-hub] DIRECTORY [CONNECTION-STRING]
+#if HUB
+if (args[0] is "write-hub" or "die-hub" or "report-hub")
+{
+    var hub = new ReleaseHub(args[1], args.ElementAtOrDefault(2));
+    await (args[0] == "report-hub"
+        ? HubScenario.ReportAsync(hub)
+        : HubScenario.WriteAsync(hub, dies: args[0] == "die-hub"));
+    return;
+}
+#endif
+
 var options = ReleaseNode.Options(args[1], args.ElementAtOrDefault(2));
 if (args[0] == "write")
 {

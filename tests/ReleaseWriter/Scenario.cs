@@ -12,7 +12,7 @@ namespace Gossip.Tests.Releases;
 /// <summary>Fills a store with everything that the release can keep.</summary>
 internal static class Scenario
 {
-    /// <summary>Retention removes the entries of a log in segments that end below this.</summary>
+    /// <summary>Retention must remove at least the entries of a log below this.</summary>
     private const int Floor = 1024;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
@@ -20,17 +20,27 @@ internal static class Scenario
     public static async Task WriteAsync(GossipOptions options)
     {
         var eager = options.Retention with { Grace = TimeSpan.Zero, SweepInterval = Tick };
+        var trimming = eager with { TopicBytesMax = 1000 };
         await using (var release = await StartAsync(options with
         {
             Listen = "127.0.0.1:0",
             Topics = [News, Numbers, Echoes],
-            Retention = eager with { TopicBytesMax = 1000 },
         }))
         {
             await WriteNewsAsync(release);
             await WritePlansAsync(release.Node);
             await RunActorsAsync(release);
+#if HUB
+            // Since 0.3.0, a quota also deletes from small topics.
+            var others = (await release.Node.TopicsAsync(default)).Where(t => t.Name != Numbers);
+            trimming = trimming with
+            {
+                Protected = [.. others.Select(topic => new TopicRef(topic.Id, topic.Name))],
+            };
+#endif
         }
+
+        await TrimNumbersAsync(options with { Retention = trimming });
 
 #if !RELEASE_228347b
         await WriteLedgerAsync(options, eager with { EntitySettle = Tick });
@@ -141,15 +151,9 @@ internal static class Scenario
 
         for (var number = 1; number <= Floor + 5; number++)
         {
-            if (number == Floor)
-            {
-                await UntilAsync("sum is ahead of retention", () => HaveCaughtUp(node));
-            }
-
             await PublishAsync(node, Numbers, $"{number}");
         }
 
-        await UntilAsync("numbers is trimmed", () => IsTrimmedAsync(release, "numbers"));
         await UntilAsync("the actors have caught up", () => HaveCaughtUp(node));
         await (await node.SubscribeAsync(Numbers, "counter", default))
             .AcknowledgeAsync(Floor + 1, default);
@@ -158,6 +162,15 @@ internal static class Scenario
         await UntilAsync(
             "the event is stored", () => release.StateOf("picky")!.Contains("Bonus = 7"));
 #endif
+    }
+
+    /// <summary>Afterward, only its snapshot has the state of the actor "sum".</summary>
+    private static async Task TrimNumbersAsync(GossipOptions options)
+    {
+        await using var release = await StartAsync(options);
+        await release.AttachActorsAsync();
+        await UntilAsync("numbers is trimmed", () => IsTrimmedAsync(release, "numbers"));
+        await UntilAsync("the actors have caught up", () => HaveCaughtUp(release.Node));
     }
 
 #if !RELEASE_228347b
@@ -198,7 +211,7 @@ internal static class Scenario
         node.Actors().All(actor => actor is { State: TopicActorState.Running, Lag: 0 });
 
     private static async Task<bool> IsTrimmedAsync(ReleaseNode release, string label) =>
-        (await release.FindAsync(label))!.Rows.Any(row => row.Holdings.Floor == Floor);
+        (await release.FindAsync(label))!.Rows.Any(row => row.Holdings.Floor >= Floor);
 
     private static Task<ReleaseNode> StartAsync(GossipOptions options) =>
         ReleaseNode.StartAsync(options, TimeProvider.System);

@@ -1,28 +1,18 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using Gossip.Actors;
 using Gossip.Tests.Nodes;
-using Gossip.Tests.Storage;
 using Microsoft.Data.Sqlite;
 
 namespace Gossip.Tests.Releases;
 
-/// <summary>An unpacked copy of what a release wrote; see tests/ReleaseWriter.</summary>
-internal sealed class ReleaseFixture : IDisposable
+/// <summary>An unpacked copy of the node that a release wrote; see tests/ReleaseWriter.</summary>
+/// <param name="name">The commit and the archive, such as "50a6274/sqlite".</param>
+internal sealed class ReleaseFixture(string name) : IDisposable
 {
     /// <summary>Only a test that fails waits this long.</summary>
     public static readonly TimeSpan Patience = ReleaseNode.Patience;
 
-    private readonly TestDirectory _directory = new();
+    private readonly ReleaseArchive _archive = new(name);
     private readonly ReleaseClock _time = new();
-
-    /// <param name="name">The commit and the archive, such as "50a6274/sqlite".</param>
-    public ReleaseFixture(string name)
-    {
-        using var packed = File.OpenRead(PathOf($"{name}.tar.gz"));
-        using var archive = new GZipStream(packed, CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(archive, _directory.Path, overwriteFiles: false);
-    }
 
     public string DataDirectory => FileOf("data");
 
@@ -30,9 +20,9 @@ internal sealed class ReleaseFixture : IDisposable
     public string? Database { get; set; }
 
     /// <summary>Returns what a release read back from the store that it wrote.</summary>
-    public static string[] ReportOf(string name) => File.ReadAllLines(PathOf($"{name}.txt"));
+    public static string[] ReportOf(string name) => ReleaseArchive.ReportOf(name);
 
-    public string FileOf(string name) => _directory.File(name);
+    public string FileOf(string file) => _archive.FileOf(file);
 
     public Task<ReleaseNode> StartAsync() => ReleaseNode.StartAsync(
         ReleaseNode.Options(DataDirectory, Database) with
@@ -61,8 +51,5 @@ internal sealed class ReleaseFixture : IDisposable
         return release.StatusOf(actor).LastError;
     }
 
-    public void Dispose() => _directory.Dispose();
-
-    private static string PathOf(string file) =>
-        Path.Combine(SourceTree.Root, "tests/Gossip.Tests/Releases", file);
+    public void Dispose() => _archive.Dispose();
 }

@@ -1,7 +1,5 @@
-using System.Diagnostics;
 using Gossip.Actors.Storage;
 using Gossip.Tests.Storage;
-using Npgsql;
 
 namespace Gossip.Tests.Releases;
 
@@ -17,14 +15,20 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
     public Task The_database_of_b8309c05_has_everything_that_it_read_back() =>
         CompareAsync("b8309c05/postgres");
 
-    /// <summary>This fails if someone edits a released migration.</summary>
     [StoreFact]
-    public async Task The_migrated_database_of_b8309c05_has_the_schema_of_a_new_one()
+    public Task The_database_of_e742d7bf_has_everything_that_it_read_back() =>
+        CompareAsync("e742d7bf/postgres");
+
+    /// <summary>This fails if someone edits a released migration.</summary>
+    [PostgresTheory]
+    [InlineData("b8309c05/postgres")]
+    [InlineData("e742d7bf/postgres")]
+    public async Task A_migrated_database_has_the_schema_of_a_new_one(string name)
     {
-        using var migrated = new ReleaseFixture("b8309c05/postgres");
+        using var migrated = new ReleaseFixture(name);
         migrated.Database = await server.CreateDatabaseAsync();
-        await LoadAsync(new(migrated.Database), migrated.FileOf("dump.sql"));
-        using var created = new ReleaseFixture("b8309c05/postgres");
+        await PostgresDump.LoadAsync(migrated.Database, migrated.FileOf("dump.sql"));
+        using var created = new ReleaseFixture(name);
         created.Database = await server.CreateDatabaseAsync();
         Directory.Delete(created.DataDirectory, recursive: true);
 
@@ -41,7 +45,7 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
         const string Name = "50a6274/postgres";
         using var fixture = new ReleaseFixture(Name);
         var database = await server.CreateDatabaseAsync();
-        await LoadAsync(new(database), fixture.FileOf("dump.sql"));
+        await PostgresDump.LoadAsync(database, fixture.FileOf("dump.sql"));
         await PostgresServer.QueryAsync(database, """
             DROP SCHEMA public; ALTER SCHEMA gossip RENAME TO public;
             CREATE SCHEMA gossip;
@@ -76,7 +80,7 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
     {
         using var fixture = new ReleaseFixture(name);
         fixture.Database = await server.CreateDatabaseAsync();
-        await LoadAsync(new(fixture.Database), fixture.FileOf("dump.sql"));
+        await PostgresDump.LoadAsync(fixture.Database, fixture.FileOf("dump.sql"));
 
         await ReleaseComparison.RunAsync(fixture, ReleaseFixture.ReportOf(name));
     }
@@ -94,22 +98,5 @@ public sealed class ReleasePostgresTests(PostgresServer server) : IClassFixture<
             """);
         Assert.Contains("consumer_groups", $"{schema}", StringComparison.Ordinal);
         return $"{schema}".Split(';');
-    }
-
-    private static async Task LoadAsync(NpgsqlConnectionStringBuilder database, string dump)
-    {
-        string[] arguments =
-        [
-            "-X", "-q", "-v", "ON_ERROR_STOP=1", "-o", $"{dump}.out", "-f", dump,
-            "-h", database.Host!, "-U", database.Username!, database.Database!,
-        ];
-        using var psql = Process.Start(
-            new ProcessStartInfo(Path.Combine(PostgresServer.Programs!, "psql"), arguments)
-            {
-                RedirectStandardError = true,
-            })!;
-        var errors = await psql.StandardError.ReadToEndAsync();
-        await psql.WaitForExitAsync();
-        Assert.True(psql.ExitCode == 0, $"psql: {errors}");
     }
 }

@@ -1,0 +1,21 @@
+using Gossip.Tests;
+using Gossip.Tests.Releases;
+using Gossip.Tests.Storage;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>The current listener continues what that of a release stored in PostgreSQL.</summary>
+[Slow]
+public sealed class ReleaseMqttPostgresTests(PostgresServer server) : IClassFixture<PostgresServer>
+{
+    [PostgresTheory]
+    [InlineData("e742d7bf/hub-postgres")]
+    public async Task Clients_get_their_sessions_retained_messages_and_wills(string archive)
+    {
+        using var fixture = await HubFixture.LoadAsync(archive, server);
+
+        var lines = await ReleaseMqtt.ContinueAsync(fixture.Hub);
+
+        Assert.Equal(fixture.ReportOf(ReleaseMqtt.Feature), lines);
+    }
+}

@@ -1,0 +1,19 @@
+using Gossip.Tests.Releases;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>The current listener continues what that of a release stored in SQLite.</summary>
+public sealed class ReleaseMqttTests
+{
+    [Theory]
+    [InlineData("e742d7bf/hub-sqlite")]
+    [InlineData("e742d7bf/hub-killed")]
+    public async Task Clients_get_their_sessions_retained_messages_and_wills(string archive)
+    {
+        using var fixture = new HubFixture(archive);
+
+        var lines = await ReleaseMqtt.ContinueAsync(fixture.Hub);
+
+        Assert.Equal(fixture.ReportOf(ReleaseMqtt.Feature), lines);
+    }
+}

@@ -1,0 +1,31 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Tests.Releases;
+
+/// <summary>
+/// Reads the age of an entry that the hub of a fixture copied from a member before its clock
+/// jumped. Retention deletes entries by that age.
+/// </summary>
+internal static class ReleaseAges
+{
+    public const string Feature = "ages";
+
+    public static readonly TopicName Topic = new("archive");
+
+    public static async Task<List<string>> ContinueAsync(ReleaseHub hub)
+    {
+        await using var node = await hub.StartAsync();
+        List<string> lines = [];
+        await node.EntityTopicOf(Topic).ReadStoreAsync(async (store, topic) =>
+        {
+            var measured = await ((IEntryAgeStore)store).MeasureAsync(new(topic), default);
+            lines.AddRange(measured.Ranges!.Values.Select(range => Describe(range.First)));
+        });
+        return lines;
+    }
+
+    private static string Describe(DatedEntry entry) =>
+        $"entry {entry.Seq} stamped={entry.Stamped} arrived={entry.Arrived} "
+        + $"expiry-age={entry.AgeAtArrival.ForExpiry} order-age={entry.AgeAtArrival.ForOrder}";
+}

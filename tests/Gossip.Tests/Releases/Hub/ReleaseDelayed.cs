@@ -1,0 +1,28 @@
+namespace Gossip.Tests.Releases;
+
+/// <summary>Lets the delayed messages of a hub fixture become due.</summary>
+internal static class ReleaseDelayed
+{
+    public const string Feature = "delayed";
+    public const string Topic = "reminders";
+
+    /// <summary>The text of the message that is due after all others.</summary>
+    public const string Last = "last";
+
+    /// <summary>This moves the hub's clock forward.</summary>
+    public static async Task<List<string>> ContinueAsync(ReleaseHub hub)
+    {
+        List<string> lines = [];
+        await using (var early = await hub.StartAsync())
+        {
+            var wasWaiting = await early.CancelDelayedAsync(Topic, "unwanted");
+            lines.Add($"'unwanted' was waiting: {wasWaiting}");
+            await early.PublishAsync(Topic, "nothing is due yet", new() { MessageId = "marker" });
+        }
+
+        hub.Clock = new(TimeSpan.FromHours(6));
+        await using var node = await hub.StartAsync();
+        var messages = await ReleaseHub.ReadUntilAsync(node, Topic, Last);
+        return [.. lines, .. messages.Select(ReleaseHub.Describe)];
+    }
+}
