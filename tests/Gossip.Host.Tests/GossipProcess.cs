@@ -21,6 +21,9 @@ internal sealed class GossipProcess : IDisposable
     /// <summary>Where peers dial it.</summary>
     public string Listen { get; private set; } = "";
 
+    /// <summary>Where MQTT clients connect, or null if the node has no MQTT listener.</summary>
+    public Uri? Mqtt { get; private set; }
+
     public static GossipProcess Start(params string[] arguments) =>
         Start(AppContext.BaseDirectory, arguments);
 
@@ -85,6 +88,11 @@ internal sealed class GossipProcess : IDisposable
         node.Api = ready.RootElement.GetProperty("api").GetString()!;
         node.Did = ready.RootElement.GetProperty("did").GetString()!;
         node.Listen = ready.RootElement.GetProperty("listen").GetString()!;
+        if (ready.RootElement.TryGetProperty("mqtt", out var mqtt) && mqtt.GetArrayLength() > 0)
+        {
+            node.Mqtt = new(mqtt[0].GetString()!);
+        }
+
         return node;
     }
 

@@ -15,6 +15,9 @@ internal static class Builds
     /// <summary>Version 0.2.0.</summary>
     public const string FirstWithGroups = "b8309c05";
 
+    /// <summary>Version 0.3.0.</summary>
+    public const string FirstWithMqtt = "e742d7bf";
+
     public static string FolderOf(string build) => build == Current
         ? AppContext.BaseDirectory
         : Path.Combine(SourceTree.Root, "artifacts", "releases", build);

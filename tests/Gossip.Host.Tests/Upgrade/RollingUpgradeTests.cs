@@ -73,6 +73,33 @@ public sealed class RollingUpgradeTests : IDisposable
         await ExchangeAsync(upgraded, current);
     }
 
+    [ReleaseTheory(Builds.FirstWithMqtt)]
+    [InlineData(Builds.FirstWithMqtt, Builds.Current)]
+    [InlineData(Builds.Current, Builds.FirstWithMqtt)]
+    public async Task Nodes_share_topics_and_an_MQTT_session_while_one_of_0_3_0_is_upgraded(
+        string listening, string dialing)
+    {
+        const string Mqtt = MovingMqttSession.Settings;
+        using var listener =
+            await RunningBuild.StartAsync(listening, DataOf(listening), hocon: Mqtt);
+        await PublishAsync(listener);
+        using var dialer = await RunningBuild.StartAsync(dialing, DataOf(dialing), listener, Mqtt);
+        var (old, current) = dialing == Builds.Current ? (listener, dialer) : (dialer, listener);
+        await ShareTopicsAndErasuresAsync(old, current);
+        await MovingMqttSession.BeginAsync(old);
+        await MovingMqttSession.MoveAsync(from: old, to: current, "first");
+        await MovingMqttSession.MoveAsync(from: current, to: old, "second");
+
+        await old.StopAsync();
+        await PublishAsync(current);
+        using var upgraded = await RunningBuild.StartAsync(
+            Builds.Current, DataOf(Builds.FirstWithMqtt), dialer == old ? current : null, Mqtt);
+
+        Assert.Equal(old.Did, upgraded.Did);
+        await ExchangeAsync(upgraded, current);
+        await MovingMqttSession.MoveAsync(from: current, to: upgraded, "third");
+    }
+
     /// <summary>The old node dials, because only the accepting side behaves differently.</summary>
     [ReleaseFact(Builds.OldestCompatible)]
     public async Task An_old_node_with_the_secret_replicates_with_one_that_accepts_only_members()
@@ -140,17 +167,6 @@ public sealed class RollingUpgradeTests : IDisposable
             (await reader.GetAsync($"{RunningBuild.PathOf(RunningBuild.PublicTopic)}/entries"))
                 ["entries"]!.AsArray().Any(entry => (string?)entry!["id"] == id
                     && ((bool?)entry["erased"] ?? false) == isErased));
-    }
-
-    private static async Task ExpectEqualRoundAsync(RunningBuild node, RunningBuild peer)
-    {
-        // A round may be interrupted while the nodes settle on one of two connections. One that
-        // ends as "mended" is not enough: it would do so for ever if the summaries differed.
-        await node.UntilAsync("a round that ends equal", async () =>
-            (await node.PostAsync("/sync"))["results"]!.AsArray() is [{ } round]
-            && (string?)round["did"] == peer.Did
-            && (bool)round["equal"]!
-            && (string?)round["outcome"] == "equal");
     }
 
     private static async Task ExpectGoodReputationAsync(RunningBuild node, RunningBuild peer)
@@ -235,8 +251,8 @@ public sealed class RollingUpgradeTests : IDisposable
                 (string)(await other.GetAsync(path))["root"]!);
         }
 
-        await ExpectEqualRoundAsync(one, other);
-        await ExpectEqualRoundAsync(other, one);
+        await one.ExpectEqualRoundAsync(other);
+        await other.ExpectEqualRoundAsync(one);
         await ExpectNoComplaintsAsync(one, other);
         await ExpectNoComplaintsAsync(other, one);
     }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Gossip.Host.Contracts;
@@ -37,6 +38,8 @@ internal sealed class RunningBuild : IDisposable
     public string Did => _process.Did;
 
     public string Listen => _process.Listen;
+
+    public Uri? Mqtt => _process.Mqtt;
 
     /// <summary>Starts a node that dials the given peer, or only listens.</summary>
     public static async Task<RunningBuild> StartAsync(
@@ -95,6 +98,26 @@ internal sealed class RunningBuild : IDisposable
 
     public async Task<long> CounterAsync(string name) =>
         (long)(await GetAsync("/status"))["counters"]![name]!;
+
+    /// <summary>Returns the value of a metric that has only one series.</summary>
+    public async Task<long> MetricAsync(string name)
+    {
+        var lines = (await _http.GetStringAsync("/metrics")).Split('\n');
+        var series = Assert.Single(lines, line => line.Split('{', ' ')[0] == name);
+        return long.Parse(series.Split(' ')[^1], CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Runs rounds until this node and its only peer have the same entries.</summary>
+    /// <remarks>
+    /// A round may be interrupted while the nodes settle on one of two connections. One that ends
+    /// as "mended" is not enough: it would do so for ever if the summaries differed.
+    /// </remarks>
+    public Task ExpectEqualRoundAsync(RunningBuild peer) => UntilAsync(
+        "a round that ends equal",
+        async () => (await PostAsync("/sync"))["results"]!.AsArray() is [{ } round]
+            && (string?)round["did"] == peer.Did
+            && (bool)round["equal"]!
+            && (string?)round["outcome"] == "equal");
 
     /// <summary>Waits for a condition. If it is never met, the failure shows the log.</summary>
     public Task UntilAsync(string expected, Func<Task<bool>> condition) =>
