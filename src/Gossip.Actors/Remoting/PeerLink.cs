@@ -43,8 +43,11 @@ internal sealed class PeerLink(
 
     public Did Peer => peer;
 
-    /// <summary>Whether the peer is a member, and has said which members it has known.</summary>
+    /// <summary>Whether the peer is a member, and has said which members it remembers.</summary>
     public bool HasListedMembers { get; init; }
+
+    /// <summary>The address that the peer advertises; null if it does not listen.</summary>
+    public string? ListenAddress { get; init; }
 
     /// <summary>The peer's last answer about its topics; null if it has given none.</summary>
     public ProbeAnswer? ProbeAnswer { get; set; }

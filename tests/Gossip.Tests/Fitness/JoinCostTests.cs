@@ -8,7 +8,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Gossip.Tests.Fitness;
 
 /// <summary>
-/// Counts how often topics are judged. The node's clock stands still, so no periodic work counts.
+/// Counts how often topics are judged. Less than a second passes on the node's clock, so the
+/// periodic pass over all topics does not count.
 /// </summary>
 [Row("G27")]
 public sealed class JoinCostTests : IAsyncLifetime
@@ -49,6 +50,20 @@ public sealed class JoinCostTests : IAsyncLifetime
         for (var i = 0; i < Topics; i++)
         {
             await _node.JoinAsync(new TopicName($"topic-{i}"), default);
+        }
+
+        Assert.InRange(_judgments.Count, Topics, 3 * Topics);
+    }
+
+    [Fact]
+    public async Task Topics_that_wait_for_an_unreachable_peer_are_not_judged_ten_times_a_second()
+    {
+        _node.Discover(Ports.FindAddress());
+
+        for (var i = 0; i < Topics; i++)
+        {
+            await _node.JoinAsync(new TopicName($"topic-{i}"), default);
+            _clock.Advance(TimeSpan.FromMilliseconds(900) / Topics);
         }
 
         Assert.InRange(_judgments.Count, Topics, 3 * Topics);

@@ -20,7 +20,13 @@ public sealed class NewClusterTests : IAsyncLifetime
     {
         Tune = (_, o) => o with
         {
-            Times = o.Times with { CatchUpTimeout = Hour, RedialMin = Hour, RedialMax = Hour },
+            Times = o.Times with
+            {
+                CatchUpTimeout = Hour,
+                HandshakeTimeout = Deadline,
+                RedialMin = Hour,
+                RedialMax = Hour,
+            },
         },
     };
 
@@ -99,6 +105,17 @@ public sealed class NewClusterTests : IAsyncLifetime
 
         await GroupRig.UntilAsync(
             () => node.Peers() is [{ State: "connected" }], () => "it still dials itself");
+        await AssertWaitsAfterAnswerAsync(node);
+    }
+
+    [Fact]
+    public async Task A_name_that_the_peer_does_not_advertise_may_stand_for_further_members()
+    {
+        var seed = await StartSeedAsync();
+        var name = seed.Address!.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
+
+        var node = await StartAsync("new", Ports.FindAddress(), name);
+
         await AssertWaitsAfterAnswerAsync(node);
     }
 

@@ -139,6 +139,22 @@ public sealed class TopicFitnessTests
         Assert.Equal(TopicCondition.Current, Judge(3, idle).Condition);
     }
 
+    [Theory]
+    [InlineData(true, false, false)]
+    [InlineData(true, true, true)]
+    [InlineData(false, false, true)]
+    public void A_searching_member_that_lacks_the_topic_holds_up_a_node_that_has_just_started(
+        bool hasJustStarted, bool isMemberIdle, bool isCurrent)
+    {
+        var stage = isMemberIdle ? CatchUpStage.Idle : CatchUpStage.Searching;
+        var seen = With(new MemberCopy(Other.Did) { Stage = stage }) with
+        {
+            Search = new() { MayHaveMembers = true, HasJustStarted = hasJustStarted },
+        };
+
+        Assert.Equal(isCurrent, Judge(1, seen).Condition == TopicCondition.Current);
+    }
+
     [Fact]
     public void Among_new_members_only_the_owner_ends_the_search_for_an_owned_topic()
     {

@@ -94,6 +94,13 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
     private static bool AwaitsOwner(TopicObservation seen) =>
         seen.IsOwned && !seen.Members.Any(member => member.Did == seen.Owner && member.HasTopic);
 
+    /// <summary>
+    /// A member that is new itself cannot name those that are about to dial this node, so its lack
+    /// of the topic proves nothing yet.
+    /// </summary>
+    private static bool OthersExpectMore(TopicObservation seen) => seen.Search.HasJustStarted
+        && seen.Members.Any(member => member.Stage >= CatchUpStage.Searching);
+
     /// <summary>Whether a member is catching up, or has just done so and has more now.</summary>
     private static bool IsPassingOn(MemberCopy member) => member.Stage switch
     {
@@ -142,7 +149,8 @@ internal sealed class CatchUp(TimeSpan timeout, TimeSpan quietSince)
         }
 
         Stage = CatchUpStage.Idle;
-        return hasSource || members.All(IsSettled) ? FitnessCause.None : FitnessCause.Searching;
+        var isNew = members.All(IsSettled) && !OthersExpectMore(seen);
+        return hasSource || isNew ? FitnessCause.None : FitnessCause.Searching;
     }
 
     /// <summary>

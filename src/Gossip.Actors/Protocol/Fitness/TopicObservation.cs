@@ -81,6 +81,9 @@ internal readonly record struct MemberSearch
     /// <summary>Whether the first attempt to connect to such an address is still running.</summary>
     public bool IsDialing { get; init; }
 
-    /// <summary>Whether it has just started, and further members may yet connect.</summary>
+    /// <summary>Whether members that dial it may not have tried again since its start.</summary>
+    public bool HasJustStarted { get; init; }
+
+    /// <summary>Whether it has a reason to expect that further members will connect.</summary>
     public bool ExpectsMore { get; init; }
 }

@@ -23,19 +23,22 @@ internal sealed class ExpectedPeers(NodeContext node, MemberHistory members)
     ];
 
     /// <summary>
-    /// Returns whether all bootstrap addresses have answered, and no known member is missing.
+    /// Returns whether every bootstrap address is that of a connected member, and no known member
+    /// is missing.
     /// </summary>
     /// <remarks>
-    /// Members tell each other which members they have known. A replacement therefore learns of
-    /// its predecessor, and of any member that has not dialed it yet. A node that has no bootstrap
-    /// address, or whose own address is one, is a seed and cannot know who will dial it.
+    /// The member must advertise the address, because any other name can stand for several nodes.
+    /// Members tell each other which members they remember, so a peer with data names those that
+    /// have not dialed this node yet. A node that has no bootstrap address, or whose own address is
+    /// one, is a seed and cannot know who will dial it.
     /// </remarks>
-    /// <param name="answered">The result of <see cref="FindAnsweredAddresses"/>.</param>
     /// <param name="trusted">The links with members and with bootstrap peers.</param>
-    public bool AreAllConnected(HashSet<string> answered, IEnumerable<PeerLink> trusted)
+    public bool AreAllConnected(IEnumerable<PeerLink> trusted)
     {
         var bootstrap = node.Options.Bootstrap;
-        if (bootstrap.Count == 0 || !answered.IsSupersetOf(bootstrap)
+        var advertised = trusted.Select(link => link.ListenAddress)
+            .ToHashSet(StringComparer.OrdinalIgnoreCase);
+        if (bootstrap.Count == 0 || !advertised.IsSupersetOf(bootstrap)
             || !trusted.All(link => link.HasListedMembers))
         {
             return false;

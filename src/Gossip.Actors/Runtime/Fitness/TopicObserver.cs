@@ -16,6 +16,9 @@ internal sealed class TopicObserver(
     /// <summary>Whether the node knows a peer, or has a way to find one.</summary>
     public required Func<bool> SeeksPeers { get; init; }
 
+    /// <summary>Whether it looks for peers on the LAN or in sources of the application.</summary>
+    public required bool DiscoversPeers { get; init; }
+
     /// <summary>Whether another node can have been a cluster member before this one started.
     /// </summary>
     public required bool CanHaveMembers { get; init; }
@@ -49,8 +52,9 @@ internal sealed class TopicObserver(
         var silent = dialed.FindAll(peer => peer.IsDialed && !answered.Contains(peer.Address));
 
         // Members that dial this node try again within redial-max.
-        var mayBeDialed = AwaitsMembers && uptime < times.RedialMax * 1.2
-            && !_expected.AreAllConnected(answered, byTrust[true]);
+        var hasJustStarted = AwaitsMembers && uptime < times.RedialMax * 1.2;
+        var mayBeDialed =
+            hasJustStarted && (DiscoversPeers || !_expected.AreAllConnected(byTrust[true]));
         return new(
             [.. byTrust[true]],
             byTrust[false].ToLookup(link => link.Peer),
@@ -59,6 +63,7 @@ internal sealed class TopicObserver(
                 MayHaveMembers = SeeksPeers(),
                 HasSilentAddress = silent.Count > 0,
                 IsDialing = isStarting && silent.Exists(peer => peer.Attempts == 0),
+                HasJustStarted = hasJustStarted,
                 ExpectsMore = isStarting && (silent.Count > 0 || mayBeDialed),
             },
             new(() => Actors().ToLookup(actor => actor.Topic)));

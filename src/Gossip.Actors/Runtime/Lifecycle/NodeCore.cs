@@ -330,6 +330,7 @@ internal sealed class NodeCore : IAsyncDisposable
         new(Context, Store, Outputs.Facts, Outputs.Faults, Topics, _connectionTable, _router)
         {
             SeeksPeers = MayHavePeers,
+            DiscoversPeers = DiscoversPeers(),
 
             // No other node can have a secret that this one has just created.
             CanHaveMembers = Options.HasMembers
@@ -422,10 +423,11 @@ internal sealed class NodeCore : IAsyncDisposable
     }
 
     /// <summary>Whether the node knows a peer, or has a way to find one.</summary>
-    private bool MayHavePeers() =>
-        Options is not { Bootstrap: [], Discovery.Multicast: not MulticastMode.On }
-        || _setup.Parts.PeerSources.Any() || PeerAdministration.Discovered.Any()
-        || PeerAdministration.HasPeers;
+    private bool MayHavePeers() => Options.Bootstrap.Count > 0 || DiscoversPeers()
+        || PeerAdministration.Discovered.Any() || PeerAdministration.HasPeers;
+
+    private bool DiscoversPeers() =>
+        Options.Discovery.Multicast == MulticastMode.On || _setup.Parts.PeerSources.Any();
 
     /// <summary>The file of known peers also has the address of this node.</summary>
     private bool SeeksOrRemembersPeers() => MayHavePeers() || Outputs.Facts.Members.All.Length > 0
