@@ -20,8 +20,9 @@ internal static class HubRows
         {
             await using var cluster = new Cluster();
             var hub = await cluster.StartHubAsync(s.Options.Fleet);
-            await cluster.EnrolAsync("oslo", hub);
+            var site = await cluster.EnrolAsync("oslo", hub);
             await cluster.StopAsync(hub);
+            await cluster.StopAsync(site); // It would reconnect to the restarted hub.
             hub = await cluster.StartHubAsync(s.Options.Fleet);
             return $"{(await hub.Fleet.ListAsync())[0].State}";
         }),
