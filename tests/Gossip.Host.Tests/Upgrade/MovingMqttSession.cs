@@ -4,7 +4,7 @@ namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>
 /// A persistent MQTT session that moves between two nodes. It subscribes only once, and must get
-/// each later message exactly once.
+/// each later message in order.
 /// </summary>
 internal static class MovingMqttSession
 {

@@ -4,7 +4,7 @@ using Gossip.Tests.Storage;
 
 namespace Gossip.Mqtt.Tests;
 
-/// <summary>The current listener continues what that of a release stored in PostgreSQL.</summary>
+/// <summary>The current listener uses the data that a release stored in PostgreSQL.</summary>
 [Slow]
 public sealed class ReleaseMqttPostgresTests(PostgresServer server) : IClassFixture<PostgresServer>
 {

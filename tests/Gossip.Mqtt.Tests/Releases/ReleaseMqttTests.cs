@@ -2,7 +2,7 @@ using Gossip.Tests.Releases;
 
 namespace Gossip.Mqtt.Tests;
 
-/// <summary>The current listener continues what that of a release stored in SQLite.</summary>
+/// <summary>The current listener uses the data that a release stored in SQLite.</summary>
 public sealed class ReleaseMqttTests
 {
     [Theory]

@@ -3,12 +3,13 @@ using Gossip.Actors;
 
 namespace Gossip.Tests.Releases;
 
-/// <summary>Writes a hub and a site with what releases keep since 0.3.0, and reads it back.
+/// <summary>Writes a hub and a site with the data that 0.3.0 introduced, and reads it back.
 /// </summary>
 internal static class HubScenario
 {
     /// <summary>
-    /// The nodes remember each other's addresses, and dial them in the tests. No test listens here.
+    /// The nodes remember each other's addresses, and dial them in the tests. No test names this
+    /// host.
     /// </summary>
     public const string Listen = "127.0.0.63:0";
 
