@@ -55,6 +55,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
             Node, Store, Outputs.Facts, Outputs.Faults, Topics, connections, effects.Router)
         {
             SeeksPeers = () => false,
+            DiscoversPeers = false,
             CanHaveMembers = false,
             Discovered = () => [],
             Actors = () => [],
