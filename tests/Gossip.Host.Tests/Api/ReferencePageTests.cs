@@ -30,13 +30,14 @@ public sealed partial class ReferencePageTests
     }
 
     [Fact]
-    public async Task The_page_of_metrics_lists_those_that_a_node_serves()
+    public async Task The_pages_list_the_metrics_that_a_node_and_an_MQTT_listener_serve()
     {
         var served = (await MetricSurface.ListAsync())
             .Select(item => Served().Match(item)).Where(match => match.Success)
             .Select(match => match.Groups[1].Value);
-        var listed = Listed().Matches(SourceTree.Read("docs/reference/metrics.md"))
-            .Select(match => match.Groups[1].Value);
+        var pages = SourceTree.Read("docs/reference/metrics.md")
+            + SourceTree.Read("docs/reference/mqtt.md");
+        var listed = Listed().Matches(pages).Select(match => match.Groups[1].Value);
         Assert.Equal(served.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 
