@@ -8,6 +8,7 @@ namespace Gossip.Benchmarks.Cases;
 internal sealed class Joins : ICase
 {
     private const int Parts = 5;
+    private const double WarmUpSeconds = 20;
 
     public async Task RunAsync(Settings settings, Report report)
     {
@@ -26,6 +27,11 @@ internal sealed class Joins : ICase
         using var cluster = new NodeCluster(settings);
         using var http = new HttpClient();
         var nodes = await Brokers.GossipSeedsAsync(cluster, settings.Nodes, build);
+
+        // Until its catch-up timeout has passed, a node is not in its normal state.
+        var warmUp = TimeSpan.FromSeconds(settings.WarmUp ?? WarmUpSeconds);
+        await Task.Delay(warmUp, TimeProvider.System);
+
         var cpuSeconds = new JsonArray();
         foreach (var part in Enumerable.Range(0, count).Chunk((count + Parts - 1) / Parts))
         {
