@@ -46,6 +46,25 @@ tests:
             exp_annotations:
               summary: "a is not ready. Run gossip status."
 
+  - name: A problem that lasts is one alert, however many topics have it
+    interval: 1m
+    input_series:
+      - series: 'gossip_problems{job="gossip", instance="a", code="job-failed", topic="x"}'
+        values: 1x6
+      - series: 'gossip_problems{job="gossip", instance="a", code="job-failed", topic="y"}'
+        values: 2x6
+      - series: 'gossip_problems{job="gossip", instance="a", code="topic-behind", topic="x"}'
+        values: _x4 1 1 1
+      - series: 'gossip_problems{job="gossip", instance="b"}'
+        values: 0x6
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GossipNodeHasProblem
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossip, instance: a, code: job-failed}
+            exp_annotations:
+              summary: "a has the problem job-failed. Run gossip status."
+
   - name: A topic stays behind
     interval: 1m
     input_series:

@@ -21,6 +21,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready. Run gossip status."
 
+      # One rule covers every code, including those that later versions or other packages add.
+      - alert: GossipNodeHasProblem
+        expr: sum by (job, instance, code) (gossip_problems) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the problem {{ $labels.code }}. Run gossip status."
+
       - alert: GossipTopicNotCurrent
         expr: gossip_topic_warnings > 0
         for: 5m

@@ -45,4 +45,7 @@ public sealed record GossipDependencies
     /// HOCON with <c>akka { … }</c> for the node's own actor system; overrides the defaults.
     /// </summary>
     public string Akka { get; init; } = "";
+
+    /// <inheritdoc cref="Runtime.NodeJobs.Decorate"/>
+    internal Func<Runtime.Job, Runtime.Job> DecorateJob { get; init; } = job => job;
 }

@@ -8,7 +8,9 @@ public sealed partial class GossipNode
 {
     /// <summary>The last fault of an entity's class since the start; health is degraded then.
     /// </summary>
-    public string? EntityFault { get; internal set; }
+    public string? EntityFault => EntityFaults.Last;
+
+    internal Runtime.EntityFaults EntityFaults => _node.EntityFaults;
 
     internal CheckpointKeeper Checkpoints { get; }
 

@@ -11,12 +11,10 @@ public sealed partial class GossipNode
 
     internal HubTopics HubTopics => _node.HubTopics;
 
-    internal FleetWatch FleetWatch => _node.FleetWatch;
-
     /// <inheritdoc cref="HubTopics.Resolve"/>
     internal TopicText Resolve(string topic) => HubTopics.Resolve(topic);
 
-    /// <inheritdoc cref="HubTopics.WaitAsync"/>
+    /// <inheritdoc cref="HubTopics.WaitAsync(string, CancellationToken)"/>
     internal Task WaitForTopicAsync(string topic, CancellationToken stop) =>
         HubTopics.WaitAsync(topic, stop);
 

@@ -13,7 +13,7 @@ public sealed partial class GossipNode
         TopicPattern.IsPattern(topic) ? TopicPattern.Parse(topic, HubTopics.Contains) : null;
 
     internal MatchingTopics TopicsMatching(Func<TopicName, bool> matches) =>
-        new(_node.Context, _node.Topics, ReaderWatch, matches);
+        new(Jobs, _node.Topics, matches);
 
     private async IAsyncEnumerable<Message<T>> SubscribeToPatternAsync<T>(
         TopicPattern pattern, SubscribeOptions options,
@@ -34,7 +34,8 @@ public sealed partial class GossipNode
             options = options with { Start = StartAt.Beginning };
         }
 
-        var subscription = new PatternSubscription<T>(topics, options, SubscribeToJoinedAsync<T>);
+        var subscription =
+            new PatternSubscription<T>(topics, Incoming, options, SubscribeToJoinedAsync<T>);
         await foreach (var message in subscription.ReadAsync(stop).ConfigureAwait(false))
         {
             yield return message;

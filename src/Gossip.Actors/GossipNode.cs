@@ -37,10 +37,9 @@ public sealed partial class GossipNode : IAsyncDisposable
         _groupMeter = new(this, _meter.Series);
         Checkpoints = new(this);
         DelayedMessages = new(
-            this, node.Context, node.Topics, node.Outputs.Facts, node.TopicAdministration,
-            node.MessageIds, node.Outgoing);
+            this, node.Topics, node.Outputs.Facts, node.TopicAdministration, node.MessageIds,
+            node.Outgoing);
         node.Outgoing.Schedules = DelayedMessages;
-        node.Status.ScheduleProblems = () => DelayedMessages.Problems;
     }
 
     /// <summary>
@@ -136,8 +135,8 @@ public sealed partial class GossipNode : IAsyncDisposable
             }
 
             setup.Complete(node);
-            _ = node.Checkpoints.RunAsync(running.Context.Stopping);
-            _ = node.DelayedMessages.RunAsync(running.Outputs.Facts.OfferedSchedules);
+            running.Jobs.Start(node.Checkpoints.Job);
+            node.DelayedMessages.Start(running.Outputs.Facts.OfferedSchedules);
             return node;
         }
         catch (Exception e)
@@ -371,8 +370,12 @@ public sealed partial class GossipNode : IAsyncDisposable
     public Task<ImmutableArray<string>> CheckAsync(CancellationToken stop = default) =>
         _node.Readiness.CheckAsync(stop);
 
-    /// <summary>The node's own Akka actors, by path.</summary>
-    public ImmutableArray<ActorStatus> ActorTree() => _node.Machines.All;
+    /// <summary>The actors that run the node's state machines and jobs, by path.</summary>
+    public ImmutableArray<ActorStatus> ActorTree() =>
+    [
+        .. _node.Machines.All.Concat(Jobs.All.Select(job => job.Status).OfType<ActorStatus>())
+            .OrderBy(actor => actor.Path, StringComparer.Ordinal),
+    ];
 
     /// <summary>Current use of every limit, and how often each was reached.</summary>
     public ImmutableArray<LimitStatus> Limits() => _node.Limits.All;

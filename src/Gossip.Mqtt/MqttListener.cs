@@ -18,16 +18,20 @@ public sealed class MqttListener : IAsyncDisposable
     private readonly ListenerParts _parts;
     private readonly KestrelEndpoints _endpoints;
     private readonly MqttMeter _meter;
+    private readonly ListenerProblems _problems;
+    private readonly IProblemRegistration _problemSource;
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _running;
     private readonly Lazy<Task> _stopped;
 
-    private MqttListener(ListenerParts parts)
+    private MqttListener(ListenerParts parts, bool hasOwnHealthCheck)
     {
         var (node, options, time, reports) = parts.Context;
         _parts = parts;
         _endpoints = new(options, time, new(options, time, reports), ServeAsync);
         _meter = new(node, parts.Topic.Values.Topic, Status);
+        _problems = new(parts);
+        _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);
         _running = parts.RunAsync(_stopping.Token);
         _stopped = new(StopAsync);
     }
@@ -48,9 +52,15 @@ public sealed class MqttListener : IAsyncDisposable
     /// <exception cref="GossipException">
     /// options-invalid, also if strangers can replicate a topic; address-unusable, store-….
     /// </exception>
-    public static async Task<MqttListener> StartAsync(
+    public static Task<MqttListener> StartAsync(
         GossipNode node, MqttOptions? options = null, ILoggerFactory? logs = null,
-        TimeProvider? time = null, CancellationToken cancellationToken = default)
+        TimeProvider? time = null, CancellationToken cancellationToken = default) =>
+        StartAsync(node, options, logs, time, hasOwnHealthCheck: false, cancellationToken);
+
+    /// <summary>Starts a listener for a host, which may have a health check for it.</summary>
+    internal static async Task<MqttListener> StartAsync(
+        GossipNode node, MqttOptions? options, ILoggerFactory? logs, TimeProvider? time,
+        bool hasOwnHealthCheck, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(node);
         options ??= new();
@@ -58,8 +68,8 @@ public sealed class MqttListener : IAsyncDisposable
         ThrowIfUnsafe(node, options);
         var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
         var context = new ListenerContext(node, options, time, new(logger, time));
-        var listener = new MqttListener(
-            await ListenerParts.OpenAsync(context, cancellationToken).ConfigureAwait(false));
+        var parts = await ListenerParts.OpenAsync(context, cancellationToken).ConfigureAwait(false);
+        var listener = new MqttListener(parts, hasOwnHealthCheck);
         try
         {
             var bound =
@@ -95,7 +105,7 @@ public sealed class MqttListener : IAsyncDisposable
             SessionsOvertaken = reports.Overtaken.Value,
             WillsPublished = reports.Wills.Value,
             Refusals = reports.Refusals.ToDictionary(),
-            Problems = [.. reports.Failures, .. DescribeLimits()],
+            Problems = [.. _problems.FindAll().Select(problem => $"{problem}")],
         };
     }
 
@@ -126,20 +136,6 @@ public sealed class MqttListener : IAsyncDisposable
         }
     }
 
-    private IEnumerable<string> DescribeLimits()
-    {
-        var options = _parts.Context.Options;
-        if (_parts.Clients.Count >= options.MaxConnections)
-        {
-            yield return $"The MQTT listener is at its limit of {options.MaxConnections} clients.";
-        }
-
-        if (options.Acks == MqttAcks.Always && !_parts.Topic.HasPeer)
-        {
-            yield return "MQTT publishers wait, because acks is 'always' and no peer is connected.";
-        }
-    }
-
     private async Task ServeAsync(ClientLink link)
     {
         using var connection = new ClientConnection(_parts, link);
@@ -155,5 +151,9 @@ public sealed class MqttListener : IAsyncDisposable
         await Task.WhenAll(_running, _parts.Shared.WaitForEndingsAsync())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
+
+        // A session that could not be saved during the stop must still be logged.
+        _problemSource.Refresh();
+        _problemSource.Dispose();
     }
 }

@@ -163,7 +163,7 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         await using var db = shop.Open();
         await db.Database.ExecuteSqlRawAsync("ALTER TABLE \"GossipOutbox\" RENAME TO absent");
         var app = await shop.StartAsync(FastPolling);
-        await WaitForHealthAsync(app, "^Degraded.*cannot be read.*GossipOutbox");
+        await WaitForHealthAsync(app, "^Degraded.*cannot read its table.*GossipOutbox");
 
         await db.Database.ExecuteSqlRawAsync("ALTER TABLE absent RENAME TO \"GossipOutbox\"");
         await shop.Add().SaveAsync("from a process without a relay");

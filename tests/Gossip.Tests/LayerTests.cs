@@ -11,6 +11,7 @@ namespace Gossip.Tests;
 public sealed partial class LayerTests
 {
     private const string Page = "docs/internals/architecture.md";
+    private const string ProtocolRecord = "tests/Gossip.Tests/protocol-dependencies.txt";
     private const string Library = "src/Gossip.Actors/";
     private const string Namespace = "Gossip.Actors";
     private const string Root = "(root)";
@@ -73,6 +74,41 @@ public sealed partial class LayerTests
         static bool Allows((string From, string To) exception, (Place From, Place To) use) =>
             (exception.From == AnyFolder || exception.From == use.From.Folder)
             && (exception.To == use.To.Type || exception.To == use.To.Folder + "/");
+    }
+
+    /// <summary>
+    /// The subfolders of Protocol depend on each other in a cycle. The file records how, so that a
+    /// new dependency is a decision, and one that is gone cannot return unnoticed.
+    /// </summary>
+    [Fact]
+    public void The_subfolders_of_the_protocol_use_each_other_as_recorded()
+    {
+        var subfolders = SourceTree.CSharp
+            .Where(file => file.StartsWith($"{Library}Protocol/", StringComparison.Ordinal))
+            .SelectMany(file => SourceTree.TypesIn(SourceTree.Read(file)), (file, type) => (
+                Place: new Place("Protocol", type),
+                Folder: file.Split('/') is [_, _, _, var folder, _, ..] ? folder : Root))
+            .DistinctBy(type => type.Place).ToDictionary(type => type.Place, type => type.Folder);
+        var used = Uses.Where(use => subfolders.ContainsKey(use.From))
+            .Where(use => subfolders.ContainsKey(use.To))
+            .Select(use => (From: subfolders[use.From], To: subfolders[use.To], Example: use))
+            .Where(use => use.From != use.To).DistinctBy(use => (use.From, use.To)).ToList();
+        var recorded = (
+            from line in SourceTree.Read(ProtocolRecord).Split('\n')
+            where line.Length > 0 && line[0] != '#'
+            let sides = line.Split(':', StringSplitOptions.TrimEntries)
+            from to in sides[1].Split(' ')
+            select (From: sides[0], To: to)).ToList();
+
+        string[] differences =
+        [
+            .. used.ExceptBy(recorded, use => (use.From, use.To)).Select(use =>
+                $"{use.From}: {use.To} is new ({use.Example.From.Type} uses "
+                + $"{use.Example.To.Type}). Avoid it, or add it to {ProtocolRecord}"),
+            .. recorded.Except(used.Select(use => (use.From, use.To))).Select(use =>
+                $"{use.From}: {use.To} is gone. Remove it from {ProtocolRecord}"),
+        ];
+        Assert.True(differences.Length == 0, string.Join('\n', differences));
     }
 
     [Fact]

@@ -28,6 +28,12 @@ public sealed record NodeStatus(
     public string? Region { get; init; }
 
     /// <summary>
+    /// All that needs attention, ordered by code, topic and subject. A node that is ready is
+    /// degraded while there is anything.
+    /// </summary>
+    public ImmutableArray<NodeProblem> Problems { get; init; } = [];
+
+    /// <summary>
     /// Describes connected peers that wait to be confirmed as members of a topic, and those that
     /// need an upgrade because they compute other rights.
     /// </summary>
@@ -40,8 +46,8 @@ public sealed record NodeStatus(
     public ImmutableArray<string> PeerWarnings { get; init; } = [];
 
     /// <summary>
-    /// Describes the topic actors that are parked or wait for their database, and the readers of
-    /// any kind that wait at an unreadable message or make no progress; null if there are none.
+    /// Describes those of the <see cref="Problems"/> that hold up a consumer; null if there are
+    /// none.
     /// </summary>
     public string? ConsumerFault { get; init; }
 
@@ -52,8 +58,8 @@ public sealed record NodeStatus(
     public ImmutableArray<string> AbsentActors { get; init; } = [];
 
     /// <summary>
-    /// Describes the topics whose <see cref="TopicStatus.Condition"/> needs attention, with the
-    /// cause and the remedy. Health is degraded while there are any.
+    /// Describes those of the <see cref="Problems"/> that concern a topic's condition, latest
+    /// values, delayed messages or a fleet.
     /// </summary>
     public ImmutableArray<string> TopicWarnings { get; init; } = [];
 

@@ -23,23 +23,20 @@ internal sealed class DelayedMessages : IScheduleStore
     private readonly MessageIdLocks _locks = new();
 
     public DelayedMessages(
-        GossipNode node, NodeContext context, CarriedTopics topics, NodeFacts facts,
-        TopicAdministration administration, MessageIdIndex published, OutgoingPipeline outgoing)
+        GossipNode node, CarriedTopics topics, NodeFacts facts, TopicAdministration administration,
+        MessageIdIndex published, OutgoingPipeline outgoing)
     {
         _node = node;
         _published = published;
         _outgoing = outgoing;
         _permissions = new(topics, facts);
         _topics = new(
-            node, context, topics, administration,
+            node, topics, administration,
             (topic, values) => new(node, facts, _permissions, _locks, topic, values));
     }
 
-    /// <summary>Describes the delayed messages that this node fails to publish.</summary>
-    public IEnumerable<string> Problems => _topics.Problems;
-
-    /// <inheritdoc cref="ScheduleTopics.RunAsync"/>
-    public Task RunAsync(ChannelReader<TopicId> offered) => _topics.RunAsync(offered);
+    /// <inheritdoc cref="ScheduleTopics.StartAll"/>
+    public void Start(ChannelReader<TopicId> offered) => _topics.StartAll(offered);
 
     public async Task StoreAsync(TopicRef topic, OutgoingPayload[] messages)
     {

@@ -13,7 +13,7 @@ internal sealed partial class ScheduleRunner(
     TopicRef topic, Values values)
 {
     /// <summary>Soon enough after a repair, and rare enough to cost nothing until then.</summary>
-    public static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>So many messages share their commits and their wait for a peer.</summary>
     private const int BatchMax = 1024;
@@ -29,11 +29,22 @@ internal sealed partial class ScheduleRunner(
     private readonly TopicId _schedules = CompanionTopics.SchedulesOf(topic.Id).Id;
     private readonly ScheduleQueue _queue = new(node.Did);
 
-    /// <summary>Describes the schedules that cannot be published; null if there are none.</summary>
-    public string? Problem => _queue.FindFailures() is var (count, id, reason)
-        ? $"Topic '{topic.Name}' has delayed messages that this node cannot publish ({count}). "
-            + $"{reason} To give up the first, run: "
-            + ShellCommand.Format("gossip delayed cancel", [topic.Name.Value, id])
+    /// <summary>
+    /// Describes the schedules that cannot be published, each of which is logged; null if there are
+    /// none.
+    /// </summary>
+    public NodeProblem? Problem => _queue.FindFailures() is var (count, id, reason)
+        ? new(
+            NodeProblemCodes.DelayedMessageFailed,
+            $"Topic '{topic.Name}' has delayed messages that this node cannot publish ({count}). "
+            + reason,
+            "To give up the first, run: "
+            + ShellCommand.Format("gossip delayed cancel", [topic.Name.Value, id]))
+        {
+            Topic = topic.Name.Value,
+            Area = ProblemArea.Topic,
+            StartLevel = LogLevel.None,
+        }
         : null;
 
     private long Now => node.Time.GetUtcNow().ToUnixTimeMilliseconds();

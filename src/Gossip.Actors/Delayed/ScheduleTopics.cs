@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
-using Microsoft.Extensions.Logging;
 using Values = Gossip.Actors.ILatestValues<System.ReadOnlyMemory<byte>>;
 
 namespace Gossip.Actors.Delayed;
@@ -11,31 +10,26 @@ namespace Gossip.Actors.Delayed;
 /// Joins the topics of schedules, and keeps a runner going for each: for those in the store, those
 /// that this node begins, and those that a cluster member offers. Thread-safe.
 /// </summary>
-internal sealed partial class ScheduleTopics(
-    GossipNode node, NodeContext context, CarriedTopics topics, TopicAdministration administration,
+internal sealed class ScheduleTopics(
+    GossipNode node, CarriedTopics topics, TopicAdministration administration,
     Func<TopicRef, Values, ScheduleRunner> createRunner)
 {
-    /// <summary>Returns the current problem of each topic whose schedules are being run.</summary>
-    private readonly ConcurrentDictionary<TopicId, Func<string?>> _running = new();
+    /// <summary>The topics that have a job, each with its runner while there is one.</summary>
+    private readonly ConcurrentDictionary<TopicId, ScheduleRunner?> _running = new();
 
-    public IEnumerable<string> Problems =>
-        _running.Values.Select(describe => describe()).OfType<string>();
-
+    /// <summary>Starts to publish the schedules in the store, and those that members offer.
+    /// </summary>
     /// <param name="offered">The topics for which a member has schedules.</param>
-    public async Task RunAsync(ChannelReader<TopicId> offered)
+    public void StartAll(ChannelReader<TopicId> offered)
     {
-        foreach (var topic in topics.Carried)
+        node.AddProblemSource(
+            () => _running.Select(topic => topic.Value?.Problem).OfType<NodeProblem>());
+        node.Jobs.Start(new(
+            "schedule-offers", "The node cannot look for delayed messages",
+            stop => FollowOffersAsync(offered, stop))
         {
-            if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source)
-            {
-                Start(source);
-            }
-        }
-
-        await foreach (var source in offered.ReadAllAsync(context.Stopping).ConfigureAwait(false))
-        {
-            Start(source);
-        }
+            Area = ProblemArea.Topic,
+        });
     }
 
     /// <exception cref="GossipException">topic-reserved, topics-too-many, store-….</exception>
@@ -59,67 +53,70 @@ internal sealed partial class ScheduleTopics(
         return await node.OpenLatestAsync(schedules.Name.Value).ConfigureAwait(false);
     }
 
+    private async Task FollowOffersAsync(ChannelReader<TopicId> offered, CancellationToken stop)
+    {
+        foreach (var topic in topics.Carried)
+        {
+            if (CompanionTopics.SourceOfSchedules(topic.Name) is { } source)
+            {
+                Start(source);
+            }
+        }
+
+        await foreach (var source in offered.ReadAllAsync(stop).ConfigureAwait(false))
+        {
+            Start(source);
+        }
+    }
+
     private void Start(TopicId source)
     {
-        if (topics.Has(source) && _running.TryAdd(source, static () => null))
+        if (!topics.Has(source) || !_running.TryAdd(source, null))
         {
-            // The runner must not inherit the trace or the message ids of a handler that publishes.
-            using (ExecutionContext.SuppressFlow())
-            {
-                _ = Task.Run(() => KeepRunningAsync(new(source, topics.NameOf(source))));
-            }
-        }
-    }
-
-    private async Task KeepRunningAsync(TopicRef topic)
-    {
-        while (topics.Has(topic.Id))
-        {
-            if (!topics.IsStopped(topic.Id))
-            {
-                await RunUntilFailureAsync(topic).ConfigureAwait(false);
-            }
-
-            await Task.Delay(ScheduleRunner.RetryInterval, context.Time, context.Stopping)
-                .ConfigureAwait(false);
+            return;
         }
 
-        // The topic was left, but may have been joined again since the last check.
-        _running.TryRemove(topic.Id, out _);
-        Start(topic.Id);
+        var topic = new TopicRef(source, topics.NameOf(source));
+        node.Jobs.Start(new(
+            "delayed-messages",
+            $"The node cannot read the delayed messages of topic '{topic.Name}'",
+            stop => RunAsync(topic, stop))
+        {
+            Topic = topic.Name.Value,
+            Area = ProblemArea.Topic,
+
+            // The next attempt finds out whether the topic was left, because leaving can fail.
+            IsExpected = e => topics.IsStopped(source)
+                || e is GossipException { Code: GossipErrorCodes.TopicUnknown },
+        });
     }
 
-    private async Task RunUntilFailureAsync(TopicRef topic)
+    private async Task RunAsync(TopicRef topic, CancellationToken stop)
     {
-        var stop = context.Stopping;
-        try
+        if (!topics.Has(topic.Id))
+        {
+            // It may have been joined again since that check.
+            _running.TryRemove(topic.Id, out _);
+            Start(topic.Id);
+            return;
+        }
+
+        // Opening the schedules of a topic that is being left would join them again.
+        if (!topics.IsStopped(topic.Id))
         {
             var name = CompanionTopics.SchedulesOf(topic.Id).Name.Value;
-            var runner = createRunner(
-                topic, await node.OpenLatestAsync(name, null, stop).ConfigureAwait(false));
-            _running[topic.Id] = () => runner.Problem;
-            await runner.RunAsync(stop).ConfigureAwait(false);
-        }
-        catch (GossipException e)
-            when (e.Code is GossipErrorCodes.Stopped or GossipErrorCodes.TopicUnknown)
-        {
-            _running[topic.Id] = static () => null;
-        }
-        catch (Exception e) when (!stop.IsCancellationRequested)
-        {
-            var problem =
-                $"The delayed messages of topic '{topic.Name}' cannot be read. {e.Message}";
-            if (_running[topic.Id]() != problem)
+            var values = await node.OpenLatestAsync(name, null, stop).ConfigureAwait(false);
+            var runner = _running[topic.Id] = createRunner(topic, values);
+            try
             {
-                LogFailure(context.Logger, topic.Name, e);
+                await runner.RunAsync(stop).ConfigureAwait(false);
             }
-
-            _running[topic.Id] = () => problem;
+            finally
+            {
+                _running[topic.Id] = null;
+            }
         }
-    }
 
-    [LoggerMessage(951, LogLevel.Warning,
-        "The delayed messages of topic '{topic}' cannot be read, so this node does not publish "
-        + "them. It keeps trying.")]
-    private static partial void LogFailure(ILogger logger, TopicName topic, Exception error);
+        throw CallErrors.TopicLeft;
+    }
 }

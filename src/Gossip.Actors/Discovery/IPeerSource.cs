@@ -9,8 +9,8 @@ namespace Gossip.Actors.Discovery;
 public interface IPeerSource
 {
     /// <summary>
-    /// Reports addresses until it is stopped, or until all are found. When it throws, the reason is
-    /// logged, and it is run again after half a minute.
+    /// Reports addresses until it is stopped, or until all are found. When it throws, the node
+    /// reports a problem, and runs it again after half a minute.
     /// </summary>
     /// <param name="node">The node that looks for peers.</param>
     /// <param name="peers">Takes the addresses.</param>

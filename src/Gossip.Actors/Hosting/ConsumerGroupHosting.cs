@@ -44,7 +44,7 @@ public static class ConsumerGroupHosting
 
         // A missing service must stop the host, instead of making every message a dead letter.
         await UseAsync(_ => Task.CompletedTask).ConfigureAwait(false);
-        await DeferredStart.RunAsync(node, topic, StartAsync, stop).ConfigureAwait(false);
+        await DeferredStart.RunAsync(node, topic, group, StartAsync, stop).ConfigureAwait(false);
 
         Task StartAsync(CancellationToken cancellation) => node.Groups.JoinAsync<TMessage>(
             topic,

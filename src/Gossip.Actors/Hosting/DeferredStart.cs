@@ -1,4 +1,4 @@
-using Microsoft.Extensions.Logging;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Hosting;
 
@@ -6,40 +6,35 @@ namespace Gossip.Actors.Hosting;
 /// Starts a registered consumer when its topic has arrived from the hub. The host does not wait for
 /// that, because a new site must start while it is offline.
 /// </summary>
-internal static partial class DeferredStart
+internal static class DeferredStart
 {
+    /// <param name="node">The node that runs the consumer.</param>
+    /// <param name="topic">The topic, as the application named it.</param>
+    /// <param name="consumer">Tells the consumer from the others of its topic.</param>
+    /// <param name="start">Starts the consumer. A late start is repeated until it succeeds.</param>
+    /// <param name="stop">Cancels a start that does not have to wait.</param>
     public static Task RunAsync(
-        GossipNode node, string topic, Func<CancellationToken, Task> start, CancellationToken stop)
+        GossipNode node, string topic, string consumer, Func<CancellationToken, Task> start,
+        CancellationToken stop)
     {
-        var arrival = node.WaitForTopicAsync(topic, node.Stopping);
-        if (arrival.IsCompleted)
+        if (!node.HubTopics.IsAwaited(topic))
         {
             return start(stop);
         }
 
-        _ = StartLaterAsync();
+        node.Jobs.Start(
+            new("deferred-start", $"A consumer of '{topic}' could not be started", StartLaterAsync)
+            {
+                Topic = topic,
+                Owner = consumer,
+                Area = ProblemArea.Topic,
+            });
         return Task.CompletedTask;
 
-        async Task StartLaterAsync()
+        async Task StartLaterAsync(CancellationToken ended)
         {
-            try
-            {
-                await arrival.ConfigureAwait(false);
-                await start(node.Stopping).ConfigureAwait(false);
-            }
-            catch (Exception e)
-            {
-                if (e is not (OperationCanceledException
-                    or GossipException { Code: GossipErrorCodes.Stopped }))
-                {
-                    ConsumerNotStarted(node.Logger, e, topic);
-                    node.FleetWatch.StartFault =
-                        $"A consumer of '{topic}' could not be started: {e.Message}";
-                }
-            }
+            await node.WaitForTopicAsync(topic, ended).ConfigureAwait(false);
+            await start(node.Stopping).ConfigureAwait(false);
         }
     }
-
-    [LoggerMessage(993, LogLevel.Error, "A consumer of '{topic}' could not be started.")]
-    private static partial void ConsumerNotStarted(ILogger logger, Exception error, string topic);
 }

@@ -48,7 +48,7 @@ public sealed class GossipBuilder
         ArgumentException.ThrowIfNullOrEmpty(topic);
         Services?.AddGossipLatest<T>(topic, options);
         _actors.Add((node, _, stop) => DeferredStart.RunAsync(
-            node, topic, later => node.OpenLatestAsync<T>(topic, options, later), stop));
+            node, topic, "latest", later => node.OpenLatestAsync<T>(topic, options, later), stop));
         return this;
     }
 

@@ -1,14 +1,14 @@
 using Akka.Hosting;
+using Gossip.Actors.Runtime;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Gossip.Actors.Hosting;
 
 /// <summary>
-/// Two health checks. <c>gossip</c> is unhealthy while the node is not ready. It is degraded if
-/// peers cannot connect, a topic needs attention, an event of an entity failed, or a consumer is
-/// stuck. Its data is the lag of the consumers. <c>gossip-caught-up</c> is degraded while a topic
-/// is not current, or has not been synchronized with each connected member.
+/// Two health checks. <c>gossip</c> is unhealthy while the node is not ready, and degraded while it
+/// has a problem. Its data is the lag of the consumers. <c>gossip-caught-up</c> is degraded while a
+/// topic is not current, or has not been synchronized with each connected member.
 /// </summary>
 internal static class GossipHealth
 {
@@ -67,9 +67,7 @@ internal static class GossipHealth
             return HealthCheckResult.Unhealthy(string.Join("; ", reasons));
         }
 
-        var status = node.Status();
-        string?[] faults =
-            [status.NotListening, node.EntityFault, status.ConsumerFault, .. status.TopicWarnings];
+        var problems = node.Problems.Read().Where(problem => !problem.HasOwnHealthCheck);
         var lags = new Dictionary<string, object>(StringComparer.Ordinal);
         foreach (var actor in node.Actors())
         {
@@ -89,8 +87,8 @@ internal static class GossipHealth
             lags[$"{kind}-lag-seconds:{topic}:{name}"] = backlog.Seconds;
         }
 
-        return string.Join(' ', faults.OfType<string>()) is { Length: > 0 } fault
-            ? HealthCheckResult.Degraded(fault, data: lags)
+        return string.Join(' ', ProblemText.Describe(problems)) is { Length: > 0 } text
+            ? HealthCheckResult.Degraded(text, data: lags)
             : HealthCheckResult.Healthy(data: lags);
     }
 

@@ -14,37 +14,38 @@ internal sealed class HostedLatestValues<T>(
     public Task<PublishReceipt> PutAsync(
         string key, T value, PublishOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        CallAsync((open, stop) => open.PutAsync(key, value, options, stop), cancellationToken);
+        ChangeAsync((open, stop) => open.PutAsync(key, value, options, stop), cancellationToken);
 
     public Task<PublishReceipt> DeleteAsync(
         string key, PublishOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        CallAsync((open, stop) => open.DeleteAsync(key, options, stop), cancellationToken);
+        ChangeAsync((open, stop) => open.DeleteAsync(key, options, stop), cancellationToken);
 
     public Task<IReadOnlyList<PublishReceipt>> WriteAsync(
         IEnumerable<LatestWrite> writes, PublishOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        CallAsync((open, stop) => open.WriteAsync(writes, options, stop), cancellationToken);
+        ChangeAsync((open, stop) => open.WriteAsync(writes, options, stop), cancellationToken);
 
     public ValueTask<LatestValue<T>?> GetAsync(
         string key, CancellationToken cancellationToken = default) =>
         _open is { } values && !messaging.IsShuttingDown
             ? values.GetAsync(key, cancellationToken)
-            : new(CallAsync((open, stop) => open.GetAsync(key, stop).AsTask(), cancellationToken));
+            : new(ReadAsync((open, stop) => open.GetAsync(key, stop).AsTask(), cancellationToken));
 
     public ValueTask<long?> GetVersionAsync(
         string key, CancellationToken cancellationToken = default) =>
-        new(CallAsync((open, stop) => open.GetVersionAsync(key, stop).AsTask(), cancellationToken));
+        new(ReadAsync((open, stop) => open.GetVersionAsync(key, stop).AsTask(), cancellationToken));
 
     public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
         CancellationToken cancellationToken = default) =>
-        CallAsync((open, stop) => open.ListAsync(prefix, after, limit, stop), cancellationToken);
+        ReadAsync((open, stop) => open.ListAsync(prefix, after, limit, stop), cancellationToken);
 
     public async IAsyncEnumerable<LatestChange<T>> WatchAsync(
         string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var values = await CallAsync((open, _) => Task.FromResult(open), cancellationToken)
+        var values = await CallAsync(
+            (open, _) => Task.FromResult(open), waitsForTopic: true, cancellationToken)
             .ConfigureAwait(false);
         await foreach (var change in
             values.WatchAsync(prefix, cancellationToken).ConfigureAwait(false))
@@ -56,21 +57,23 @@ internal sealed class HostedLatestValues<T>(
     public ValueTask<bool> IsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull => new(
-        CallAsync((open, stop) => open.IsCurrentAsync(message, stop).AsTask(), cancellationToken));
+        ReadAsync((open, stop) => open.IsCurrentAsync(message, stop).AsTask(), cancellationToken));
 
     public ValueTask<bool> FollowsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
-        where TMessage : notnull => new(CallAsync(
+        where TMessage : notnull => new(ReadAsync(
         (open, stop) => open.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
 
     public Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default) =>
-        CallAsync((open, stop) => open.WaitForCatchUpAsync(stop), cancellationToken);
+        CallAsync(
+            (open, stop) => open.WaitForCatchUpAsync(stop), waitsForTopic: true, cancellationToken);
 
     public Task<LatestStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
-        CallAsync((open, stop) => open.GetStatusAsync(stop), cancellationToken);
+        CallAsync(
+            (open, stop) => open.GetStatusAsync(stop), waitsForTopic: false, cancellationToken);
 
     public Task SnapshotAsync(
-        bool acceptGap = false, CancellationToken cancellationToken = default) => CallAsync(
+        bool acceptGap = false, CancellationToken cancellationToken = default) => ChangeAsync(
         async (open, stop) =>
         {
             await open.SnapshotAsync(acceptGap, stop).ConfigureAwait(false);
@@ -78,11 +81,27 @@ internal sealed class HostedLatestValues<T>(
         },
         cancellationToken);
 
+    private Task<TResult> ReadAsync<TResult>(
+        Func<ILatestValues<T>, CancellationToken, Task<TResult>> read, CancellationToken stop) =>
+        CallAsync(read, waitsForTopic: latestOptions is { WaitForCatchUp: true }, stop);
+
+    private Task<TResult> ChangeAsync<TResult>(
+        Func<ILatestValues<T>, CancellationToken, Task<TResult>> write, CancellationToken stop) =>
+        CallAsync(write, waitsForTopic: false, stop);
+
+    /// <summary>Unless a call is meant to wait, it fails if the hub does not send the topic.
+    /// </summary>
     private Task<TResult> CallAsync<TResult>(
-        Func<ILatestValues<T>, CancellationToken, Task<TResult>> call, CancellationToken stop) =>
+        Func<ILatestValues<T>, CancellationToken, Task<TResult>> call, bool waitsForTopic,
+        CancellationToken stop) =>
         messaging.CallAsync(
             async node =>
             {
+                if (_open is null && !waitsForTopic)
+                {
+                    await node.HubTopics.WaitBrieflyAsync(topic, stop).ConfigureAwait(false);
+                }
+
                 var open = _open ??=
                     await node.OpenLatestAsync<T>(topic, latestOptions, stop).ConfigureAwait(false);
                 return await call(open, stop).ConfigureAwait(false);

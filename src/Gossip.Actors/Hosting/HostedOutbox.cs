@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Hosting;
 
@@ -15,10 +16,28 @@ internal sealed class HostedOutbox(OutboxOptions options) : IHealthCheck
     public HealthCheckResult Health =>
         _fault is { } reason ? HealthCheckResult.Degraded(reason) : HealthCheckResult.Healthy();
 
-    public void Start(GossipNode node) =>
+    public void Start(GossipNode node)
+    {
+        node.AddProblemSource(FindProblems, hasOwnHealthCheck: true);
         node.System.ActorOf(GossipOutbox.Props(node, options, fault => _fault = fault), Name);
+    }
 
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(Health);
+
+    /// <summary>The outbox's actor logs each attempt that fails.</summary>
+    private IEnumerable<NodeProblem> FindProblems()
+    {
+        if (_fault is { } fault)
+        {
+            yield return new(
+                NodeProblemCodes.OutboxFailed, fault,
+                "Check the journal, and the peers that must acknowledge the messages.")
+            {
+                Subject = options.Name,
+                StartLevel = LogLevel.None,
+            };
+        }
+    }
 }

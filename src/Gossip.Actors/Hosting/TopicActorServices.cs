@@ -34,7 +34,7 @@ internal static class TopicActorServices
                 + "which is not registered.");
         }
 
-        await DeferredStart.RunAsync(node, topic, StartAsync, stop).ConfigureAwait(false);
+        await DeferredStart.RunAsync(node, topic, name, StartAsync, stop).ConfigureAwait(false);
 
         async Task StartAsync(CancellationToken cancellation)
         {

@@ -12,6 +12,8 @@ internal sealed record ActorParts
 {
     public required NodeContext Node { get; init; }
 
+    public required NodeJobs Jobs { get; init; }
+
     public required EffectRunner Effects { get; init; }
 
     public required NodeOutputs Outputs { get; init; }

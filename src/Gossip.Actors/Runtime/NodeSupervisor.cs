@@ -19,6 +19,7 @@ namespace Gossip.Actors.Runtime;
 /// scores          ReputationActor     Reputation
 /// retention       RetentionActor      Retention
 /// groups          ConsumerGroupsActor GroupCoordinator
+/// jobs/NAME       JobActor                             one for each background job
 /// </code>
 /// A child that fails is restarted, except for a session, whose peer connects again.
 /// </summary>
@@ -37,6 +38,9 @@ internal sealed class NodeSupervisor : ReceiveActor
         Receive<SupervisedMachine>(
             machine => machine.Id is MachineId.Topic,
             machine => topics.Tell(TopicSubscription(machine)));
+
+        var jobs = Start(new("jobs", ActorProps.Of<JobSupervisor>(() => new())));
+        Receive<JobSupervisor.Start>(jobs.Forward);
 
         // These start one at a time, because their order matters: see NodeActors.
         Receive<SupervisedMachine>(machine => Start(machine.Id switch
@@ -57,14 +61,7 @@ internal sealed class NodeSupervisor : ReceiveActor
         Receive<NodeStarted>(_ => Start(TrustGates()));
     }
 
-    /// <summary>Restarts failed actors, which log their own failures.</summary>
-    private static OneForOneStrategy Restart => new(
-        maxNrOfRetries: -1,
-        withinTimeMilliseconds: Timeout.Infinite,
-        localOnlyDecider: _ => Directive.Restart,
-        loggingEnabled: false);
-
-    protected override SupervisorStrategy SupervisorStrategy() => Restart;
+    protected override SupervisorStrategy SupervisorStrategy() => RestartStrategy.Always;
 
     private static IActorRef Start(Child child) => Context.ActorOf(child.Props, child.Name);
 
@@ -73,7 +70,7 @@ internal sealed class NodeSupervisor : ReceiveActor
         ActorProps.Of<SessionSupervisor>(() => new(_parts.Connections, PeerSession)));
 
     private Props PeerSession(NewSession session, SessionActor.FirstMessage? first) =>
-        ActorProps.OfMachine<SessionActor>(() => new(
+        MachineProps.Of<SessionActor>(() => new(
             session, first, _parts.Node, _parts.Effects, _parts.Topics, _parts.Connections,
             _parts.Queries, _parts.JoinOffered));
 
@@ -82,54 +79,65 @@ internal sealed class NodeSupervisor : ReceiveActor
         var id = ((MachineId.Topic)machine.Id).Id;
         var topic = new TopicRef(id, _parts.Topics.NameOf(id));
         var name = Uri.EscapeDataString(topic.Name.Value);
-        return new(name, ActorProps.OfMachine<TopicReplicaActor>(() => new(
+        return new(name, MachineProps.Of<TopicReplicaActor>(() => new(
             machine, _parts.Node, _parts.Effects, topic, _parts.Store, _parts.Signer,
             _parts.Outputs.Facts, _parts.Outputs.Faults, _parts.Outputs.Holds,
             _parts.Outputs.Watermarks, _parts.Connections)));
     }
 
     private Child VectorClocks(SupervisedMachine machine) =>
-        new("vector-clocks", ActorProps.OfMachine<VectorClockActor>(() => new(
+        new("vector-clocks", MachineProps.Of<VectorClockActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Outputs.ReplicationAcks)));
 
     private Child AntiEntropy(SupervisedMachine machine) =>
-        new("anti-entropy", ActorProps.OfMachine<AntiEntropyActor>(() => new(
+        new("anti-entropy", MachineProps.Of<AntiEntropyActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Outputs.Facts)));
 
     private Child Peers(SupervisedMachine machine) =>
-        new("peers", ActorProps.OfMachine<PeerBookActor>(() => new(
+        new("peers", MachineProps.Of<PeerBookActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Outputs.Facts, _parts.Dialer,
             _parts.Connections, _parts.Discovered)));
 
     private Child PeerExchange(SupervisedMachine machine) =>
-        new("peer-exchange", ActorProps.OfMachine<PeerExchangeActor>(() => new(
+        new("peer-exchange", MachineProps.Of<PeerExchangeActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Signer, _parts.KnownPeers)));
 
     private Child Scores(SupervisedMachine machine) =>
-        new("scores", ActorProps.OfMachine<ReputationActor>(() => new(
+        new("scores", MachineProps.Of<ReputationActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Store)));
 
     private Child Retention(SupervisedMachine machine) =>
-        new("retention", ActorProps.OfMachine<RetentionActor>(() => new(
+        new("retention", MachineProps.Of<RetentionActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Topics, _parts.Store,
             _parts.Outputs.Facts, _parts.Outputs.Holds, _parts.Outputs.ReplayHolds,
             _parts.Connections.Ages, _parts.BeforeTrim, _parts.ActorPosition)));
 
     private Child Groups(SupervisedMachine machine) =>
-        new("groups", ActorProps.OfMachine<ConsumerGroupsActor>(() => new(
+        new("groups", MachineProps.Of<ConsumerGroupsActor>(() => new(
             machine, _parts.Node, _parts.Effects, _parts.Signer, _parts.Topics, _parts.Groups)));
 
     private Child DeadLetters() => new(
         "dead-letters", ActorProps.Of<DeadLetterListener>(() => new(_parts.Effects.Undeliverable)));
 
-    private Child ReadRepair() => new("read-repair", ActorProps.Of<ReadRepairActor>(() => new(
-        _parts.Node, _parts.Damaged, _parts.Store, _parts.Effects.Router)));
+    private Child ReadRepair() => JobAt(
+        "read-repair",
+        "The node cannot repair damaged entries",
+        new ReadRepair(_parts.Node, _parts.Damaged, _parts.Store, _parts.Effects.Router).RunAsync);
 
     private Child TrustGraph() =>
-        new("trust-graph", ActorProps.Of<TrustGraphActor>(() => new(_parts.Node, _parts.Trust)));
+        JobAt("trust-graph", "The node cannot read attestations", _parts.Trust.ReadGraphAsync);
 
-    private Child TrustGates() =>
-        new("trust-gates", ActorProps.Of<TrustGateActor>(() => new(_parts.Node, _parts.Trust)));
+    private Child TrustGates() => JobAt(
+        "trust-gates",
+        "The node cannot manage the members of trust-gated topics",
+        _parts.Trust.KeepGatesAsync);
+
+    /// <summary>A job that is a direct child, because releases have shown its path.</summary>
+    private Child JobAt(string name, string failure, Func<CancellationToken, Task> run)
+    {
+        var job = new Job(name, failure, run) { RetryDelay = _parts.Node.Options.Times.ActorRetry };
+        return new(name, _parts.Jobs.PropsOf(job));
+    }
 
     /// <summary>Tells the supervisor that all topics run and that peers can connect.</summary>
     public sealed record NodeStarted;
@@ -143,6 +151,6 @@ internal sealed class NodeSupervisor : ReceiveActor
         public TopicSupervisor() => Receive<Child>(child =>
             Context.ActorOf(child.Props, Context.Child(child.Name).IsNobody() ? child.Name : null));
 
-        protected override SupervisorStrategy SupervisorStrategy() => Restart;
+        protected override SupervisorStrategy SupervisorStrategy() => RestartStrategy.Always;
     }
 }

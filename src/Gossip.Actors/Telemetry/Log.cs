@@ -20,18 +20,6 @@ internal static partial class Log
         "The node is starting and has opened {carried} of {all} topics.")]
     public static partial void Starting(this ILogger logger, int carried, int all);
 
-    [LoggerMessage(
-        LogLevel.Error,
-        "Peers cannot connect to {address}, and the node will try again to listen there: {reason}")]
-    public static partial void NotListening(this ILogger logger, string address, string? reason);
-
-    [LoggerMessage(LogLevel.Information, "Peers can now connect to {address}.")]
-    public static partial void Listening(this ILogger logger, string address);
-
-    [LoggerMessage(LogLevel.Warning,
-        "Peer discovery through {source} failed and will be retried: {reason}")]
-    public static partial void PeerSourceFailed(this ILogger logger, string source, string reason);
-
     [LoggerMessage(LogLevel.Information, "The node stopped {reason}.")]
     public static partial void NodeStopped(this ILogger logger, string reason);
 

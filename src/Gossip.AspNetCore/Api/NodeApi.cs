@@ -31,8 +31,10 @@ internal sealed class NodeApi(
     public IReadOnlyList<Endpoint> Endpoints =>
         _services.GetRequiredService<EndpointDataSource>().Endpoints;
 
-    /// <summary>Checks a service that runs beside the node, such as the MQTT listener.</summary>
-    public Func<ServiceHealth> CheckService { get; set; } = () => ServiceHealth.Ready;
+    /// <summary>
+    /// Why a service beside the node, such as the MQTT listener, is not ready; null if it is.
+    /// </summary>
+    public string? ServiceNotReady { get; set; }
 
     /// <summary>Answers a request. The node is "not ready" until <see cref="Serve"/>.</summary>
     public Task AnswerAsync(HttpContext context)
@@ -93,7 +95,7 @@ internal sealed class NodeApi(
             new LatestValueRoutes(latest, options, pump).Map(routes);
             new TrustRoutes(node, options).Map(routes);
             new PeerRoutes(node).Map(routes);
-            new NodeRoutes(node, options, refusals, histograms, IsStopping, () => CheckService())
+            new NodeRoutes(node, options, refusals, histograms, IsStopping, () => ServiceNotReady)
                 .Map(routes);
             OpenApiRoute.Map(routes);
             new DashboardRoutes(node, pump, time).Map(routes);

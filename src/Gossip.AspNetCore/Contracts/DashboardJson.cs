@@ -15,7 +15,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(LatestStatusShape))]
 [JsonSerializable(typeof(PeerShape))]
 [JsonSerializable(typeof(SiteShape))]
-[JsonSerializable(typeof(string))]
+[JsonSerializable(typeof(ProblemShape))]
 [JsonSerializable(typeof(ActorShape))]
 [JsonSerializable(typeof(GroupShape))]
 [JsonSerializable(typeof(SubscriptionShape))]

@@ -17,6 +17,9 @@ internal sealed record SelfShape(
     string[] NotReady, PartitionView[] Partitions, int Twins, string? ForgettingSuspended,
     string? Name, string? ConsumerFault)
 {
+    /// <summary>Those of the reasons in NotReady that do not end by themselves.</summary>
+    public string[] Faults { get; init; } = [];
+
     public static SelfShape Of(NodeStatus status) => new(
         $"{status.Did}", status.Network, status.Address, status.Store, status.Cluster,
         ApiNames.Version, [.. status.NotReady],

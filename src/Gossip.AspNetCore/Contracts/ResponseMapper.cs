@@ -156,6 +156,7 @@ internal static class ResponseMapper
         [.. status.RecentRefusals], status.ForgettingSuspended, status.Cluster, status.Region)
         {
             Name = status.Name,
+            Problems = [.. status.Problems.Select(ProblemShape.Of)],
             PeerWarnings = [.. status.PeerWarnings],
             TopicWarnings = [.. status.TopicWarnings],
             AccessWarnings = [.. status.AccessWarnings],

@@ -176,6 +176,9 @@ internal sealed record StatusShape(
 {
     public string? Name { get; init; }
 
+    /// <summary>Null in the answer of a node older than 0.4.0.</summary>
+    public ProblemShape[]? Problems { get; init; }
+
     public string[]? PeerWarnings { get; init; }
 
     public string[]? TopicWarnings { get; init; }

@@ -18,16 +18,6 @@ internal static partial class OutboxLog
         + "peer that has one.")]
     public static partial void OnlyCopyInMemory(this ILogger logger, string context);
 
-    [LoggerMessage(901, LogLevel.Warning,
-        "The outbox of {context} cannot read its table, and keeps trying. Check that the database "
-        + "is running and that its migrations are applied.")]
-    public static partial void PollFailed(this ILogger logger, string context, Exception failure);
-
-    [LoggerMessage(902, LogLevel.Warning,
-        "The outbox of {context} cannot publish to '{topic}', and keeps trying: {reason}")]
-    public static partial void TopicFailed(
-        this ILogger logger, string context, string topic, string reason, Exception? failure);
-
     [LoggerMessage(903, LogLevel.Warning,
         "The outbox of {context} will retry {count} row(s) for '{topic}', beginning with row "
         + "{row}. Later rows with the same partition keys wait. {reason}")]

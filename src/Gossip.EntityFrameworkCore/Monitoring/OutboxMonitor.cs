@@ -6,14 +6,15 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>
-/// Turns the relay's reports into a health check and metrics, and logs each failure once. The check
-/// is at worst degraded, because restarting the application would not help.
+/// Turns the relay's reports into problems of the node, a health check and metrics. The check is at
+/// worst degraded, because restarting the application would not help.
 /// </summary>
 internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
 {
-    private readonly ConcurrentDictionary<string, string> _topicFailures = new();
+    private readonly ConcurrentDictionary<string, Exception> _topicFailures = new();
     private volatile OutboxBacklog _backlog = new([], []);
-    private volatile string? _pollFailure;
+    private volatile Exception? _pollFailure;
+    private IProblemRegistration? _problemSource;
     private long _published;
     private long _ageSeconds;
 
@@ -33,26 +34,24 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
         _pollFailure = null;
     }
 
+    /// <summary>Lets the node list and log the problems, until the result is disposed of.</summary>
+    public IDisposable ReportProblemsTo(GossipNode node) =>
+        _problemSource = node.AddProblemSource(FindProblems, hasOwnHealthCheck: true);
+
     public void ReportPollFailure(Exception failure)
     {
-        if (_pollFailure is null)
-        {
-            outbox.Logger.PollFailed(outbox.Name, failure);
-        }
-
-        _pollFailure = OutboxLog.Describe(failure);
+        _pollFailure = failure;
+        _problemSource?.Refresh();
     }
 
     public void ReportTopicFailure(string topic, Exception failure)
     {
-        var reason = OutboxLog.Describe(failure);
-        if (_topicFailures.GetValueOrDefault(topic) != reason)
+        var isNew = !_topicFailures.ContainsKey(topic);
+        _topicFailures[topic] = failure;
+        if (isNew)
         {
-            var unexpected = failure is GossipException or TimeoutException ? null : failure;
-            outbox.Logger.TopicFailed(outbox.Name, topic, reason, unexpected);
+            _problemSource?.Refresh();
         }
-
-        _topicFailures[topic] = reason;
     }
 
     public void ClearTopicFailure(string topic) => _topicFailures.TryRemove(topic, out _);
@@ -60,19 +59,9 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        List<string> problems = [.. _backlog.Failures];
-        problems.AddRange(_topicFailures.Take(OutboxBacklog.NamedMax)
-            .Select(topic => $"The rows for '{topic.Key}' are waiting: {topic.Value}"));
-        if (_pollFailure is { } failure)
-        {
-            problems.Add($"The table cannot be read: {failure}");
-        }
-
-        if (AgeSeconds >= outbox.Options.StuckAfter.TotalSeconds)
-        {
-            problems.Add($"The oldest row has waited for {AgeSeconds} seconds.");
-        }
-
+        var problems = FindProblems().GroupBy(problem => problem.Code)
+            .SelectMany(ofCode => ofCode.Take(OutboxBacklog.NamedMax))
+            .Select(problem => $"{problem}").ToList();
         return Task.FromResult(new HealthCheckResult(
             problems.Count == 0 ? HealthStatus.Healthy : HealthStatus.Degraded,
             string.Join(' ', problems.Prepend($"Waiting rows: {Waiting}."))));
@@ -98,4 +87,46 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
         void AddGauge(string name, string help, Func<long> read) => meter.CreateObservableGauge(
             $"gossip.outbox.{name}", () => new Measurement<long>(read(), context), null, help);
     }
+
+    private IEnumerable<NodeProblem> FindProblems()
+    {
+        if (_backlog.Failures is { Count: > 0 } rows)
+        {
+            yield return Describe(
+                OutboxProblemCodes.RowFailed,
+                $"has rows that keep failing. {string.Join(' ', rows)}",
+                "Fix the cause, or correct or delete these rows.");
+        }
+
+        if (_pollFailure is { } unreadable)
+        {
+            yield return Describe(
+                NodeProblemCodes.OutboxFailed,
+                $"cannot read its table, and keeps trying. {OutboxLog.Describe(unreadable)}",
+                "Check that the database is running and that its migrations are applied.")
+                with { Error = unreadable };
+        }
+
+        foreach (var (topic, failure) in _topicFailures)
+        {
+            var problem = Describe(
+                NodeProblemCodes.OutboxFailed,
+                $"cannot publish to '{topic}', and keeps trying. {OutboxLog.Describe(failure)}",
+                "The rows stay in the table until the cause is fixed.");
+            var unexpected = failure is GossipException or TimeoutException ? null : failure;
+            yield return problem with { Topic = topic, Error = unexpected };
+        }
+
+        if (AgeSeconds >= outbox.Options.StuckAfter.TotalSeconds)
+        {
+            yield return Describe(
+                OutboxProblemCodes.Stuck,
+                $"is behind. The oldest row has waited for {AgeSeconds} seconds.",
+                "Look for errors in the logs of all instances, and check the peers that must "
+                + "acknowledge the messages.");
+        }
+    }
+
+    private NodeProblem Describe(string code, string state, string remedy) =>
+        new(code, $"The outbox of {outbox.Name} {state}", remedy) { Subject = outbox.Name };
 }

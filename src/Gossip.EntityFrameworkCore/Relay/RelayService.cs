@@ -35,6 +35,7 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
         }
 
         using var meter = outbox.Monitor.CreateMeter();
+        using var problems = outbox.Monitor.ReportProblemsTo(node);
 
         // These loops end only at the shutdown, which a provider may report with any exception.
         await Task.WhenAll(

@@ -39,7 +39,8 @@ internal static class NodeCheck
                 ? new(Name, FindingLevel.Ok,
                     $"The node is running and ready. Its API is at {address}.")
                 : new(Name, FindingLevel.Failure,
-                    $"The node is running, but is not ready: {string.Join("; ", health.Reasons)}.");
+                    $"The node is running, but is {health.Status.Replace('-', ' ')}: "
+                    + $"{string.Join("; ", health.Reasons)}.");
         }
         catch (CommandException e) when (e.ExitCode == ExitCode.Unreachable)
         {

@@ -4,7 +4,6 @@ using Gossip.Actors.Diagnostics;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Gossip.Host.Output;
-using Gossip.Mqtt;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -48,7 +47,7 @@ internal sealed class ApiServer : IAsyncDisposable
         _api = new(_refusals, logger, hosts.Guard, _authorization.Guard, bodies.Guard);
         if (settings.Mqtt.Listen.Count > 0)
         {
-            _api.CheckService = () => new(["The MQTT listener is starting."], []);
+            _api.ServiceNotReady = "The MQTT listener is starting.";
         }
 
         _app.Run(_api.AnswerAsync);
@@ -124,9 +123,9 @@ internal sealed class ApiServer : IAsyncDisposable
         _api.Serve(node, options, time, entitiesAfter: TimeSpan.Zero, _stopping.Token);
     }
 
-    /// <summary>Ends the wait for the MQTT listener, and reports its problems instead.</summary>
-    public void ReportHealthOf(MqttListener listener) =>
-        _api.CheckService = () => new([], listener.Status().Problems);
+    /// <summary>Ends the wait for the MQTT listener, which reports its problems to the node.
+    /// </summary>
+    public void NoteMqttStarted() => _api.ServiceNotReady = null;
 
     private WebApplication Build(
         Settings settings, ApiCertificate? certificate, ILoggerFactory logs, TimeProvider time)

@@ -43,7 +43,7 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
         try
         {
             var listener = await MqttListener.StartAsync(node, options, logs, time, stop);
-            api.ReportHealthOf(listener);
+            api.NoteMqttStarted();
             return new(listener, authentication);
         }
         catch (Exception e)

@@ -28,7 +28,7 @@ internal sealed class MqttService(IServiceProvider services, MqttOptions options
         _listener = await MqttListener.StartAsync(
             await gossip.NodeAsync(cancellationToken).ConfigureAwait(false), options,
             services.GetService<ILoggerFactory>(), services.GetService<TimeProvider>(),
-            cancellationToken).ConfigureAwait(false);
+            hasOwnHealthCheck: true, cancellationToken).ConfigureAwait(false);
     }
 
     public Task StoppingAsync(CancellationToken cancellationToken) =>

@@ -17,7 +17,7 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     private readonly ConcurrentDictionary<string, long> _refusals = new();
     private readonly ConcurrentDictionary<string, long> _warnedAt = new();
-    private readonly ConcurrentDictionary<string, (long At, string Error)> _failures = new();
+    private readonly ConcurrentDictionary<string, (long At, Exception Error)> _failures = new();
 
     public ILogger Logger => logger;
 
@@ -35,10 +35,11 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     public IReadOnlyDictionary<string, long> Refusals => _refusals;
 
-    public IEnumerable<string> Failures =>
+    /// <summary>The work that has failed lately, with its last error.</summary>
+    public IEnumerable<(string Work, Exception Error)> Failures =>
         from failure in _failures
         where time.GetElapsedTime(failure.Value.At) < FailureAge
-        select $"The MQTT listener failed to {failure.Key}: {failure.Value.Error}";
+        select (failure.Key, failure.Value.Error);
 
     public void ReportRefusal(object? client, Reason reason, string detail, Exception? error = null)
     {
@@ -48,14 +49,9 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
         logger.Refused(level, client, name, detail, error);
     }
 
-    public void ReportFailure(string work, Exception error)
-    {
-        _failures[work] = (time.GetTimestamp(), error.Message);
-        if (MayWarn(work))
-        {
-            logger.WorkFailed(work, error);
-        }
-    }
+    /// <summary>Makes a failure one of the node's problems, which the node logs.</summary>
+    public void ReportFailure(string work, Exception error) =>
+        _failures[work] = (time.GetTimestamp(), error);
 
     private bool MayWarn(string subject) => _warnedAt.TryGetValue(subject, out var at)
         ? time.GetElapsedTime(at) >= WarningInterval

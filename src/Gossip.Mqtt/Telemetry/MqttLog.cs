@@ -22,9 +22,6 @@ internal static partial class MqttLog
         + "the client may have lost messages. To keep more, raise Keep or KeepBytes.")]
     public static partial void Overtaken(this ILogger logger, ClientKey client, long entries);
 
-    [LoggerMessage(1023, LogLevel.Warning, "The MQTT listener failed to {work}, and will retry.")]
-    public static partial void WorkFailed(this ILogger logger, string work, Exception error);
-
     [LoggerMessage(1024, LogLevel.Warning,
         "This node cannot use the cursor of the MQTT session {client}, so the client gets all "
         + "stored messages again. {detail}")]

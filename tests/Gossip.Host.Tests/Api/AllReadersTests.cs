@@ -163,7 +163,7 @@ public sealed class AllReadersTests : IAsyncLifetime, IDisposable
 
         bool IsDegraded()
         {
-            Node.ReaderWatch.Check(Node.Logger);
+            Node.ReaderWatch.Check();
             return Node.Status().ConsumerFault is not null;
         }
     }

@@ -139,7 +139,7 @@ public sealed partial class ErrorCodesTests
     /// </summary>
     [GeneratedRegex("""
         (?:GossipException|=>\s*new|:\s*new|Refusal|Decline)\((?:writer,|(?:\w+\.C|c)all,)?
-        \s*(?:"(?<code>[a-z]+(?:-[a-z]+)*)"|GossipErrorCodes\.(?<code>\w+)),\s(?!\s*ActorProps\.)
+        \s*(?:"(?<code>[a-z]+(?:-[a-z]+)*)"|GossipErrorCodes\.(?<code>\w+)),\s(?!\s*\w+Props\.)
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Codes();
 

@@ -5,6 +5,7 @@ using Gossip.AspNetCore.Api;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Server;
+using Gossip.Tests;
 using Microsoft.AspNetCore.Routing;
 
 namespace Gossip.Host.Tests.Api;
@@ -52,6 +53,33 @@ public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
                 Assert.DoesNotContain(Hidden, text, StringComparison.Ordinal);
             }
         }
+    }
+
+    [Theory]
+    [Row("G33")]
+    [InlineData("/metrics")]
+    [InlineData("/dashboard/stream")]
+    public async Task Only_the_problems_of_its_topics_are_shown(string path)
+    {
+        using var source = Rig.Node.AddProblemSource(() =>
+        [
+            new("of-the-node", "It is off.", ""),
+            new("of-another", "It is off.", "") { Topic = Hidden },
+            new("of-its-own", "It is off.", "") { Topic = "news" },
+        ]);
+        var client = Rig.Client(node.Limited);
+        using var reader = new StreamReader(await client.GetStreamAsync(path));
+
+        var text = "";
+        while (!text.Contains("of-its-own", StringComparison.Ordinal))
+        {
+            text += await reader.ReadLineAsync().WaitAsync(GossipProcess.Deadline)
+                ?? throw new EndOfStreamException(text);
+        }
+
+        text += path == "/metrics" ? await reader.ReadToEndAsync() : "";
+        text += await client.GetStringAsync("/readyz");
+        Assert.DoesNotMatch("of-the-node|of-another", text);
     }
 
     [Theory]

@@ -5,7 +5,7 @@ using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;
 
-/// <summary>The pages of error codes and metrics list what the program has.</summary>
+/// <summary>The pages of error codes, problems and metrics list what the program has.</summary>
 [Row("F12")]
 public sealed partial class ReferencePageTests
 {
@@ -40,6 +40,24 @@ public sealed partial class ReferencePageTests
         var listed = Listed().Matches(pages).Select(match => match.Groups[1].Value);
         Assert.Equal(served.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
+
+    [Fact]
+    [Row("G33")]
+    public void The_page_of_problems_lists_the_codes_of_all_packages()
+    {
+        var codes = SourceTree.CSharp
+            .Where(file => file.StartsWith("src/", StringComparison.Ordinal)
+                && file.EndsWith("ProblemCodes.cs", StringComparison.Ordinal))
+            .SelectMany(file => Constant().Matches(SourceTree.Read(file)));
+        var listed = Code().Matches(SourceTree.Read("docs/reference/problems.md"));
+
+        Assert.Equal(
+            codes.Select(match => match.Groups[1].Value).Order(StringComparer.Ordinal),
+            listed.Select(match => match.Groups[1].Value).Order(StringComparer.Ordinal));
+    }
+
+    [GeneratedRegex(@"const string \w+ = ""([^""]+)"";")]
+    private static partial Regex Constant();
 
     [GeneratedRegex(@"(?m)^\| `([a-z-]+)` \|")]
     private static partial Regex Code();

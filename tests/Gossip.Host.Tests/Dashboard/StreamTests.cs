@@ -76,7 +76,7 @@ public sealed class StreamTests : IDisposable
         Assert.Equal(
             "time uptime", Fields(first.GetProperty("now")));
         Assert.Equal(
-            "did network store cluster version notReady partitions twins",
+            "did network store cluster version notReady partitions twins faults",
             Fields(first.GetProperty("node")));
         Assert.Equal(
             "name root entries bytes logs newest position peers compared lags blocked lost "

@@ -15,9 +15,9 @@ internal sealed class StallClock : TimeProvider
     /// <summary>Lets that time pass, and returns the node's fault.</summary>
     public string? SkipAndCheck(GossipNode node)
     {
-        node.ReaderWatch.Check(node.Logger);
+        node.ReaderWatch.Check();
         Skip();
-        node.ReaderWatch.Check(node.Logger);
+        node.ReaderWatch.Check();
         return node.Status().ConsumerFault;
     }
 

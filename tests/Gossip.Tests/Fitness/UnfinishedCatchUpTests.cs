@@ -81,7 +81,7 @@ public sealed class UnfinishedCatchUpTests
         var resumed = new TaskCompletionSource();
         var node = await cluster.StartAsync(
             "new", o => Impatient(o) with { Topics = [], Bootstrap = ["absent:1"] }, store);
-        ((ScriptedStore)store).Script[nameof(IEntryStore.WriteReaderAsync)] = WriteLaterAsync;
+        ((ScriptedStore)store).Script[nameof(IEntryStore.LoadAsync)] = LoadLaterAsync;
         var joined = node.JoinAsync(Cluster.Topic, default);
         await stalled.Task;
 
@@ -93,11 +93,11 @@ public sealed class UnfinishedCatchUpTests
         Assert.Contains("'news'", Assert.Single(reasons));
         Assert.False(await caughtUp);
 
-        async Task WriteLaterAsync(Func<object?> write)
+        async Task<TopicRecord> LoadLaterAsync(Func<object?> load)
         {
             stalled.TrySetResult();
             await resumed.Task;
-            await (Task)write()!;
+            return await (Task<TopicRecord>)load()!;
         }
     }
 

@@ -38,7 +38,8 @@ public sealed class FleetNameTests
 
         Assert.Equal(["prices"], await reading);
         Assert.Equal(["got prices"], await hub.ReadTextsAsync(FleetTopics.Site("oslo"), 1));
-        Assert.Null(site.FleetWatch.Warning);
+        Assert.DoesNotContain(
+            site.Status().Problems, problem => problem.Code == NodeProblemCodes.SiteNotAdded);
         Assert.Empty(await site.Fleet.ListAsync());
         await host.StopAsync();
     }

@@ -53,9 +53,9 @@ public sealed class SiteStatusTests
         Assert.InRange(
             overdue.LastConnected!.Value, offline.LastConnected!.Value,
             TimeProvider.System.GetUtcNow());
-        Assert.EndsWith("offline-warning: oslo.", Assert.Single(hub.Status().TopicWarnings));
+        Assert.StartsWith(
+            "Site 'oslo' has been offline", Assert.Single(hub.Status().TopicWarnings));
         Assert.Empty(await hub.CheckAsync());
-        await Cluster.UntilAsync(
-            () => Task.FromResult(log.With("offline-warning: oslo.") is [_]), () => "no warning");
+        Assert.Single(log.With("Site 'oslo' has been offline"));
     }
 }

@@ -50,7 +50,7 @@ public sealed class StuckReaderTests : IAsyncLifetime
         });
 
         Assert.StartsWith(fault, _clock.SkipAndCheck(_node));
-        Assert.Equal(Fault, Assert.Single(_log.With("no progress")));
+        Assert.Equal($"{Fault} [reader-stuck]", Assert.Single(_log.With("no progress")));
         await reader.MoveNextAsync();
         Assert.Null(Fault);
     }
@@ -163,17 +163,18 @@ public sealed class StuckReaderTests : IAsyncLifetime
     public async Task Feeds_whose_actor_does_not_answer_are_stuck_and_only_ten_are_named()
     {
         await _node.PublishAsync("news", "a");
-        var silent = _node.System.ActorOf(Props.Empty, "silent");
-        for (var i = 0; i < 6; i++)
+        var silent = Enumerable.Range(0, 12)
+            .Select(number => _node.System.ActorOf(Props.Empty, $"silent{number}")).ToArray();
+        foreach (var pair in silent.Chunk(2))
         {
-            TopicFeed.Attach<string>(_node.System, _node, "news", silent);
-            TopicFeed.Attach(_node.System, _node, Cluster.Topic, silent, 0);
+            TopicFeed.Attach<string>(_node.System, _node, "news", pair[0]);
+            TopicFeed.Attach(_node.System, _node, Cluster.Topic, pair[1], 0);
         }
 
-        await _clock.UntilStuckAsync(_node, "In total, 12 readers are stuck.");
+        await _clock.UntilStuckAsync(_node, "In total, 12 problems have this code.");
 
-        Assert.Equal(10, Fault.AsSpan().Count("Feed '/user/silent' of 'news'"));
-        _node.System.Stop(silent);
+        Assert.Equal(10, Fault.AsSpan().Count("Feed '/user/silent"));
+        Array.ForEach(silent, _node.System.Stop);
         await _clock.UntilHealthyAsync(_node);
     }
 
@@ -226,7 +227,8 @@ public sealed class StuckReaderTests : IAsyncLifetime
         await OrderScript.PublishAsync(_node, "+a");
         await OrderScript.ParkedAsync(_node);
 
-        Assert.EndsWith("is parked at position 1 and will try again.", _clock.SkipAndCheck(_node));
+        Assert.Contains("is parked at position 1 and will try again.", _clock.SkipAndCheck(_node));
+        Assert.Equal(NodeProblemCodes.ActorParked, Assert.Single(_node.Status().Problems).Code);
     }
 
     [Fact]

@@ -197,7 +197,7 @@ public sealed class RestartingActorTests : Akka.TestKit.Xunit2.TestKit
     {
         var machine = _actors.Add(id);
         Sys.ActorOf(
-            ActorProps.OfMachine<Scripted>(() => new(machine, _context, _node, create)), name);
+            MachineProps.Of<Scripted>(() => new(machine, _context, _node, create)), name);
         return machine.Started.Task;
     }
 

@@ -2,6 +2,7 @@ using Akka;
 using Akka.Actor;
 using Akka.Event;
 using Gossip.Actors.Adapters;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.PublishSubscribe;
 
@@ -14,7 +15,7 @@ internal sealed class MediatorActor : ReceiveActor
     private readonly Task<GossipNode> _node;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly List<(Publish Request, IActorRef Sender)> _batch = [];
-    private readonly Dictionary<IActorRef, Dictionary<string, TopicForwarder>> _subscribers = [];
+    private readonly Dictionary<IActorRef, Dictionary<string, RunningJob>> _subscribers = [];
 
     public MediatorActor(Task<GossipNode> node)
     {
@@ -122,7 +123,7 @@ internal sealed class MediatorActor : ReceiveActor
             Sender.Tell(new SubscribeAck(request));
             if (!topics.ContainsKey(topic))
             {
-                topics[topic] = new(node, request, start, node.Time, _log);
+                topics[topic] = TopicForwarder.Start(node, request, start);
             }
         }
         catch (Exception e)
@@ -137,7 +138,8 @@ internal sealed class MediatorActor : ReceiveActor
         if (_subscribers.TryGetValue(request.Ref, out var topics)
             && topics.Remove(request.Topic, out var forwarder))
         {
-            await forwarder.StopAsync().ConfigureAwait(true);
+            forwarder.Stop();
+            await forwarder.Ended.ConfigureAwait(true);
         }
 
         Sender.Tell(new UnsubscribeAck(request));
@@ -148,7 +150,7 @@ internal sealed class MediatorActor : ReceiveActor
         _subscribers.Remove(subscriber, out var topics);
         foreach (var (_, forwarder) in topics ?? [])
         {
-            _ = forwarder.StopAsync();
+            forwarder.Stop();
         }
     }
 

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Akka.Event;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.PublishSubscribe;
 
@@ -7,56 +7,32 @@ namespace Gossip.Actors.PublishSubscribe;
 /// Sends the messages of a topic to one subscriber of the mediator. After an error it continues
 /// where it was, because the subscriber cannot notice that its subscription has ended.
 /// </summary>
-internal sealed class TopicForwarder
+internal static class TopicForwarder
 {
-    /// <summary>Long enough to keep an outage of the store from filling the log.</summary>
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
-
-    private readonly CancellationTokenSource _stop = new();
-    private readonly Task _running;
-
-    public TopicForwarder(
-        IGossipSubscriber node, Subscribe request, StartAt start, TimeProvider time,
-        ILoggingAdapter log) =>
-        _running = Task.Run(() => RunAsync(node, request, start, time, log));
-
-    /// <summary>Completes when no further message can be sent.</summary>
-    public async Task StopAsync()
+    /// <summary>No further message is sent once the job has ended.</summary>
+    public static RunningJob Start(GossipNode node, Subscribe request, StartAt start)
     {
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task RunAsync(
-        IGossipSubscriber node, Subscribe request, StartAt start, TimeProvider time,
-        ILoggingAdapter log)
-    {
-        using var progress =
-            new ReaderProgress(ReaderKind.Mediator, request.Ref.Path.ToStringWithoutAddress());
-        while (true)
+        var (topic, path) = (request.Topic, request.Ref.Path.ToStringWithoutAddress());
+        var progress = new ReaderProgress(ReaderKind.Mediator, path);
+        return node.Jobs.Start(new(
+            "mediator", $"The mediator cannot read topic '{topic}' for {path}", ForwardAsync)
         {
-            try
-            {
-                var options = new SubscribeOptions { Start = start, Progress = progress };
-                await foreach (var message in node
-                    .SubscribeAsync<object>(request.Topic, options, _stop.Token)
-                    .ConfigureAwait(false))
-                {
-                    _stop.Token.ThrowIfCancellationRequested();
-                    request.Ref.Tell(message.Value, ActorRefs.NoSender);
-                    start = StartAt.After(message.Position);
-                }
+            Topic = node.Resolve(topic).Name.Value,
+            Owner = path,
+            Area = ProblemArea.Consumer,
+            Finish = Job.Step(progress.Dispose),
+        });
 
-                return;
-            }
-            catch (GossipException e)
+        async Task ForwardAsync(CancellationToken stop)
+        {
+            var options = new SubscribeOptions { Start = start, Progress = progress };
+            await foreach (var message in
+                node.SubscribeAsync<object>(topic, options, stop).ConfigureAwait(false))
             {
-                log.Warning(
-                    "Reading the topic '{0}' for {1} failed, and will be tried again: {2}",
-                    request.Topic, request.Ref, e.Message);
+                stop.ThrowIfCancellationRequested();
+                request.Ref.Tell(message.Value, ActorRefs.NoSender);
+                start = StartAt.After(message.Position);
             }
-
-            await Task.Delay(RetryDelay, time, _stop.Token).ConfigureAwait(false);
         }
     }
 }

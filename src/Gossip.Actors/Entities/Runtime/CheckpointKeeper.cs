@@ -16,19 +16,13 @@ internal sealed class CheckpointKeeper(GossipNode node)
     private readonly ConcurrentDictionary<TopicName, KeptTopic> _topics = new();
     private readonly HashSet<(TopicName, string)> _reportedHolds = [];
 
-    /// <summary>Looks at all topics with an owner at each sweep, until the node stops.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Looks at all topics with an owner at each sweep.</summary>
+    public Job Job => new Job(
+        "checkpoints", "The node cannot acknowledge or copy checkpoints", KeepAllAsync)
     {
-        while (!stop.IsCancellationRequested)
-        {
-            await Task.Delay(node.Options.Retention.SweepInterval, node.Time, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            foreach (var topic in node.OwnedTopics.Where(_ => !stop.IsCancellationRequested))
-            {
-                await TryKeepAsync(topic, stop).ConfigureAwait(false);
-            }
-        }
-    }
+        FirstDelay = node.Options.Retention.SweepInterval,
+        Interval = node.Options.Retention.SweepInterval,
+    };
 
     /// <summary>Forgets what was read of a topic that the node has left.</summary>
     public void Forget(TopicName topic) => _topics.TryRemove(topic, out _);
@@ -105,39 +99,44 @@ internal sealed class CheckpointKeeper(GossipNode node)
             ? Task.CompletedTask
             : node.Policies.InviteAsync(topic, node.Did, new() { Checkpoints = true }, stop);
 
-    private async Task TryKeepAsync(TopicName topic, CancellationToken stop)
+    /// <summary>A topic that fails must not hold up the others, so the pass fails at its end.
+    /// </summary>
+    private async Task KeepAllAsync(CancellationToken stop)
     {
-        string? fault = null;
-        try
+        Exception? failure = null;
+        foreach (var topic in node.OwnedTopics)
         {
-            ReportHolds(topic);
-
-            // A node that was rolled back would fork its policy log if it signed before it has
-            // compared the topic with a peer.
-            if (node.EntityTopicOf(topic).PositionIfCompared is null)
+            stop.ThrowIfCancellationRequested();
+            try
             {
-                return;
+                await KeepAsync(topic, stop).ConfigureAwait(false);
             }
+            catch (GossipException e) when (e.Code == GossipErrorCodes.TopicUnknown)
+            {
+                // The topic was left meanwhile.
+            }
+            catch (Exception e) when (e is not GossipException { Code: GossipErrorCodes.Stopped })
+            {
+                failure ??= new InvalidOperationException($"In topic '{topic}': {e.Message}", e);
+            }
+        }
 
+        if (failure is not null)
+        {
+            throw failure;
+        }
+    }
+
+    private async Task KeepAsync(TopicName topic, CancellationToken stop)
+    {
+        ReportHolds(topic);
+
+        // A node that was rolled back would fork its policy log if it signed before it has compared
+        // the topic with a peer.
+        if (node.EntityTopicOf(topic).PositionIfCompared is not null)
+        {
             await UseAsync(topic, (catalog, view) => KeepAsync(topic, catalog, view, stop), stop)
                 .ConfigureAwait(false);
-        }
-#pragma warning disable CA1031 // It is logged, and must not end the work for the other topics.
-        catch (Exception e)
-#pragma warning restore CA1031
-        {
-            fault = e is OperationCanceledException
-                or GossipException { Code: GossipErrorCodes.Stopped }
-                or GossipException { Code: GossipErrorCodes.TopicUnknown }
-                ? null
-                : e.Message;
-        }
-
-        if (_topics.TryGetValue(topic, out var kept) && kept.Fault != fault
-            && (kept.Fault = fault) is not null)
-        {
-            node.System.Log.Warning(
-                "Checkpoints of '{0}' cannot be acknowledged or copied now: {1}", topic, fault);
         }
     }
 
@@ -187,10 +186,5 @@ internal sealed class CheckpointKeeper(GossipNode node)
     }
 
     /// <summary>The catalog of one topic, which one caller uses at a time.</summary>
-    private sealed record KeptTopic(CheckpointCatalog Catalog, SemaphoreSlim Turn)
-    {
-        /// <summary>The last fault that was logged, so that it is not logged at each sweep.
-        /// </summary>
-        public string? Fault { get; set; }
-    }
+    private sealed record KeptTopic(CheckpointCatalog Catalog, SemaphoreSlim Turn);
 }

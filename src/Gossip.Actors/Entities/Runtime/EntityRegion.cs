@@ -81,12 +81,12 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
 
     protected override void PreStart()
     {
-        var (options, log) = (_host.Node.Options, Context.GetLogger());
+        var options = _host.Node.Options;
         var (idle, settle) = (options.Times.EntityIdle, options.Retention.EntitySettle);
         Timers.StartPeriodicTimer(
             nameof(EntityMessage.SweepDue), new EntityMessage.SweepDue(),
             idle < settle ? idle : settle);
-        _ = _effects is null ? null : Task.Run(() => _effects.RunAsync(log, _stopped.Token));
+        _effects?.Start(_stopped.Token);
         Self.Tell(new EntityMessage.ErasuresDue(IsStart: true));
         FollowCatchUp(new(_host.IsCaughtUp));
     }
@@ -362,9 +362,8 @@ internal sealed partial class EntityRegion<TCommand, TEvent, TState> : TopicActo
 
     private void Alarm(string fault)
     {
-        if (_host.Node.EntityFault != fault)
+        if (_host.Node.EntityFaults.Add(_host.Topic, _host.Type, fault))
         {
-            _host.Node.EntityFault = fault;
             Context.GetLogger().Error("{0}", fault);
         }
     }

@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
-using Akka.Event;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.Entities.Runtime;
 
@@ -22,34 +22,28 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
     private readonly string _name = $"effects/{host.Type}";
     private long _position;
 
+    /// <summary>The position of the last entry whose effects were begun.</summary>
+    private long _attempted;
+
     /// <summary>Position of the topic up to which all effects are done.</summary>
     public long Position => Volatile.Read(ref _position);
 
-    public async Task RunAsync(ILoggingAdapter log, CancellationToken stop)
+    public void Start(CancellationToken stop)
     {
-        using var progress =
-            new ReaderProgress(ReaderKind.SideEffects, _name) { Cancellation = stop };
-        for (long? failedAt = null; !stop.IsCancellationRequested;)
+        var progress = new ReaderProgress(ReaderKind.SideEffects, _name) { Cancellation = stop };
+        var job = new Job(
+            "side-effects",
+            $"Entity class '{host.Type}' of '{host.Topic}' cannot perform its side effects",
+            ended => FollowAsync(progress, ended))
         {
-            try
-            {
-                await FollowAsync(progress, stop).ConfigureAwait(false);
-            }
-            catch (Exception e)
-                when (!stop.IsCancellationRequested
-                    && e is not GossipException { Code: GossipErrorCodes.Stopped })
-            {
-                if (failedAt != Position)
-                {
-                    failedAt = Position;
-                    log.Error(e,
-                        "{0} failed after position {1} and will be retried.", _name, failedAt);
-                }
-
-                await Task.Delay(host.Node.Options.Times.ActorRetry, host.Node.Time, stop)
-                    .ConfigureAwait(false);
-            }
-        }
+            Topic = host.Topic.Value,
+            Owner = host.Type,
+            Area = ProblemArea.Consumer,
+            RetryDelay = host.Node.Options.Times.ActorRetry,
+            HasRecovered = () => Position >= Volatile.Read(ref _attempted),
+            Finish = Job.Step(progress.Dispose),
+        };
+        host.Node.Jobs.Start(job, stop);
     }
 
     /// <summary>Reads the position anew: a person may have moved it past what fails.</summary>
@@ -66,6 +60,7 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
                 .ToArray();
             foreach (var (index, payload) in due)
             {
+                Volatile.Write(ref _attempted, position);
                 progress.AdvanceTo(position - 1, index);
                 await PerformAsync(entry, payload, index, stop).ConfigureAwait(false);
             }

@@ -156,6 +156,11 @@ public sealed record TopicCommit
     /// <summary>Replaces <see cref="TopicRecord.Unconfirmed"/>; null: no change.</summary>
     public ImmutableArray<Did>? Unconfirmed { get; init; }
 
+    /// <summary>
+    /// A subscription to create at position 0. Only databases support it, and only in a join.
+    /// </summary>
+    internal string? NewSubscription { get; init; }
+
     /// <summary>The incarnation this node writes under from now on; null: no change.</summary>
     public ulong? OwnIncarnation { get; init; }
 }

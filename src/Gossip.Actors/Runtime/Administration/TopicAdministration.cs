@@ -9,8 +9,9 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Joins and creates topics, and changes their policies.</summary>
 internal sealed class TopicAdministration(
-    NodeContext node, StoreAccess storage, CarriedTopics topics, Publisher publisher,
-    ISigner signer, Func<TopicRef, TopicOrigin, Task> startTopic)
+    NodeContext node, NodeJobs jobs, StoreAccess storage, CarriedTopics topics,
+    TopicConditions conditions, Publisher publisher, ISigner signer,
+    Func<TopicRef, TopicOrigin, Task> startTopic)
 {
     private const int TopicsAtOnce = 256;
 
@@ -53,8 +54,7 @@ internal sealed class TopicAdministration(
         {
             if (!storage.IsStopping && _retried.TryAdd(offer.Topic, true))
             {
-                node.Logger.OfferNotJoined(sender, e.Message);
-                _ = RetryJoinAsync(sender, offer);
+                RetryJoin(sender, offer, e);
             }
 
             return false;
@@ -126,23 +126,21 @@ internal sealed class TopicAdministration(
     }
 
     /// <summary>A topic is offered once on each connection, which can last for weeks.</summary>
-    private async Task RetryJoinAsync(Did sender, GossipMessage.PolicyOffer offer)
+    private void RetryJoin(Did sender, GossipMessage.PolicyOffer offer, Exception? firstFailure)
     {
-        var backoff = new RestartBackoff();
-        while (!storage.IsStopping && !node.Stopping.IsCancellationRequested)
+        var failure = $"A topic that {sender} offered could not be joined";
+        jobs.Start(new("offered-topic", failure, TryAgainAsync)
         {
-            await Task.Delay(backoff.After(TimeSpan.Zero), node.Time, node.Stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            Task attempt = topics.ChangeAsync(
-                offer.Topic, () => StoreOfferedAsync(sender, offer), node.Stopping);
-            await attempt.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (attempt.IsCompletedSuccessfully)
-            {
-                break;
-            }
-        }
+            Owner = $"{offer.Topic}",
+            Area = ProblemArea.Topic,
+            Finish = Job.Step(() => _retried.TryRemove(offer.Topic, out _)),
+        });
 
-        _retried.TryRemove(offer.Topic, out _);
+        // The failure that has just happened is the job's first, so that it is reported.
+        Task TryAgainAsync(CancellationToken stop) =>
+            Interlocked.Exchange(ref firstFailure, null) is { } first
+                ? Task.FromException(first)
+                : topics.ChangeAsync(offer.Topic, () => StoreOfferedAsync(sender, offer), stop);
     }
 
     private async Task<bool> StoreOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
@@ -186,7 +184,8 @@ internal sealed class TopicAdministration(
                 + $"maximum of {WireLimits.TopicsMax} topics. Run a second node for more topics.");
         }
 
-        await storage.DoAsync(store => store.JoinAsync(topic, first, stop)).ConfigureAwait(false);
+        await storage.DoAsync(_ => conditions.StoreAsync(topic, first, origin, stop))
+            .ConfigureAwait(false);
         return await CarryAsync(topic, origin).ConfigureAwait(false);
     }
 

@@ -11,6 +11,11 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
     private readonly string[] _ownerSuffixes =
         [.. node.Options.JoinOffersFrom.Append(node.Self.Did).Select(key => $"@{key}")];
 
+    private readonly Lock _gate = new();
+
+    /// <summary>The running waits by label, and since when there has always been one.</summary>
+    private readonly Dictionary<string, (int Count, TimeSpan Since)> _waits = [];
+
     public IEnumerable<TopicName> Sites =>
         Names.Where(topic => FleetTopics.SiteOf(topic.Value) is not null && Contains(topic));
 
@@ -26,6 +31,31 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
         "A site receives only its own topic and the common ones. It must connect to the hub once, "
         + "after this command has run there with the site's own name: "
         + $"gossip fleet add NAME {node.Self.Did}";
+
+    /// <summary>What to check if a node that belongs to the fleet lacks one of its topics.
+    /// </summary>
+    public string MissingTopicAdvice => IsSite
+        ? "Check the name, and that the hub has used the topic and is reachable. A site receives "
+            + "only its own topic and the common ones."
+        : "The first node of the hub must have used that topic, and must name this node in "
+            + "fleet.second-hub.";
+
+    /// <summary>The names that have been awaited for longer than the catch-up timeout.</summary>
+    public IEnumerable<string> OverdueTopics
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return
+                [
+                    .. from wait in _waits
+                       where IsOverdue(wait.Value.Since) && IsMissing(wait.Key)
+                       select wait.Key + FleetTopics.HubSuffix,
+                ];
+            }
+        }
+    }
 
     /// <summary>Both nodes of a hub can have the same settings.</summary>
     private bool IsFirstHubNode => node.Options.Fleet.SecondHub is { } second
@@ -91,21 +121,74 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
         return CreatesOnUse(own) ? new(own, null) : throw Missing(label);
     }
 
-    /// <summary>Waits until the hub has sent a topic. Other names need no wait.</summary>
-    /// <exception cref="GossipException">stopped.</exception>
-    public async Task WaitAsync(string topic, CancellationToken stop)
-    {
-        while (FleetTopics.LabelOf(topic) is { Value: var label }
-            && !FindAll(label).Any(topics.IsReady) && ExpectsOffer(label))
-        {
-            if (node.Stopping.IsCancellationRequested)
-            {
-                throw CallErrors.Stopped;
-            }
+    /// <summary>Whether a name means a topic that the hub has yet to send.</summary>
+    public bool IsAwaited(string topic) =>
+        FleetTopics.LabelOf(topic) is { Value: var label } && IsMissing(label);
 
-            await Task.Delay(WaitInterval, node.Time, stop).ConfigureAwait(false);
+    /// <summary>
+    /// Waits until the hub has sent a topic. Other names need no wait. A long wait is reported
+    /// through <see cref="OverdueTopics"/>.
+    /// </summary>
+    /// <exception cref="GossipException">stopped.</exception>
+    public Task WaitAsync(string topic, CancellationToken stop) =>
+        IsAwaited(topic) ? WaitAsync(topic, hasLimit: false, stop) : Task.CompletedTask;
+
+    /// <summary>
+    /// Waits only until the topic is overdue, for a call whose caller needs an answer. While a
+    /// consumer has been waiting for that long, the call fails at once, as a publish does.
+    /// </summary>
+    /// <exception cref="GossipException">policy-missing, stopped.</exception>
+    public Task WaitBrieflyAsync(string topic, CancellationToken stop) =>
+        IsAwaited(topic) ? WaitAsync(topic, hasLimit: true, stop) : Task.CompletedTask;
+
+    private async Task WaitAsync(string topic, bool hasLimit, CancellationToken stop)
+    {
+        var label = FleetTopics.LabelOf(topic)!.Value.Value;
+        var since = CountWait(label, 1);
+        try
+        {
+            while (IsMissing(label))
+            {
+                if (node.Stopping.IsCancellationRequested)
+                {
+                    throw CallErrors.Stopped;
+                }
+
+                if (hasLimit && IsOverdue(since) && FindAll(label).Length == 0)
+                {
+                    throw Missing(label);
+                }
+
+                await Task.Delay(WaitInterval, node.Time, stop).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            CountWait(label, -1);
         }
     }
+
+    /// <summary>Returns since when the label has been awaited.</summary>
+    private TimeSpan CountWait(string label, int change)
+    {
+        lock (_gate)
+        {
+            var (count, since) = _waits.GetValueOrDefault(label, (0, node.Now.Elapsed));
+            _waits[label] = (count + change, since);
+            if (count + change == 0)
+            {
+                _waits.Remove(label);
+            }
+
+            return since;
+        }
+    }
+
+    private bool IsOverdue(TimeSpan since) =>
+        node.Now.Elapsed - since >= node.Options.Times.CatchUpTimeout;
+
+    private bool IsMissing(string label) =>
+        !FindAll(label).Any(topics.IsReady) && ExpectsOffer(label);
 
     private bool ExpectsOffer(string label) =>
         IsSite || (FleetTopics.IsCommon(label) && !IsOwner);
@@ -118,8 +201,7 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
                 "policy-missing",
                 $"This node has not received the topic '{name}' yet. " + (IsSite
                     ? $"If it was just added, try again in a few seconds. {EnrolmentAdvice}"
-                    : "The first node of the hub must have used that topic, and must name this "
-                        + "node in fleet.second-hub."))
+                    : MissingTopicAdvice))
             : new GossipException(
                 "topic-unknown",
                 $"This node has no topic '{name}'. On a hub, gossip fleet list shows the sites. A "

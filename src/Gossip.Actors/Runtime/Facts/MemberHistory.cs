@@ -80,13 +80,17 @@ internal sealed class MemberHistory
     /// </summary>
     /// <param name="windowStart">Where the window of message ids begins.</param>
     /// <param name="authors">The nodes of which message ids are stored.</param>
-    public void Expire(long windowStart, IReadOnlySet<Did> authors) => _expired =
-    [
-        .. from row in _seen
-           where row.Value > 0 && row.Value < windowStart - Lifetime.TotalMilliseconds
-           where !authors.Contains(row.Key)
-           select (row.Key, row.Value),
-    ];
+    public void Expire(long windowStart, IReadOnlySet<Did> authors)
+    {
+        _expired =
+        [
+            .. from row in _seen
+               where row.Value > 0 && row.Value < windowStart - Lifetime.TotalMilliseconds
+               where !authors.Contains(row.Key)
+               select (row.Key, row.Value),
+        ];
+        _changes.Beat();
+    }
 
     /// <summary>Records that a peer is still connected.</summary>
     public void Renew(Did peer, long now) => Note(peer, _seen.GetValueOrDefault(peer) > 0, now);

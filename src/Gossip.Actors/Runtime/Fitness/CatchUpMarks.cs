@@ -24,8 +24,30 @@ internal sealed class CatchUpMarks(IEntryStore store)
             _ => CatchUpMark.TimedOut,
         };
 
-    /// <summary>Returns false if the store fails, which it reports by itself.</summary>
-    public async Task<bool> TryWriteAsync(TopicId topic, CatchUpMark mark)
+    /// <summary>
+    /// Adds a topic to the store. A database writes its mark in the same commit, because a crash in
+    /// between would leave an empty topic that counts as caught up.
+    /// </summary>
+    /// <exception cref="StoreException">The store cannot write.</exception>
+    public async Task JoinAsync(
+        TopicRef topic, TopicCommit? first, bool isUnfinished, CancellationToken stop)
+    {
+        var isAtomic = StoreFeatures.Of(store).Database is not null;
+        if (isUnfinished && isAtomic)
+        {
+            first ??= new() { Topic = topic.Id, Number = 0 };
+            first = first with { NewSubscription = Name };
+        }
+
+        await store.JoinAsync(topic, first, stop).ConfigureAwait(false);
+        if (isUnfinished && !isAtomic)
+        {
+            await WriteAsync(topic.Id, CatchUpMark.Unfinished).ConfigureAwait(false);
+        }
+    }
+
+    /// <exception cref="StoreException">The store cannot write.</exception>
+    public async Task WriteAsync(TopicId topic, CatchUpMark mark)
     {
         try
         {
@@ -34,12 +56,10 @@ internal sealed class CatchUpMarks(IEntryStore store)
                 ? store.RemoveReaderAsync(topic, Name, CancellationToken.None)
                 : store.WriteReaderAsync(topic, new(Name, position), CancellationToken.None);
             await write.ConfigureAwait(false);
-            return true;
         }
-        catch (Exception e) when (e is StoreException or InvariantException)
+        catch (InvariantException)
         {
-            // The second means that the topic was left meanwhile.
-            return false;
+            // The topic was left meanwhile.
         }
     }
 }

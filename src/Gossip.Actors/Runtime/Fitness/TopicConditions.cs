@@ -53,26 +53,38 @@ internal sealed class TopicConditions(
     private readonly List<(TopicRef Topic, TopicOrigin Origin, CatchUpMark Mark)> _early = [];
     private readonly ConditionLog _log = new(node);
     private readonly Pulse _additions = new();
+    private readonly Pulse _markChanges = new();
     private TimeSpan? _startedAt;
     private TimeSpan _memberSeenAt;
-    private bool _hasReportedReady;
     private bool _expectsAnswers;
     private bool _hadPeer;
 
     /// <summary>Completes when the node has stopped, and the last marks are stored.</summary>
     public Task Ended { get; private set; } = Task.CompletedTask;
 
+    /// <summary>Whether a probe has found the node ready, which ends its start.</summary>
+    public bool HasReportedReady { get; private set; }
+
     private TimeSpan Uptime => node.Now.Elapsed - _startedAt ?? TimeSpan.Zero;
+
+    /// <summary>Adds a topic to the store. Call <see cref="AddAsync"/> next.</summary>
+    /// <exception cref="Storage.StoreException">The store cannot write.</exception>
+    public async Task StoreAsync(
+        TopicRef topic, TopicCommit? first, TopicOrigin origin, CancellationToken stop)
+    {
+        var mustCatchUp = origin == TopicOrigin.Joined && !topics.Has(topic.Id)
+            && (observer.AwaitsMembers || observer.SeeksPeers());
+        await marks.JoinAsync(topic, first, mustCatchUp, stop).ConfigureAwait(false);
+        if (mustCatchUp)
+        {
+            _joining[topic.Id] = topic.Name;
+        }
+    }
 
     /// <summary>Starts a topic's actor, and follows the topic from then on.</summary>
     /// <exception cref="Storage.StoreException">The store cannot be read.</exception>
     public async Task AddAsync(TopicRef topic, TopicOrigin origin, Func<Task> startActor)
     {
-        if (origin == TopicOrigin.Joined && (observer.AwaitsMembers || observer.SeeksPeers()))
-        {
-            _joining[topic.Id] = topic.Name;
-        }
-
         try
         {
             await StartAndTrackAsync(topic, origin, startActor).ConfigureAwait(false);
@@ -90,10 +102,8 @@ internal sealed class TopicConditions(
         {
             mark = await marks.ReadAsync(topic.Id, node.Stopping).ConfigureAwait(false);
         }
-        else if (_joining.ContainsKey(topic.Id)
-            && await marks.TryWriteAsync(topic.Id, CatchUpMark.Unfinished).ConfigureAwait(false))
+        else if (_joining.ContainsKey(topic.Id))
         {
-            // Before the actor, so that a store never has a part of a topic without the mark.
             mark = CatchUpMark.Unfinished;
         }
 
@@ -120,7 +130,7 @@ internal sealed class TopicConditions(
 
     /// <summary>Called when the node accepts connections, because the timeout runs from then.
     /// </summary>
-    public void Start()
+    public void Start(NodeJobs jobs)
     {
         lock (_gate)
         {
@@ -131,7 +141,18 @@ internal sealed class TopicConditions(
             PublishStage();
         }
 
-        Ended = Task.Run(FollowAsync);
+        jobs.Start(new(
+            "topic-conditions", "The node cannot tell whether its topics are current",
+            FollowAsync));
+
+        // A job of its own, because a store that hangs is one of the conditions to report.
+        Ended = jobs.Start(new(
+            "catch-up-marks", "The node cannot record which topics it has caught up on",
+            _ => SaveMarksAsync())
+        {
+            NextChange = () => _markChanges.Next,
+            Finish = () => new(SaveMarksAsync()),
+        }).Ended;
     }
 
     /// <summary>Makes the first catch-up wait until a class has applied what arrived.</summary>
@@ -210,19 +231,25 @@ internal sealed class TopicConditions(
         lock (_gate)
         {
             var reasons = Describe(tracked => tracked.HoldsReadiness);
-            if (reasons.IsEmpty && !_hasReportedReady && _joining.Values is { Count: > 0 } names)
+            if (reasons.IsEmpty && !HasReportedReady && _joining.Values is { Count: > 0 } names)
             {
                 return [ConditionText.Describe(WhileJoining.Cause, names, node.Self.Did)];
             }
 
-            _hasReportedReady |= reasons.IsEmpty;
+            HasReportedReady |= reasons.IsEmpty;
             return reasons;
         }
     }
 
-    /// <summary>Describes the conditions that need attention, although the node is ready.</summary>
-    public ImmutableArray<string> DescribeProblems() =>
-        Describe(tracked => tracked is { Report.IsProblem: true, HoldsReadiness: false });
+    /// <summary>Lists the conditions that need attention, although the node is ready.</summary>
+    public IEnumerable<NodeProblem> FindProblems()
+    {
+        lock (_gate)
+        {
+            return Select(tracked => tracked.NeedsAttention)
+                .ConvertAll(tracked => ConditionText.ProblemOf(tracked, node.Self.Did));
+        }
+    }
 
     /// <summary>Describes the topics that are not current, or not yet compared.</summary>
     public ImmutableArray<string> DescribeUnsynced() => Describe(
@@ -232,17 +259,22 @@ internal sealed class TopicConditions(
     {
         lock (_gate)
         {
-            // A condition that has just ended must not be reported for another second.
-            var selected = _tracked.Values.Where(selects)
-                .Where(tracked => topics.Has(tracked.Topic.Id)).ToList();
-            if (selected.Count > 0)
-            {
-                var around = ReadSurroundings();
-                selected.ForEach(tracked => Judge(tracked, around));
-            }
-
-            return [.. ConditionText.Describe(selected.Where(selects), node.Self.Did)];
+            return [.. ConditionText.Describe(Select(selects), node.Self.Did)];
         }
+    }
+
+    /// <summary>A condition that has just ended must not be reported for another second.</summary>
+    private List<TrackedTopic> Select(Func<TrackedTopic, bool> selects)
+    {
+        var selected = _tracked.Values.Where(selects)
+            .Where(tracked => topics.Has(tracked.Topic.Id)).ToList();
+        if (selected.Count > 0)
+        {
+            var around = ReadSurroundings();
+            selected.ForEach(tracked => Judge(tracked, around));
+        }
+
+        return [.. selected.Where(selects)];
     }
 
     private void Track(
@@ -281,7 +313,7 @@ internal sealed class TopicConditions(
             return ReadinessRole.HoldsIfReceiving;
         }
 
-        return !_hasReportedReady ? ReadinessRole.Holds
+        return !HasReportedReady ? ReadinessRole.Holds
             : Uptime >= node.Options.Times.CatchUpTimeout ? ReadinessRole.None
             : around.HasMember ? ReadinessRole.HoldsIfReceiving
             : ReadinessRole.Holds;
@@ -309,6 +341,7 @@ internal sealed class TopicConditions(
         if (tracked.Mark != tracked.StoredMark)
         {
             _unsaved[tracked.Topic.Id] = tracked;
+            _markChanges.Beat();
         }
 
         if (tracked.Report.Condition != before)
@@ -321,25 +354,18 @@ internal sealed class TopicConditions(
     private void PublishStage() =>
         facts.Stage = _unsettled.Values.Select(tracked => tracked.Stage).DefaultIfEmpty().Max();
 
-    private async Task FollowAsync()
+    private async Task FollowAsync(CancellationToken stop)
     {
-        var saving = Task.CompletedTask;
         var allDue = Task.CompletedTask;
-        while (!node.Stopping.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             var added = _additions.Next;
             var judgesAll = allDue.IsCompleted;
-            allDue = judgesAll ? Task.Delay(Interval, node.Time, node.Stopping) : allDue;
+            allDue = judgesAll ? Task.Delay(Interval, node.Time, stop) : allDue;
             var isUrgent = JudgeDueTopics(judgesAll);
-
-            // Not awaited, because a store that hangs is one of the things to report.
-            saving = saving.IsCompleted ? SaveMarksAsync() : saving;
-            var next = isUrgent ? Task.Delay(ShortInterval, node.Time, node.Stopping) : added;
+            var next = isUrgent ? Task.Delay(ShortInterval, node.Time, stop) : added;
             await Task.WhenAny(allDue, next).ConfigureAwait(false);
         }
-
-        await saving.ConfigureAwait(false);
-        await SaveMarksAsync().ConfigureAwait(false);
     }
 
     /// <summary>
@@ -390,7 +416,6 @@ internal sealed class TopicConditions(
         _expectsAnswers = _unsettled.Values.Any(tracked => tracked.ExpectsAnswers);
     }
 
-    /// <summary>A write that fails is repeated in the next turn.</summary>
     private async Task SaveMarksAsync()
     {
         List<(TrackedTopic Tracked, CatchUpMark Mark)> changed;
@@ -403,10 +428,8 @@ internal sealed class TopicConditions(
 
         foreach (var (tracked, mark) in changed)
         {
-            if (await marks.TryWriteAsync(tracked.Topic.Id, mark).ConfigureAwait(false))
-            {
-                tracked.StoredMark = mark;
-            }
+            await marks.WriteAsync(tracked.Topic.Id, mark).ConfigureAwait(false);
+            tracked.StoredMark = mark;
         }
     }
 }

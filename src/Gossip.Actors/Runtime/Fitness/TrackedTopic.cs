@@ -27,6 +27,9 @@ internal sealed class TrackedTopic(TopicRef topic, TopicFitness fitness)
 
     public bool HoldsReadiness => Role == ReadinessRole.Holds;
 
+    /// <summary>Whether the condition is a problem, and not a reason for being unready.</summary>
+    public bool NeedsAttention => Report.IsProblem && !HoldsReadiness;
+
     /// <summary>Whether the catch-up is likely to end with the next answers of members.</summary>
     public bool ExpectsAnswers =>
         fitness.IsCatchingUp && Report is { IsSyncing: true, IsProblem: false };

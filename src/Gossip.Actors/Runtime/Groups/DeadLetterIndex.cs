@@ -18,8 +18,6 @@ internal sealed class DeadLetterIndex(
     DeliveryWatermarks watermarks)
 #pragma warning restore CA1001
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
     private readonly SemaphoreSlim _reading = new(1);
     private volatile Snapshot _snapshot = new(0, Removals: -1, closedAtStart);
     private volatile Tally? _tally;
@@ -59,34 +57,10 @@ internal sealed class DeadLetterIndex(
         ];
     }
 
-    /// <summary>Keeps the index current until the topic is left or the node stops.</summary>
-    public async Task FollowAsync(NodeContext node)
-    {
-        while (!node.Stopping.IsCancellationRequested)
-        {
-            Task changed;
-            try
-            {
-                changed = watermarks.NextMove(topic);
-                if (watermarks.Of(topic) > 0)
-                {
-                    await RefreshAsync(Closed, CancellationToken.None).ConfigureAwait(false);
-                }
-            }
-            catch (GossipException e) when (e.Code == CallErrors.TopicLeft.Code)
-            {
-                return;
-            }
-            catch (GossipException)
-            {
-                // The store reports its own failures, and the count remains an upper bound.
-                changed = Task.Delay(RetryDelay, node.Time, node.Stopping);
-            }
-
-            await changed.WaitAsync(node.Stopping)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    /// <summary>Reads the entries that have arrived since the last read.</summary>
+    /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
+    public Task ReadNewAsync(CancellationToken stop) =>
+        watermarks.Of(topic) > 0 ? RefreshAsync(Closed, stop) : Task.CompletedTask;
 
     private static IEnumerable<Letter> OpenIn(Snapshot snapshot, MessageFrontier gone) =>
         snapshot.Letters.Where(letter => !letter.IsIn(gone));

@@ -4,12 +4,12 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Writes, counts and lists the dead letters of consumer groups.</summary>
 internal sealed class GroupDeadLetters(
-    NodeContext node, StoreAccess storage, CarriedTopics topics, TopicAdministration administration,
-    Publisher publisher, GroupTopicReader reader, DeliveryWatermarks watermarks,
-    GroupCatchUp catchUp)
+    NodeContext node, NodeJobs jobs, StoreAccess storage, CarriedTopics topics,
+    TopicAdministration administration, Publisher publisher, GroupTopicReader reader,
+    DeliveryWatermarks watermarks, GroupCatchUp catchUp)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<GroupId, (DeadLetterIndex Index, Task Following)> _indexes = [];
+    private readonly Dictionary<GroupId, (DeadLetterIndex Index, RunningJob Job)> _indexes = [];
     private Task _lastWrite = Task.CompletedTask;
 
     public DeadLetterOriginals OriginalsOf(GroupId group, WorkerHoldings workers) =>
@@ -25,11 +25,11 @@ internal sealed class GroupDeadLetters(
     {
         lock (_gate)
         {
-            if (!_indexes.TryGetValue(group, out var known) || known.Following.IsCompleted)
+            if (!_indexes.TryGetValue(group, out var known) || known.Job.Ended.IsCompleted)
             {
                 var index = new DeadLetterIndex(
                     group.DeadLetterTopic.Id, closed, reader, watermarks);
-                _indexes[group] = known = (index, Task.Run(() => index.FollowAsync(node)));
+                _indexes[group] = known = (index, StartFollowing(group, index));
             }
 
             return known.Index;
@@ -40,7 +40,8 @@ internal sealed class GroupDeadLetters(
     {
         lock (_gate)
         {
-            _indexes.Remove(group);
+            _indexes.Remove(group, out var known);
+            known.Job?.Stop();
         }
     }
 
@@ -68,6 +69,17 @@ internal sealed class GroupDeadLetters(
         var closed = state.Epoch.SentBack;
         return await Follow(group, closed).ListAsync(closed, stop).ConfigureAwait(false);
     }
+
+    /// <summary>While the job fails, the count of dead letters remains an upper bound.</summary>
+    private RunningJob StartFollowing(GroupId group, DeadLetterIndex index) => jobs.Start(new(
+        "dead-letter-index",
+        $"The node cannot count the dead letters of consumer group '{group.Name}'",
+        index.ReadNewAsync)
+    {
+        Topic = group.DeadLetterTopic.Name.Value,
+        NextChange = () => watermarks.NextMove(group.DeadLetterTopic.Id),
+        EndsOn = e => e is GossipException { Code: GossipErrorCodes.TopicUnknown },
+    });
 
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     private async Task JoinAsync(GroupId group)

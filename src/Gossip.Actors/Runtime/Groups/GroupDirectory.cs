@@ -8,7 +8,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>The consumer groups that this node knows, and the workers that it runs.</summary>
 internal sealed class GroupDirectory(
-    NodeContext node, IEntryStore store, CarriedTopics topics, GroupDeadLetters deadLetters)
+    NodeContext node, NodeJobs jobs, IEntryStore store, CarriedTopics topics,
+    GroupDeadLetters deadLetters)
 {
     private readonly ConcurrentDictionary<GroupId, KnownGroup> _groups = new();
     private readonly ConcurrentDictionary<GroupId, LocalWorker> _workers = new();
@@ -24,13 +25,6 @@ internal sealed class GroupDirectory(
 
     public RunningHandlers Handlers { get; } = new();
 
-    /// <summary>Describes the stalls of this node's workers, which make it degraded.</summary>
-    public IEnumerable<string> Faults =>
-        from known in All
-        from stall in known.View.Stalls
-        select $"Consumer group '{known.Id.Name}' of '{topics.NameOf(known.Id.Topic)}': "
-            + GroupProblemText.Describe(stall);
-
     /// <summary>False for an application's own store, which has no place for groups.</summary>
     public bool IsDurable => _writer is not null;
 
@@ -43,6 +37,13 @@ internal sealed class GroupDirectory(
 
     public IEnumerable<string> ProblemsOf(GroupView view) =>
         GroupProblemText.Describe(view, node.Self.Did);
+
+    /// <summary>Lists the groups whose worker on this node is stuck.</summary>
+    public IEnumerable<NodeProblem> FindProblems() =>
+        from known in _groups
+        let view = known.Value.View
+        where !view.Stalls.IsEmpty
+        select GroupProblemText.ProblemOf(view, topics.NameOf(view.Id.Topic));
 
     public bool TryAdd(LocalWorker worker) => _workers.TryAdd(worker.Id, worker);
 
@@ -68,8 +69,10 @@ internal sealed class GroupDirectory(
         _writer?.Remove(id);
     }
 
+    /// <summary>Reads the stored states, and stores their changes from then on.</summary>
     public async Task LoadAsync()
     {
+        _writer?.Start(jobs);
         var rows = StoreFeatures.Of(store).Groups is { } groups
             ? (await groups.ReadGroupsAsync(node.Stopping).ConfigureAwait(false)).ToDictionary()
             : [];
@@ -97,7 +100,6 @@ internal sealed class GroupDirectory(
         var group = this[view.Id];
         var before = group.View;
         group.View = view.Stalls.IsEmpty ? view : NameRunningMessages(view);
-        LogStalls(before, group.View);
         if (view.State.IsStored && view.State != before.State)
         {
             _writer?.Write(view.Id, view.State);
@@ -160,29 +162,5 @@ internal sealed class GroupDirectory(
         {
             Stalls = [.. view.Stalls.Select(stall => Handlers.NameRunningMessage(worker, stall))],
         };
-    }
-
-    /// <summary>
-    /// Logs a cause once, however many buckets it spreads to. Buckets that were stuck already are
-    /// not logged again when their cause changes, as it does for a handler that fails slowly.
-    /// </summary>
-    private void LogStalls(GroupView before, GroupView view)
-    {
-        var (topic, name) = view.Id;
-        var known = before.Stalls.Aggregate(0UL, (all, stall) => all | stall.Buckets);
-        foreach (var stall in view.Stalls)
-        {
-            if ((stall.Buckets & ~known) != 0 && before.Stalls.All(old => old.Cause != stall.Cause))
-            {
-                var text = GroupProblemText.Describe(stall);
-                node.Logger.GroupIsStuck(name, topics.NameOf(topic), text);
-            }
-        }
-
-        if (known != 0 && view.Stalls.IsEmpty
-            && _workers.GetValueOrDefault(view.Id) is { IsLeaving: false } worker)
-        {
-            node.Logger.GroupIsNoLongerStuck(name, worker.Topic);
-        }
     }
 }

@@ -71,15 +71,6 @@ internal static partial class GroupLog
     public static partial void SuspectIsSlow(
         this ILogger logger, string group, TopicName topic, string id);
 
-    [LoggerMessage(720, LogLevel.Warning, "Consumer group '{group}' of topic '{topic}': {stall}")]
-    public static partial void GroupIsStuck(
-        this ILogger logger, string group, TopicName topic, string stall);
-
-    [LoggerMessage(721, LogLevel.Information,
-        "Consumer group '{group}' of topic '{topic}' is no longer stuck on this node.")]
-    public static partial void GroupIsNoLongerStuck(
-        this ILogger logger, string group, TopicName topic);
-
     [LoggerMessage(722, LogLevel.Warning,
         "Consumer group '{group}' of topic '{topic}' abandoned the handler of message {id}, which "
         + "did not return when its worker left. The message will be handled again. Make the "

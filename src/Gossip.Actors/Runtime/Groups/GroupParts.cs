@@ -8,18 +8,22 @@ internal sealed class GroupParts
     private readonly MachineCalls _calls;
 
     public GroupParts(
-        NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, CarriedTopics topics,
-        TopicAdministration administration, Publisher publisher, MachineCalls calls,
-        IncomingPipeline incoming, TopicConditions conditions, Func<bool> mayHavePeers)
+        NodeContext node, NodeJobs jobs, StoreAccess storage, DeliveryWatermarks watermarks,
+        CarriedTopics topics, TopicAdministration administration, Publisher publisher,
+        MachineCalls calls, IncomingPipeline incoming, TopicConditions conditions,
+        Func<bool> mayHavePeers)
     {
+        Jobs = jobs;
         Reader = new(incoming, watermarks);
         Conditions = conditions;
         CatchUp = new(node, topics, conditions, mayHavePeers);
         DeadLetters = new(
-            node, storage, topics, administration, publisher, Reader, watermarks, CatchUp);
-        Directory = new(node, storage.Store, topics, DeadLetters);
+            node, jobs, storage, topics, administration, publisher, Reader, watermarks, CatchUp);
+        Directory = new(node, jobs, storage.Store, topics, DeadLetters);
         _calls = calls;
     }
+
+    public NodeJobs Jobs { get; }
 
     public GroupTopicReader Reader { get; }
 

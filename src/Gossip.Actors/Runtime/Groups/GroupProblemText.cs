@@ -20,45 +20,76 @@ internal static class GroupProblemText
             .Select(DescribeCondition),
     ];
 
+    /// <summary>
+    /// All stalls of a group are one problem, because a cause can change or spread to other buckets
+    /// while the work stays stuck.
+    /// </summary>
+    public static NodeProblem ProblemOf(GroupView view, TopicName topic)
+    {
+        var stalls = view.Stalls.Select(Explain).ToList();
+        return new(
+            NodeProblemCodes.GroupStuck,
+            $"Consumer group '{view.Id.Name}' of '{topic}': "
+            + string.Join(' ', stalls.Select(stall => stall.Message)),
+            string.Join(' ', stalls.Select(stall => stall.Remedy).Distinct()))
+        {
+            Topic = topic.Value,
+            Subject = view.Id.Name,
+            Area = ProblemArea.Consumer,
+        };
+    }
+
     public static string Describe(GroupStall stall)
+    {
+        var (message, remedy) = Explain(stall);
+        return $"{message} {remedy}";
+    }
+
+    private static (string Message, string Remedy) Explain(GroupStall stall)
     {
         var id = stall.Message is var (entry, index)
             ? MessageOrigin.IdOf(entry.Entry.Id, index)
             : null;
-        var explanation = stall.Cause switch
+        var (cause, remedy) = stall.Cause switch
         {
-            StallCause.Held =>
-                $"The handler or client that has message {id} has not finished it. Find out what "
-                + "it waits for, or restart it. If a handler needs this long, raise StuckAfter.",
-            StallCause.Retried =>
-                $"Message {id} keeps being retried. Fix the error that its handler or client "
-                + "reports. After MaxAttempts failures, the message becomes a dead letter.",
-            StallCause.EndsProcess =>
-                $"Workers keep ending while they run message {id}. Find out why its handler ends "
-                + "the process. After MaxAttempts attempts, the message becomes a dead letter.",
-            StallCause.WorkersDiffer =>
-                $"Message {id} is left for a worker with other message types or another filter. "
-                + "Give all workers of the group the same types and options.",
-            StallCause.Store =>
-                "The worker cannot read messages, save its progress or write a dead letter. Look "
-                + "for the error in this node's log, and check its disk or database.",
-            StallCause.NotFetched =>
-                "Messages are waiting, but nothing fetches them from this worker. Fetch them, or "
-                + "stop the worker so that others get its buckets.",
-            StallCause.SuspectRunning =>
+            StallCause.Held => (
+                $"The handler or client that has message {id} has not finished it.",
+                "Find out what it waits for, or restart it. If a handler needs this long, raise "
+                + "StuckAfter."),
+            StallCause.Retried => (
+                $"Message {id} keeps being retried.",
+                "Fix the error that its handler or client reports. After MaxAttempts failures, the "
+                + "message becomes a dead letter."),
+            StallCause.EndsProcess => (
+                $"Workers keep ending while they run message {id}.",
+                "Find out why its handler ends the process. After MaxAttempts attempts, the "
+                + "message becomes a dead letter."),
+            StallCause.WorkersDiffer => (
+                $"Message {id} is left for a worker with other message types or another filter.",
+                "Give all workers of the group the same types and options."),
+            StallCause.Store => (
+                "The worker cannot read messages, save its progress or write a dead letter.",
+                "Look for the error in this node's log, and check its disk or database."),
+            StallCause.NotFetched => (
+                "Messages are waiting, but nothing fetches them from this worker.",
+                "Fetch them, or stop the worker so that others get its buckets."),
+            StallCause.SuspectRunning => (
                 "A message that may have ended a process must run alone on this node, and a "
-                + "handler of another group is slow. Check the node's other groups.",
-            StallCause.MessagesMissing =>
-                "This node has deleted, or could not get, messages that another member may hold. "
-                + "Start a worker on that member.",
-            StallCause.NodeUnfit =>
+                + "handler of another group is slow.",
+                "Check the node's other groups."),
+            StallCause.MessagesMissing => (
+                "This node has deleted, or could not get, messages that another member may hold.",
+                "Start a worker on that member."),
+            StallCause.NodeUnfit => (
                 "This node does not receive the topic's messages, and no other worker can take "
-                + "over. Run 'gossip doctor' on this node, or start a worker on another.",
-            _ =>
-                "No worker has taken up this work. Start every worker that PinnedWorkers names, "
-                + "give all workers the same options, and look for one that is joining or leaving.",
+                + "over.",
+                "Run 'gossip doctor' on this node, or start a worker on another."),
+            _ => (
+                "No worker has taken up this work.",
+                "Start every worker that PinnedWorkers names, give all workers the same options, "
+                + "and look for one that is joining or leaving."),
         };
-        return $"Work is stuck in {NameOf(stall.Buckets)}. {explanation}";
+        return ($"Work is stuck in {NameOf(stall.Buckets)}. {cause}", remedy);
     }
 
     private static string NameOf(ulong buckets)

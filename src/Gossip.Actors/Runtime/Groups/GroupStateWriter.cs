@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Runtime.ExceptionServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
+using Gossip.Actors.Threading;
 using Gossip.Actors.Wire;
 
 namespace Gossip.Actors.Runtime;
@@ -13,26 +15,40 @@ namespace Gossip.Actors.Runtime;
 internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, CarriedTopics topics)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Workers wait for a flush even if it fails, so this wait must not grow.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<GroupId, GroupRows> _rows = new();
+    private readonly Pulse _arrivals = new();
     private Dictionary<GroupId, GroupState> _waiting = [];
     private TaskCompletionSource<GossipException?> _next = NewWrite();
     private Task<GossipException?> _last = Task.FromResult<GossipException?>(null);
     private TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private bool _isWriting;
+    private bool _isClosed;
+
+    /// <summary>The job runs until the node has closed its sessions and flushed.</summary>
+    public void Start(NodeJobs jobs) => jobs.Start(new(
+        "group-progress", "The node cannot save the progress of consumer groups",
+        WriteAndPauseAsync)
+    {
+        Area = ProblemArea.Consumer,
+        NextChange = () => _arrivals.Next,
+        RetryDelay = RetryDelay,
+        Finish = CloseAsync,
+    });
 
     public void Write(GroupId group, GroupState state)
     {
         lock (_gate)
         {
-            _waiting[group] = state;
-            if (!_isWriting)
+            if (_waiting.Count == 0)
             {
-                _isWriting = true;
-                _ = Task.Run(WriteAllAsync);
+                _arrivals.Beat();
             }
+
+            _waiting[group] = state;
         }
     }
 
@@ -41,7 +57,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     /// <summary>Notes that the store may no longer have the rows of a group.</summary>
     public void ForgetRows(GroupId group) => _rows.TryRemove(group, out _);
 
-    /// <summary>Completes once all states so far are durable, or with the store's error.</summary>
+    /// <summary>Completes once all states so far are durable, or with the error.</summary>
     public Task<GossipException?> FlushAsync()
     {
         lock (_gate)
@@ -52,42 +68,69 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
             }
 
             _awaited.TrySetResult();
-            return _next.Task;
+            return _isClosed ? Task.FromResult<GossipException?>(CallErrors.Stopped) : _next.Task;
         }
     }
 
     private static TaskCompletionSource<GossipException?> NewWrite() =>
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private async Task WriteAllAsync()
+    private async Task WriteAndPauseAsync(CancellationToken stop)
     {
-        for (var hadFailed = false; Take() is var (states, done, nextAwaited);)
+        if (RemoveWaiting() is var (states, done, nextAwaited))
         {
-            GossipException? error = null;
-            foreach (var (group, state) in states)
+            await WriteAsync(states, done).ConfigureAwait(false);
+            await Task.WhenAny(Task.Delay(Pause, node.Time, stop), nextAwaited)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Writes what still waits. Later flushes fail instead of waiting for ever.</summary>
+    private async ValueTask CloseAsync()
+    {
+        lock (_gate)
+        {
+            _isClosed = true;
+        }
+
+        if (RemoveWaiting() is var (states, done, _))
+        {
+            await WriteAsync(states, done).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// A failure keeps its state for the next attempt, answers the flushes, and does not hold up
+    /// the other groups.
+    /// </summary>
+    private async Task WriteAsync(
+        Dictionary<GroupId, GroupState> states, TaskCompletionSource<GossipException?> done)
+    {
+        Exception? failure = null;
+        foreach (var (group, state) in states)
+        {
+            try
             {
-                try
-                {
-                    await StoreAsync(group, state).ConfigureAwait(false);
-                }
-                catch (StoreException e)
-                {
-                    if (!hadFailed && !node.Stopping.IsCancellationRequested)
-                    {
-                        node.Logger.GroupCannot(
-                            group.Name, topics.NameOf(group.Topic), "save its progress", e.Message);
-                    }
-
-                    (error, hadFailed) = (CallErrors.Of(e), true);
-                    ForgetRows(group);
-                    PutBack(group, state);
-                }
+                await StoreAsync(group, state).ConfigureAwait(false);
             }
+            catch (InvariantException) when (topics.IsStopped(group.Topic))
+            {
+                // The topic was left, and its groups with it.
+            }
+#pragma warning disable CA1031 // Not swallowed: it is thrown after the other groups.
+            catch (Exception e)
+#pragma warning restore CA1031
+            {
+                failure ??= e;
+                ForgetRows(group);
+                PutBack(group, state);
+            }
+        }
 
-            hadFailed = error is not null;
-            done.SetResult(error);
-            var pause = Task.Delay(hadFailed ? RetryDelay : Pause, node.Time, node.Stopping);
-            await Task.WhenAny(pause, hadFailed ? pause : nextAwaited).ConfigureAwait(false);
+        done.SetResult(failure is null ? null : CallErrors.Of(failure));
+        if (failure is not null)
+        {
+            ExceptionDispatchInfo.Throw(failure);
         }
     }
 
@@ -106,12 +149,12 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
         await store.RemoveGroupAsync(group, default).ConfigureAwait(false);
     }
 
-    private (Dictionary<GroupId, GroupState>, TaskCompletionSource<GossipException?>, Task)? Take()
+    private (Dictionary<GroupId, GroupState>, TaskCompletionSource<GossipException?>, Task)?
+        RemoveWaiting()
     {
         lock (_gate)
         {
-            _isWriting = _waiting.Count > 0;
-            if (!_isWriting)
+            if (_waiting.Count == 0)
             {
                 return null;
             }
@@ -127,10 +170,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     {
         lock (_gate)
         {
-            if (!node.Stopping.IsCancellationRequested)
-            {
-                _waiting.TryAdd(group, state);
-            }
+            _waiting.TryAdd(group, state);
         }
     }
 }

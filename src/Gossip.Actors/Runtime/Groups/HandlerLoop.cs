@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
@@ -24,65 +23,81 @@ internal sealed class HandlerLoop<T>(
     private readonly ReadPolicy _policy = ReadPolicy.Of(worker.Options);
     private readonly RunningHandlers.Slot _slot = new();
 
-    public async Task RunAsync()
+    /// <summary>It fails only with the actor, whose successor delivers the messages again.
+    /// </summary>
+    private Task _settled = Task.CompletedTask;
+
+    /// <summary>Handles one batch after another, until the worker leaves.</summary>
+    public async Task RunAsync(CancellationToken stop)
     {
-        // The loop must not continue the trace of whoever started the worker.
-        Activity.Current = null;
         running.Add(_slot, worker);
-        var settled = Task.CompletedTask;
-        while (!worker.IsLeaving && !node.Stopping.IsCancellationRequested)
+        try
         {
-            try
+            while (!worker.IsLeaving && !stop.IsCancellationRequested)
             {
                 var batch = await worker
                     .FetchAsync(BatchMax, TimeSpan.FromMinutes(1), isForHandler: true)
                     .ConfigureAwait(false);
 
-                // Awaited only now, which saves a round trip. It fails only with the actor.
-                await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                // Awaited only now, which saves a round trip.
+                await _settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (!batch.IsEmpty)
                 {
-                    settled = worker.SettleAsync(await HandleAsync(batch).ConfigureAwait(false));
+                    await HandleAndSettleAsync(batch).ConfigureAwait(false);
                 }
             }
-            catch (GossipException)
-            {
-                // The actor is restarting or the store has failed, which is logged; or the node has
-                // stopped.
-                await Task.Delay(RestartBackoff.Min, node.Time, node.Stopping)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
         }
-
-        running.Remove(_slot);
+        finally
+        {
+            running.Remove(_slot);
+        }
     }
 
     /// <summary>Handles and settles one batch that the caller has fetched.</summary>
     public async Task RunOnceAsync(ImmutableArray<GroupDelivery> batch)
     {
         running.Add(_slot, worker);
-        Task settled = worker.SettleAsync(await HandleAsync(batch).ConfigureAwait(false));
-        running.Remove(_slot);
-
-        // It fails only with the actor, whose successor delivers the messages again.
-        await settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>Stops at the first failure: later messages must not overtake that one.</summary>
-    private async Task<ImmutableArray<Settlement>> HandleAsync(ImmutableArray<GroupDelivery> batch)
-    {
-        var (settlements, began) = (new Settlement[batch.Length], node.Time.GetTimestamp());
-        var goesOn = true;
-        for (var i = 0; i < batch.Length; i++)
+        try
         {
-            settlements[i] = goesOn && !worker.IsLeaving
-                ? await HandleAsync(batch[i]).ConfigureAwait(false)
-                : new(batch[i].Token, DeliveryOutcome.Returned);
-            goesOn = settlements[i].Outcome == DeliveryOutcome.Handled
-                && node.Time.GetElapsedTime(began) < _batchTime;
+            await HandleAndSettleAsync(batch).ConfigureAwait(false);
+        }
+        finally
+        {
+            running.Remove(_slot);
         }
 
-        return ImmutableCollectionsMarshal.AsImmutableArray(settlements);
+        await _settled.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>
+    /// Stops at the first failure, because later messages must not overtake that one. The rest is
+    /// returned even after an exception, because a handler's batch has no timeout.
+    /// </summary>
+    private async Task HandleAndSettleAsync(ImmutableArray<GroupDelivery> batch)
+    {
+        var settlements = new Settlement[batch.Length];
+        var done = 0;
+        try
+        {
+            var began = node.Time.GetTimestamp();
+            for (var goesOn = true; goesOn && done < batch.Length && !worker.IsLeaving;)
+            {
+                var settlement = await HandleAsync(batch[done]).ConfigureAwait(false);
+                settlements[done++] = settlement;
+                goesOn = settlement.Outcome == DeliveryOutcome.Handled
+                    && node.Time.GetElapsedTime(began) < _batchTime;
+            }
+        }
+        finally
+        {
+            for (; done < batch.Length; done++)
+            {
+                settlements[done] = new(batch[done].Token, DeliveryOutcome.Returned);
+            }
+
+            _settled =
+                worker.SettleAsync(ImmutableCollectionsMarshal.AsImmutableArray(settlements));
+        }
     }
 
     private ValueTask<Settlement> HandleAsync(GroupDelivery delivery)

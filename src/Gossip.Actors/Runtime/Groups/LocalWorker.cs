@@ -90,17 +90,36 @@ internal sealed class LocalWorker(
                         ? null
                         : options.AckTimeout,
                 }).ConfigureAwait(false);
-            var count = await CountPresentAsync(fetched).ConfigureAwait(false);
-            var present = count == fetched.Length ? fetched : fetched[..count];
-            var unexpired = await FinishExpiredAsync(present).ConfigureAwait(false);
-            if (!unexpired.IsEmpty || fetched.IsEmpty)
+            try
             {
-                LogIfInterrupted(unexpired);
-                return unexpired;
+                var count = await CountPresentAsync(fetched).ConfigureAwait(false);
+                var present = count == fetched.Length ? fetched : fetched[..count];
+                var unexpired = await FinishExpiredAsync(present).ConfigureAwait(false);
+                if (!unexpired.IsEmpty || fetched.IsEmpty)
+                {
+                    LogIfInterrupted(unexpired);
+                    return unexpired;
+                }
+            }
+            catch (Exception)
+            {
+                await ReturnAsync(fetched).ConfigureAwait(false);
+                throw;
             }
         }
 
         return [];
+    }
+
+    /// <summary>
+    /// Gives back what is unsettled of a batch that cannot be passed on. If that fails, the actor
+    /// has failed, and its successor delivers the messages again.
+    /// </summary>
+    public async Task ReturnAsync(ImmutableArray<GroupDelivery> batch)
+    {
+        Task returning = SettleAsync(
+            [.. batch.Select(each => new Settlement(each.Token, DeliveryOutcome.Returned))]);
+        await returning.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Returns the number of tokens that were still valid.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Diagnostics;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -28,37 +27,56 @@ internal sealed class PatternWorker(
     /// <param name="start">Applies to the present topics. Later ones are handled in full.</param>
     public async Task StartAsync(StartAt start)
     {
-        var firstJoins = new ConcurrentQueue<Task>();
-        _running = RunAsync(topic =>
+        var firstJoins = topics.Initial.ToDictionary(
+            topic => topic,
+            _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        _running = RunAsync(topic => stop =>
         {
-            var isFirst = topics.Initial.Contains(topic);
-            return stop =>
-            {
-                var joining = join(topic, isFirst ? start : StartAt.Beginning, stop);
-                if (isFirst)
-                {
-                    isFirst = false;
-                    firstJoins.Enqueue(joining);
-                }
-
-                return WorkInAsync(topic, joining, stop);
-            };
+            var first = firstJoins.GetValueOrDefault(topic);
+            return WorkInAsync(topic, JoinAsync(topic, first, stop), stop);
         });
-        await Task.WhenAll(firstJoins).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        firstJoins.Clear();
+
+        // A job that ends before its first attempt never joins.
+        var joins = firstJoins.Select(first => first.Value.Task.WaitAsync(first.Key.Left));
+        await Task.WhenAny(Task.WhenAll(joins), _running).ConfigureAwait(false);
+
+        async Task<LocalWorker> JoinAsync(
+            JoinedTopic topic, TaskCompletionSource? first, CancellationToken stop)
+        {
+            try
+            {
+                var isFirst = first is { Task.IsCompleted: false };
+                return await join(topic, isFirst ? start : StartAt.Beginning, stop)
+                    .ConfigureAwait(false);
+            }
+            finally
+            {
+                first?.TrySetResult();
+            }
+        }
     }
 
     /// <summary>Handles one batch after another, until the worker has left.</summary>
-    public async Task RunHandlerAsync<T>(Func<LocalWorker, HandlerLoop<T>> createLoop)
+    public async Task RunHandlerAsync<T>(
+        Func<LocalWorker, HandlerLoop<T>> createLoop, CancellationToken stop)
         where T : notnull
     {
-        // The handler must not continue the trace of whoever started the worker.
-        Activity.Current = null;
-        while (await NextBatchAsync(HandlerLoop<T>.BatchMax, isForHandler: true, default)
+        while (await NextBatchAsync(HandlerLoop<T>.BatchMax, isForHandler: true, stop)
             .ConfigureAwait(false) is var (member, batch))
         {
-            await createLoop(member.Worker).RunOnceAsync(batch).ConfigureAwait(false);
-            member.EndHandler();
+            try
+            {
+                await createLoop(member.Worker).RunOnceAsync(batch).ConfigureAwait(false);
+            }
+            catch (Exception)
+            {
+                await member.Worker.ReturnAsync(batch).ConfigureAwait(false);
+                throw;
+            }
+            finally
+            {
+                member.EndHandler();
+            }
         }
     }
 
@@ -94,7 +112,7 @@ internal sealed class PatternWorker(
 
     private async Task RunAsync(Func<JoinedTopic, MatchingTopics.Reader> createReader)
     {
-        await topics.RunAsync($"Consumer group '{group}'", createReader, _leaving.Token)
+        await topics.RunAsync($"Consumer group '{group}'", group, createReader, _leaving.Token)
             .ConfigureAwait(false);
         _turns.Complete();
     }

@@ -17,7 +17,14 @@ internal sealed class WorkerStarter(
             .ConfigureAwait(false);
         for (var i = 0; i < options.MaxConcurrency; i++)
         {
-            _ = Task.Run(LoopOf(worker, handler).RunAsync, CancellationToken.None);
+            var failure = $"Consumer group '{group}' of '{worker.Topic}' cannot run its handler";
+            StartHandler(
+                new("handler", failure, LoopOf(worker, handler).RunAsync)
+                {
+                    Topic = worker.Topic.Value,
+                    Owner = group,
+                },
+                worker);
         }
 
         return worker;
@@ -38,9 +45,15 @@ internal sealed class WorkerStarter(
             .ConfigureAwait(false);
         for (var i = 0; i < options.MaxConcurrency; i++)
         {
-            _ = Task.Run(
-                () => worker.RunHandlerAsync(member => LoopOf(member, handler)),
-                CancellationToken.None);
+            StartHandler(
+                new(
+                    "pattern-handler",
+                    $"Consumer group '{group}' cannot run its handler",
+                    ended => worker.RunHandlerAsync(member => LoopOf(member, handler), ended))
+                {
+                    Owner = group,
+                },
+                worker);
         }
 
         return worker;
@@ -51,6 +64,17 @@ internal sealed class WorkerStarter(
         MatchingTopics matching, string group, ConsumerGroupOptions options,
         CancellationToken stop) =>
         JoinAllAsync(matching, group, options, TypeSelection.All, stop);
+
+    /// <summary>The actor of the groups reports its own restart.</summary>
+    private void StartHandler(Job job, IFetchingWorker worker) => groups.Jobs.Start(job with
+    {
+        Area = ProblemArea.Consumer,
+        EndsOn = _ => worker.IsLeaving,
+        IsExpected = e => e is GossipException
+        {
+            Code: GossipErrorCodes.TopicBusy or GossipErrorCodes.TopicFailed,
+        },
+    });
 
     private TypeSelection TypesOf<T>(Func<Message<T>, CancellationToken, Task> handler)
         where T : notnull

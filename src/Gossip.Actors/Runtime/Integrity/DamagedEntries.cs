@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// The entries that reads found damaged, until <see cref="ReadRepairActor"/> has repaired them.
+/// The entries that reads found damaged, until <see cref="ReadRepair"/> has repaired them.
 /// Thread-safe.
 /// </summary>
 internal sealed class DamagedEntries(ILogger logger)

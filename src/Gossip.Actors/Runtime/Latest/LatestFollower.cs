@@ -9,11 +9,12 @@ namespace Gossip.Actors.Runtime;
 internal sealed class LatestFollower(
     LatestParts parts, TopicId topic, LatestReader reader, CancellationToken closed)
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
-
     private readonly Lock _gate = new();
     private Task _read = Task.CompletedTask;
     private volatile StatusView.Delivery? _applied;
+
+    /// <summary>Whether all is applied that the node has delivered.</summary>
+    public bool IsCurrent => HasApplied(parts.Watermarks.Of(topic));
 
     public bool HasApplied(long position) => _applied?.Position >= position;
 
@@ -30,26 +31,8 @@ internal sealed class LatestFollower(
             : ReadUpToAsync(wanted, stop);
     }
 
-    /// <summary>Applies entries as they arrive, so that watchers get them.</summary>
-    public async Task RunAsync()
-    {
-        while (!closed.IsCancellationRequested)
-        {
-            Task next;
-            try
-            {
-                next = parts.Watermarks.NextMove(topic);
-                await ReadUpToAsync(null, closed).ConfigureAwait(false);
-            }
-            catch (Exception)
-            {
-                // Callers get the same error, and the topic's upkeep reports it.
-                next = Task.Delay(RetryInterval, parts.Node.Time, closed);
-            }
-
-            await next.WaitAsync(closed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    /// <summary>Applies the new entries, so that watchers get them.</summary>
+    public Task ApplyNewAsync(CancellationToken stop) => ReadUpToAsync(null, stop).AsTask();
 
     /// <exception cref="GossipException">topic-unknown, stopped.</exception>
     public void ThrowIfClosed()

@@ -16,9 +16,6 @@ internal static partial class LatestLog
     public static partial void LatestSnapshotWritten(
         this ILogger logger, TopicName topic, int keys, int bytes);
 
-    [LoggerMessage(932, LogLevel.Warning, "{problem}")]
-    public static partial void LatestProblem(this ILogger logger, string problem);
-
     [LoggerMessage(933, LogLevel.Warning,
         "Latest-value topic '{topic}' has ignored {count} malformed writes or snapshots, the last "
         + "one in entry {entry}.")]

@@ -2,5 +2,6 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>The services of a node that its latest-value topics use.</summary>
 internal sealed record LatestParts(
-    NodeContext Node, StoreAccess Storage, NodeFacts Facts, DeliveryWatermarks Watermarks,
-    LatestHolds Holds, TopicConditions Conditions, Publisher Publisher, SignalRouter Router);
+    NodeContext Node, NodeJobs Jobs, StoreAccess Storage, CarriedTopics Topics, NodeFacts Facts,
+    DeliveryWatermarks Watermarks, LatestHolds Holds, TopicConditions Conditions,
+    Publisher Publisher, SignalRouter Router);

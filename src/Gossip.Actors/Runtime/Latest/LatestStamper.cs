@@ -14,9 +14,12 @@ internal sealed class LatestStamper(
     public long LiveBytesMax { get; set; } = 256 * 1024 * 1024;
 
     /// <summary>Says why new keys are refused; null while they are accepted.</summary>
-    public string? Refusal => reader.Table.Bytes - compactor.OmittedBytes > LiveBytesMax
-        ? $"Latest-value topic '{topic}' has more than {LiveBytesMax} bytes of live data, so this "
-            + "node refuses new keys. Delete keys, or use several topics."
+    public NodeProblem? Refusal => reader.Table.Bytes - compactor.OmittedBytes > LiveBytesMax
+        ? new(
+            NodeProblemCodes.LatestFull,
+            $"Latest-value topic '{topic}' has more than {LiveBytesMax} bytes of live data, so "
+            + "this node refuses new keys.",
+            "Delete keys, or use several topics.")
         : null;
 
     /// <summary>Removes the key that came with the headers of another message.</summary>
@@ -116,7 +119,7 @@ internal sealed class LatestStamper(
 
         if (!isDeletion && Refusal is { } refusal && !HasValue(key))
         {
-            throw new GossipException("latest-full", refusal);
+            throw new GossipException("latest-full", $"{refusal}");
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -6,16 +5,18 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Runs one latest-value topic on this node, and reports its condition.</summary>
 internal sealed class LatestTopic : IAsyncDisposable
 {
-    /// <summary>Watchers learn of an expiry within this time. Reads check it themselves.</summary>
-    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// A peer's snapshot is delivered after the entries around the gap that it covers. It gets the
+    /// time after which missing messages are reported.
+    /// </summary>
+    private static readonly TimeSpan GapPatience = TopicFitness.BehindAfter;
 
     private readonly LatestParts _parts;
     private readonly LatestReader _reader;
     private readonly CancellationTokenSource _closing;
-    private readonly CancellationToken _closed;
-    private readonly ConcurrentDictionary<string, string> _faults = new();
-    private readonly Task _running;
-    private string? _loggedProblem;
+    private readonly RunningJob[] _jobs;
+    private TimeSpan? _gapSince;
+    private bool _isGapReported;
     private long _loggedMalformed;
 
     public LatestTopic(
@@ -26,18 +27,12 @@ internal sealed class LatestTopic : IAsyncDisposable
         Topic = topic;
         _parts = parts;
         _closing = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping);
-        _closed = _closing.Token;
         _reader = new(parts.Storage.Store, topic.Id, release, () => node.Now.Elapsed);
-        Follower = new(parts, topic.Id, _reader, _closed);
+        Follower = new(parts, topic.Id, _reader, _closing.Token);
         Compactor = new(parts, topic, _reader, Follower) { Options = options };
-        View = new(node, _reader, Follower, _closed);
+        View = new(node, _reader, Follower, _closing.Token);
         Stamper = new(topic.Name, _reader, Compactor, node.Time);
-
-        // The caller may be a handler, whose trace and message ids must not stay alive.
-        using (ExecutionContext.SuppressFlow())
-        {
-            _running = Task.Run(RunAsync, CancellationToken.None);
-        }
+        _jobs = StartJobs();
     }
 
     public TopicRef Topic { get; }
@@ -50,25 +45,27 @@ internal sealed class LatestTopic : IAsyncDisposable
 
     public LatestStamper Stamper { get; }
 
-    private string GapText =>
+    private NodeProblem Gap => new(
+        NodeProblemCodes.LatestIncomplete,
         $"Latest-value topic '{Topic.Name}' is incomplete: this node lacks entries that no "
-        + "snapshot covers, so values may be missing or old, and it writes no snapshots. Connect a "
-        + "node that has them. If all copies are destroyed, write a snapshot that accepts the gap.";
+        + "snapshot covers, so values may be missing or old, and it writes no snapshots.",
+        "Connect a node that has them. If all copies are destroyed, write a snapshot that accepts "
+        + "the gap.");
 
-    private string WithdrawnText =>
+    private NodeProblem Withdrawn => new(
+        NodeProblemCodes.LatestWithdrawn,
         $"Latest-value topic '{Topic.Name}' depends on a snapshot that was withdrawn, so its "
-        + "values may differ from those of other nodes. If this lasts, force a snapshot on a node "
-        + "that may write.";
+        + "values may differ from those of other nodes.",
+        "If this lasts, force a snapshot on a node that may write.");
 
     public LatestStatus ReadStatus()
     {
-        // Gaps are normal while a new node fetches the topic.
-        var isFetching = _parts.Conditions.LastReportOf(Topic.Id).IsFirstWait;
         View.Expire();
+        var failures = _jobs.Select(job => job.Problem).OfType<NodeProblem>();
+        var problem = failures.Concat(FindProblems()).FirstOrDefault()?.ToString();
         lock (_reader.Gate)
         {
             var state = _reader.State;
-            var hasGap = state.HasGap;
             return new(Topic.Name.Value)
             {
                 Keys = _reader.Table.Values,
@@ -78,12 +75,34 @@ internal sealed class LatestTopic : IAsyncDisposable
                 Snapshots = state.Counting.Count,
                 SnapshotsWritten = Compactor.SnapshotsWritten,
                 Malformed = _reader.Malformed,
-                IsIncomplete = hasGap,
-                Problem = _faults.Values.FirstOrDefault()
-                    ?? (hasGap && !isFetching ? GapText
-                        : state.UsesWithdrawn ? WithdrawnText
-                        : Stamper.Refusal),
+                IsIncomplete = state.HasGap,
+                Problem = problem,
             };
+        }
+    }
+
+    /// <summary>Lists the problems of the values. The jobs report their own.</summary>
+    public IEnumerable<NodeProblem> FindProblems()
+    {
+        var gap = HasLastingGap() ? Gap : null;
+        lock (_reader.Gate)
+        {
+            NodeProblem?[] found =
+                [gap, _reader.State.UsesWithdrawn ? Withdrawn : null, Stamper.Refusal];
+            return found.OfType<NodeProblem>().Select(
+                problem => problem with { Topic = Topic.Name.Value, Area = ProblemArea.Topic });
+        }
+    }
+
+    /// <summary>Any writer can cause malformed writes, so they are logged ever more rarely.
+    /// </summary>
+    public void LogMalformed()
+    {
+        var count = _reader.Malformed;
+        if (count > 2 * _loggedMalformed)
+        {
+            _loggedMalformed = count;
+            _parts.Node.Logger.LatestMalformed(Topic.Name, count, _reader.LastMalformed);
         }
     }
 
@@ -97,7 +116,7 @@ internal sealed class LatestTopic : IAsyncDisposable
 
         if (!acceptGap)
         {
-            throw new GossipException("latest-incomplete", GapText);
+            throw new GossipException("latest-incomplete", $"{Gap}");
         }
 
         if (_parts.Conditions.Check(Topic.Id) is { IsFirstWait: true } or { IsReceiving: true })
@@ -115,61 +134,66 @@ internal sealed class LatestTopic : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
-        await _running.ConfigureAwait(false);
+        await Task.WhenAll(_jobs.Select(job => job.Ended)).ConfigureAwait(false);
         _closing.Dispose();
         _parts.Holds.Forget(Topic.Id);
     }
 
-    private Task RunAsync()
+    private RunningJob[] StartJobs()
     {
         var pause = _parts.Node.Options.Retention.SweepInterval / 2;
-        return Task.WhenAll(
-            Follower.RunAsync(),
-            RepeatAsync("update its state", pause, () => Compactor.ReleaseAsync(_closed)),
-            RepeatAsync("write a snapshot", pause, () => Compactor.SnapshotIfDueAsync(_closed)),
-            RepeatAsync("report its state", ExpiryInterval, ExpireAndLogAsync));
+        Job[] jobs =
+        [
+            Describe("latest-follow", "apply new entries", Follower.ApplyNewAsync) with
+            {
+                NextChange = () => _parts.Watermarks.NextMove(Topic.Id),
+            },
+            Describe("latest-release", "update its state", Compactor.ReleaseAsync) with
+            {
+                Interval = pause,
+            },
+            Describe("latest-snapshot", "write a snapshot", Compactor.SnapshotIfDueAsync) with
+            {
+                Interval = pause,
+            },
+        ];
+        return Array.ConvertAll(jobs, job => _parts.Jobs.Start(job, _closing.Token));
     }
 
-    /// <summary>Repeats a job until the topic is closed, and records why it last failed.</summary>
-    private async Task RepeatAsync(string job, TimeSpan pause, Func<Task> run)
+    private Job Describe(string name, string action, Func<CancellationToken, Task> pass) =>
+        new(name, $"Latest-value topic '{Topic.Name}' cannot {action}", pass)
+        {
+            Topic = Topic.Name.Value,
+            Area = ProblemArea.Topic,
+            IsExpected = _ => _parts.Topics.IsStopped(Topic.Id),
+        };
+
+    /// <summary>
+    /// A gap is normal while the node fetches or applies entries, for example after a restart. Once
+    /// it has been reported, it stays a problem until it closes.
+    /// </summary>
+    private bool HasLastingGap()
     {
-        while (!_closed.IsCancellationRequested)
+        lock (_reader.Gate)
         {
-            try
+            if (!_reader.State.HasGap)
             {
-                await run().ConfigureAwait(false);
-                _faults.TryRemove(job, out _);
+                (_gapSince, _isGapReported) = (null, false);
+                return false;
             }
-            catch (Exception e)
-            {
-                if (!_closed.IsCancellationRequested && !_parts.Storage.IsStopping)
-                {
-                    _faults[job] = $"Latest-value topic '{Topic.Name}' cannot {job}. {e.Message}";
-                }
-            }
-
-            await Task.Delay(pause, _parts.Node.Time, _closed)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-    }
 
-    private Task ExpireAndLogAsync()
-    {
-        var status = ReadStatus();
-        if (status.Problem is { } problem && problem != _loggedProblem)
+        var report = _parts.Conditions.Check(Topic.Id);
+        var isFetching = report.IsFirstWait || report.IsReceiving
+            || report.Cause is FitnessCause.GapRemains or FitnessCause.Blocked;
+        var isAlone = _parts.Facts.ComparisonsOf(Topic.Id).IsEmpty;
+        var now = _parts.Node.Now.Elapsed;
+        lock (_reader.Gate)
         {
-            _parts.Node.Logger.LatestProblem(problem);
+            _gapSince = isFetching ? null : _gapSince ?? now;
+            var hasWaited = !isFetching && (isAlone || now - _gapSince >= GapPatience);
+            _isGapReported |= hasWaited && Follower.IsCurrent;
+            return _isGapReported && _reader.State.HasGap;
         }
-
-        _loggedProblem = status.Problem;
-
-        // Any writer can cause these, so they are logged ever more rarely.
-        if (status.Malformed > 2 * _loggedMalformed)
-        {
-            _loggedMalformed = status.Malformed;
-            _parts.Node.Logger.LatestMalformed(Topic.Name, status.Malformed, _reader.LastMalformed);
-        }
-
-        return Task.CompletedTask;
     }
 }

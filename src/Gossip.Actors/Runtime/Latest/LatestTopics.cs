@@ -4,9 +4,11 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>The latest-value topics to which this node has opted in. Thread-safe.</summary>
-internal sealed class LatestTopics(
-    LatestParts parts, CarriedTopics topics, Func<TopicName, bool> hasActors)
+internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasActors)
 {
+    /// <summary>Watchers learn of an expiry within this time. Reads check it themselves.</summary>
+    private static readonly TimeSpan ExpiryInterval = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<TopicId, LatestTopic> _open = new();
 
     public IReadOnlyList<LatestStatus> Statuses =>
@@ -17,11 +19,14 @@ internal sealed class LatestTopics(
 
     public LatestTopic? Find(TopicId topic) => _open.GetValueOrDefault(topic);
 
+    public IEnumerable<NodeProblem> FindProblems() =>
+        _open.SelectMany(topic => topic.Value.FindProblems());
+
     /// <summary>Starts the joined topics that have a hold, or that the settings name.</summary>
     /// <exception cref="GossipException">latest-topic-conflict, store-….</exception>
     public async Task BeginAsync(CancellationToken stop)
     {
-        foreach (var topic in topics.All.ToArray())
+        foreach (var topic in parts.Topics.All.ToArray())
         {
             if (parts.Node.Options.LatestTopics.Contains(topic)
                 || await HasHoldAsync(topic.Id, stop).ConfigureAwait(false))
@@ -29,6 +34,10 @@ internal sealed class LatestTopics(
                 await OpenAsync(topic, new(), stop).ConfigureAwait(false);
             }
         }
+
+        var expiry = Job.Every(
+            ExpiryInterval, "latest-expiry", "The node cannot expire latest values", ExpireAll);
+        parts.Jobs.Start(expiry with { Area = ProblemArea.Topic });
     }
 
     /// <summary>Opts in to a joined topic, or changes its options.</summary>
@@ -38,12 +47,13 @@ internal sealed class LatestTopics(
         Find(topic.Id) is { Compactor.Options: var current } open
         && Merge(current, options) == current
             ? open
-            : await topics.ChangeAsync(topic.Id, () => OpenInTurnAsync(topic, options, stop), stop)
+            : await parts.Topics
+                .ChangeAsync(topic.Id, () => OpenInTurnAsync(topic, options, stop), stop)
                 .ConfigureAwait(false);
 
     /// <summary>Makes a topic an ordinary one again.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public Task OptOutAsync(TopicId topic, CancellationToken stop) => topics.ChangeAsync(
+    public Task OptOutAsync(TopicId topic, CancellationToken stop) => parts.Topics.ChangeAsync(
         topic,
         () => parts.Storage.AskAsync(async store =>
         {
@@ -64,6 +74,15 @@ internal sealed class LatestTopics(
         KeepBytes = given.KeepBytes ?? current.KeepBytes,
         KeepDeletions = given.KeepDeletions ?? current.KeepDeletions,
     };
+
+    private void ExpireAll()
+    {
+        foreach (var (_, topic) in _open)
+        {
+            topic.View.Expire();
+            topic.LogMalformed();
+        }
+    }
 
     private Task<bool> HasHoldAsync(TopicId topic, CancellationToken stop) =>
         parts.Storage.AskAsync(store => LatestHolds.ExistsAsync(topic, store, stop));
@@ -98,7 +117,7 @@ internal sealed class LatestTopics(
     private async Task ThrowIfUnsuitableAsync(TopicRef topic, CancellationToken stop)
     {
         PublishValidator.Check(topic.Name, writesSchedules: true);
-        if (!topics.Has(topic.Id))
+        if (!parts.Topics.Has(topic.Id))
         {
             throw CallErrors.TopicLeft;
         }

@@ -7,8 +7,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Starts the supervisor, has it start its children in order, and stops it.</summary>
 internal sealed class NodeActors(ActorSystem system, ActorParts parts, SupervisedMachines machines)
 {
-    public IActorRef Supervisor { get; } =
-        system.ActorOf(ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
+    public IActorRef Supervisor { get; } = StartSupervisor(system, parts);
 
     /// <summary>Completes when the actor system has ended, which may be before the node stops.
     /// </summary>
@@ -41,6 +40,14 @@ internal sealed class NodeActors(ActorSystem system, ActorParts parts, Supervise
 
     /// <summary>Stops every actor immediately, and waits for it.</summary>
     public Task StopAsync(TimeSpan timeout) => Supervisor.GracefulStop(timeout);
+
+    private static IActorRef StartSupervisor(ActorSystem system, ActorParts parts)
+    {
+        var supervisor =
+            system.ActorOf(ActorProps.Of<NodeSupervisor>(() => new(parts)), ActorPaths.Node);
+        parts.Jobs.RunBelow(supervisor);
+        return supervisor;
+    }
 
     /// <summary>Completes when the first generation runs, or fails with the reason.</summary>
     private Task StartAsync(MachineId id)

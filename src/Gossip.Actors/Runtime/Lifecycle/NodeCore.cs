@@ -24,6 +24,7 @@ internal sealed class NodeCore : IAsyncDisposable
     private readonly PublishKeyRecovery _keyRecovery;
     private readonly KnownPeersFile _knownPeers;
     private readonly PeerHistoryUpkeep _peerHistory;
+    private readonly FleetProblems _fleetProblems;
     private readonly DamagedEntries _damaged;
     private readonly ShutdownHandover _handover;
     private readonly ILogger _logger;
@@ -57,6 +58,8 @@ internal sealed class NodeCore : IAsyncDisposable
         // Outputs and effects.
         var node = Context = new(setup.Self, options, setup.Clock, logger, _stopping.Token);
         Storage = new(Store);
+        Problems = new(node);
+        Jobs = new(node, Problems, () => IsStopping) { Decorate = setup.Parts.DecorateJob };
         Outputs = new(options, new(node.Self.Did, node.Now.UnixMilliseconds), node.Time);
         _connectionTable = new(node, Outputs.Facts)
         {
@@ -89,7 +92,8 @@ internal sealed class NodeCore : IAsyncDisposable
         var writer = new BatchWriter(setup.Parts.Messages, options.Sizes, node.Time);
         var repeats = new RepeatFinder(node, MessageIds, _keyRecovery, Publisher.ThrowIfClosed);
         Outgoing = new(writer, new HeaderReview(logger), repeats, Publisher, PeerWait);
-        TopicAdministration = new(node, Storage, Topics, Publisher, Signer, StartTopicAsync);
+        TopicAdministration = new(
+            node, Jobs, Storage, Topics, Conditions, Publisher, Signer, StartTopicAsync);
         Replacement = new(
             node, ground.PendingKey, Files, Topics, Publisher, Calls, effects.Reports,
             Outputs.Status);
@@ -110,9 +114,10 @@ internal sealed class NodeCore : IAsyncDisposable
             Outputs.ReplayHolds, Outputs.Events, host, Messages, new(node, Store),
             new(options, system, Files)));
         var latestParts = new LatestParts(
-            node, Storage, Outputs.Facts, Outputs.Watermarks, Outputs.Holds.Latest, Conditions,
-            Publisher, _router);
-        Latest = new(latestParts, Topics, Actors.AreIn);
+            node, Jobs, Storage, Topics, Outputs.Facts, Outputs.Watermarks, Outputs.Holds.Latest,
+            Conditions, Publisher, _router);
+        Latest = new(latestParts, Actors.AreIn);
+        EntityFaults = new(topic => Topics.Find(topic) is not null);
         Trust = new(
             node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
             Topics, Publisher, TopicAdministration, setup.Parts.Trust);
@@ -126,7 +131,7 @@ internal sealed class NodeCore : IAsyncDisposable
             effects.Reports, _connectionTable);
         var copies = new PeerCopies(node, Outputs.Facts, Topics, tracer, Calls);
         Groups = new(
-            node, Storage, Outputs.Watermarks, Topics, TopicAdministration, Publisher, Calls,
+            node, Jobs, Storage, Outputs.Watermarks, Topics, TopicAdministration, Publisher, Calls,
             Incoming, Conditions, MayHavePeers)
         {
             Peers = copies,
@@ -137,7 +142,7 @@ internal sealed class NodeCore : IAsyncDisposable
         var roster = new SiteRoster(node, HubTopics, Outputs.PeerHistory, _connectionTable);
         SiteEnrolment = new(node, HubTopics, roster, TopicAdministration);
         SiteFigures = new(HubTopics, roster, Topics, Outputs.Facts, Storage);
-        FleetWatch = new(node, HubTopics, roster);
+        _fleetProblems = new(node, HubTopics, roster);
 
         // Tracing and status.
         Inquiry = new(
@@ -151,9 +156,8 @@ internal sealed class NodeCore : IAsyncDisposable
         Readiness = new(Storage, Machines, Files, _damaged, Replacement, Publisher, Conditions);
         TopicStatus = new(Storage, Outputs.Status, Outputs.Watermarks, Topics, Conditions);
         Status = new(
-            node, Store, Outputs.Foreign, Outputs.PeerProblems, Outputs.ReaderWatch, Outputs.Status,
-            Topics, Readiness, ground.Listener, () => _system.IsMember, CountersOfParts, Actors,
-            Groups.Directory, FleetWatch, Latest);
+            node, Store, Outputs.Foreign, Outputs.PeerProblems, Problems, Outputs.Status, Topics,
+            Readiness, ground.Listener, () => _system.IsMember, CountersOfParts, Actors);
 
         _handover = new(node, Topics, Calls, tracer, copies);
         Removal = new(
@@ -163,6 +167,7 @@ internal sealed class NodeCore : IAsyncDisposable
         var parts = new ActorParts
         {
             Node = node,
+            Jobs = Jobs,
             Effects = effects,
             Outputs = Outputs,
             Topics = Topics,
@@ -203,6 +208,10 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public StoreAccess Storage { get; }
 
+    public NodeProblems Problems { get; }
+
+    public NodeJobs Jobs { get; }
+
     public NodeOutputs Outputs { get; }
 
     public CarriedTopics Topics { get; } = new();
@@ -233,6 +242,8 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public LatestTopics Latest { get; }
 
+    public EntityFaults EntityFaults { get; }
+
     public TrustService Trust { get; }
 
     public GroupParts Groups { get; }
@@ -257,8 +268,6 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public SiteFigures SiteFigures { get; }
 
-    public FleetWatch FleetWatch { get; }
-
     public RemovalParts Removal { get; }
 
     public EntryInquiry Inquiry { get; }
@@ -274,6 +283,8 @@ internal sealed class NodeCore : IAsyncDisposable
     public TopicStatusReader TopicStatus { get; }
 
     public NodeStatusReader Status { get; }
+
+    private bool IsStopping => Storage.IsStopping || Publisher.IsStopping;
 
     /// <summary>A store that the application has passed in outlives the node.</summary>
     private bool LosesDataAtExit => Storage.Features.Database is null && _setup.Parts.Store is null;
@@ -350,10 +361,10 @@ internal sealed class NodeCore : IAsyncDisposable
         Storage.Features.Reopen?.Invoke();
         if (_ground.Listener is LateListener late)
         {
-            _ = FollowAsync(late);
+            Problems.AddSource(() => FindProblemsOf(late)).Refresh();
         }
 
-        _ = Outputs.ReaderWatch.RunAsync(_logger, Context.Stopping);
+        Jobs.Start(Outputs.ReaderWatch.Job);
         if (MessageIds.Store is { } ids)
         {
             var upkeep = new MessageIdUpkeep(Context, ids, Outputs.Facts.Members, _connectionTable)
@@ -362,22 +373,36 @@ internal sealed class NodeCore : IAsyncDisposable
                     Conditions.LastReportOf(topic.Id).Condition
                         is not (TopicCondition.Current or TopicCondition.WaitingForPolicy)),
             };
-            await upkeep.BeginAsync(stop).ConfigureAwait(false);
+            await upkeep.BeginAsync(Jobs, stop).ConfigureAwait(false);
         }
 
         await _connectionTable.Ages.StartAsync().ConfigureAwait(false);
         await _actors.StartAsync(() => StartTopicsAsync(stop)).ConfigureAwait(false);
         await Latest.BeginAsync(stop).ConfigureAwait(false);
 
-        _peerHistory.Start();
-        _ = FleetWatch.RunAsync();
+        _peerHistory.Start(Jobs);
 
         // After all actors, so that none misses a peer, and it is known which are barred.
         _connections.Accept();
-        Conditions.Start();
-        PeerAdministration.FindPeers(_setup.Parts.PeerSources, Context.Stopping);
+        Conditions.Start(Jobs);
+        PeerAdministration.FindPeers(_setup.Parts.PeerSources, Jobs);
+        WatchProblems();
         Supervisor.Tell(new NodeSupervisor.NodeStarted());
         LogStart();
+    }
+
+    private void WatchProblems()
+    {
+        Problems.AddSource(Conditions.FindProblems);
+        Problems.AddSource(Outputs.ReaderWatch.FindProblems);
+        Problems.AddSource(Actors.FindProblems);
+        Problems.AddSource(Groups.Directory.FindProblems);
+        Problems.AddSource(Latest.FindProblems);
+        Problems.AddSource(EntityFaults.FindProblems);
+        Problems.AddSource(_fleetProblems.FindProblems);
+        Jobs.Start(Job.Every(
+            NodeProblems.ReadInterval, "problem-log", "The node cannot log its problems",
+            () => Problems.Read()));
     }
 
     private void LogStart()
@@ -405,7 +430,9 @@ internal sealed class NodeCore : IAsyncDisposable
         await TopicAdministration.CarryAllAsync(remembered, Trust.Topics, stop)
             .ConfigureAwait(false);
         await Actors.Stored.BeginAsync(Context.Stopping).ConfigureAwait(false);
-        _ = Removal.Leaving.DeleteLeftAsync();
+        Jobs.Start(new(
+            "left-topics", "The node cannot delete the topics that it has left",
+            _ => Removal.Leaving.DeleteLeftAsync()));
     }
 
     private async Task StartTopicAsync(TopicRef topic, TopicOrigin origin)
@@ -415,11 +442,18 @@ internal sealed class NodeCore : IAsyncDisposable
         Trust.Notice(topic.Name);
     }
 
-    private async Task FollowAsync(LateListener late)
+    private static IEnumerable<NodeProblem> FindProblemsOf(LateListener late)
     {
-        _logger.NotListening(late.Address, late.Fault);
-        await late.Listening.ConfigureAwait(false);
-        _logger.Listening(late.Address);
+        if (late.Fault is { } fault)
+        {
+            yield return new(
+                NodeProblemCodes.NotListening,
+                $"Peers cannot connect to {late.Address}. {fault}",
+                "The node keeps trying, and listens as soon as the address is free.")
+            {
+                StartLevel = LogLevel.Error,
+            };
+        }
     }
 
     /// <summary>Whether the node knows a peer, or has a way to find one.</summary>

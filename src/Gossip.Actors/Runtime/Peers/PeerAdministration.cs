@@ -67,11 +67,11 @@ internal sealed class PeerAdministration(
     }
 
     /// <summary>Runs the sources of addresses until the node stops.</summary>
-    public void FindPeers(IEnumerable<IPeerSource> sources, CancellationToken stop)
+    public void FindPeers(IEnumerable<IPeerSource> sources, NodeJobs jobs)
     {
         foreach (var source in sources.Concat(LanPeers.WantedBy(node.Options, node.Time)))
         {
-            _ = new PeerSourceRun(node, this, source).RunAsync(stop);
+            jobs.Start(new PeerSourceRun(node, this, source).Job);
         }
     }
 

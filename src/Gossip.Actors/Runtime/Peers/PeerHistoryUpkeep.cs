@@ -22,6 +22,8 @@ internal sealed partial class PeerHistoryUpkeep(
         node.Options.DataDirectory is { } directory ? Path.Combine(directory, FileName) : null;
 
     private string _saved = PeerHistoryFormat.Write([]);
+    private long _savedChanges;
+    private TimeSpan _renewal;
     private bool _hasLoggedLimit;
 
     /// <summary>Completes with the last write, after the node has begun to stop.</summary>
@@ -29,7 +31,7 @@ internal sealed partial class PeerHistoryUpkeep(
 
     /// <summary>Reads the file. The topics must have started, since they say who is invited.
     /// </summary>
-    public void Start()
+    public void Start(NodeJobs jobs)
     {
         try
         {
@@ -41,7 +43,10 @@ internal sealed partial class PeerHistoryUpkeep(
             NotRead(node.Logger, e.Message);
         }
 
-        Ended = RunAsync();
+        _renewal = node.Now.Elapsed + RenewalInterval;
+        var job = Job.Every(
+            Interval, "peer-history", "The node cannot save the names of absent peers", SaveIfDue);
+        Ended = jobs.Start(job with { Finish = Job.Step(Save) }).Ended;
     }
 
     [LoggerMessage(760, LogLevel.Information,
@@ -52,24 +57,16 @@ internal sealed partial class PeerHistoryUpkeep(
         "The names of absent peers are unknown until they connect again: {reason}")]
     private static partial void NotRead(ILogger logger, string reason);
 
-    private async Task RunAsync()
+    private void SaveIfDue()
     {
-        var changes = 0L;
-        var renewal = node.Now.Elapsed + RenewalInterval;
-        while (!node.Stopping.IsCancellationRequested)
+        var changes = history.Changes;
+        if (changes != _savedChanges || node.Now.Elapsed >= _renewal)
         {
-            await Task.Delay(Interval, node.Time, node.Stopping).ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            if (history.Changes != changes || node.Now.Elapsed >= renewal)
-            {
-                changes = history.Changes;
-                renewal = node.Now.Elapsed + RenewalInterval;
-                Trim();
-                Save();
-            }
+            Trim();
+            Save();
+            _savedChanges = changes;
+            _renewal = node.Now.Elapsed + RenewalInterval;
         }
-
-        Save();
     }
 
     private void Trim()
@@ -89,17 +86,10 @@ internal sealed partial class PeerHistoryUpkeep(
         }
 
         var text = PeerHistoryFormat.Write(history.At(node.Now.UnixMilliseconds));
-        try
+        if (text != _saved)
         {
-            if (text != _saved)
-            {
-                PrivateFile.Write(_path, text, replaces: true);
-                _saved = text;
-            }
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The store reports a full disk, and the next renewal tries again.
+            PrivateFile.Write(_path, text, replaces: true);
+            _saved = text;
         }
     }
 }

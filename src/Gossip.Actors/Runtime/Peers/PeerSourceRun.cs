@@ -1,4 +1,3 @@
-using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Discovery;
 
 namespace Gossip.Actors.Runtime;
@@ -7,37 +6,19 @@ namespace Gossip.Actors.Runtime;
 internal sealed class PeerSourceRun(NodeContext node, PeerAdministration peers, IPeerSource source)
     : IPeerAddresses
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(30);
+    /// <summary>The wait that <see cref="IPeerSource.RunAsync"/> promises.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(30);
+
+    public Job Job => new Job(
+        "peer-source",
+        $"The node cannot discover peers through {source.GetType().Name}",
+        stop => source.RunAsync(node.Self, this, stop))
+    {
+        Owner = source.GetType().Name,
+        RetryDelay = RetryDelay,
+    };
 
     public void Discover(string address) => peers.Discover(address, source);
 
     public void Vanish(string address) => peers.Vanish(address, source);
-
-    public async Task RunAsync(CancellationToken stop)
-    {
-        // A source may take long before it first waits: the node starts meanwhile.
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var lastReason = "";
-        while (!stop.IsCancellationRequested)
-        {
-            try
-            {
-                await source.RunAsync(node.Self, this, stop).ConfigureAwait(false);
-                return;
-            }
-#pragma warning disable CA1031 // Not swallowed: it is logged, and the source runs again.
-            catch (Exception e)
-#pragma warning restore CA1031
-            {
-                if (!stop.IsCancellationRequested && e.Message != lastReason)
-                {
-                    lastReason = e.Message;
-                    node.Logger.PeerSourceFailed(source.GetType().Name, e.Message);
-                }
-            }
-
-            await Task.Delay(Pause, node.Time, stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
 }

@@ -13,8 +13,6 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class NodeReadModel
 {
-    private const int RefusalsKept = 100;
-
     private readonly long[] _refused = new long[Enum.GetValues<RefusalCode>().Length];
     private readonly long[] _counted = new long[Enum.GetValues<Counter>().Length];
     private readonly FrozenDictionary<(Counter Counter, string Label), StrongBox<long>> _labelled =
@@ -23,7 +21,6 @@ internal sealed class NodeReadModel
          select (counter, label)).ToFrozenDictionary(key => key, _ => new StrongBox<long>());
 
     private readonly long[] _exceeded = new long[Enum.GetValues<LimitKind>().Length];
-    private readonly ConcurrentQueue<string> _refusals = new();
     private readonly ConcurrentDictionary<(Type Kind, TopicId Topic), StatusView> _latest = new();
     private long _restarts;
 
@@ -50,7 +47,7 @@ internal sealed class NodeReadModel
     public ImmutableDictionary<Did, PeerReputation> Reputations { get; private set; } =
         ImmutableDictionary<Did, PeerReputation>.Empty;
 
-    public ImmutableArray<string> Refusals => [.. _refusals];
+    public RecentRefusals Refusals { get; } = new();
 
     public ImmutableSortedDictionary<string, long> Counters =>
         Enum.GetValues<RefusalCode>()
@@ -94,15 +91,16 @@ internal sealed class NodeReadModel
                 : ref _labelled[(counter, label)].Value),
             amount);
 
-    public void Refuse(RefusalCode code, string detail)
+    /// <inheritdoc cref="RecentRefusals.Add"/>
+    public void Refuse(RefusalCode code, string detail, Did? unadmitted = null)
     {
         Interlocked.Increment(ref _refused[(int)code]);
-        _refusals.Enqueue($"{Kebab(code)}: {detail}");
-        while (_refusals.Count > RefusalsKept)
-        {
-            _refusals.TryDequeue(out _);
-        }
+        Refusals.Add(code, detail, unadmitted);
     }
+
+    /// <summary>Records that a peer has a session, so its refused connections are history.
+    /// </summary>
+    public void NoteAdmitted(Did peer) => Refusals.Forget(peer);
 
     /// <summary>How often a limit was reached.</summary>
     public long Exceeded(LimitKind limit) => Read(_exceeded, (int)limit);

@@ -90,9 +90,9 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
     }
 
     /// <summary>Counts, keeps and logs a refusal.</summary>
-    public void Refuse(RefusalCode code, string detail)
+    public void Refuse(RefusalCode code, string detail, Did? unadmitted = null)
     {
-        outputs.Status.Refuse(code, detail);
+        outputs.Status.Refuse(code, detail, unadmitted);
         node.Logger.Refused(NodeReadModel.Kebab(code), detail);
     }
 
@@ -104,13 +104,13 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
             node.Logger.FirstReleaseRefused(peer, address, FirstRelease.Advice);
         }
 
-        Refuse(RefusalCode.VersionWrong, $"{peer.Tail} at {address} {FirstRelease.Advice}");
+        Refuse(RefusalCode.VersionWrong, $"{peer.Tail} at {address} {FirstRelease.Advice}", peer);
     }
 
     /// <summary>Counts a connection that was closed because of <c>members-only</c>.</summary>
     public void RefuseStranger(Did peer, string address, PeerProblem? problem)
     {
-        outputs.Status.Refuse(RefusalCode.NotMember, $"{peer} at {address}");
+        outputs.Status.Refuse(RefusalCode.NotMember, $"{peer} at {address}", peer);
         if (problem is not null)
         {
             outputs.PeerProblems.Note(problem);
@@ -163,6 +163,7 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
         if (happened is NodeEvent.PeerAdded added)
         {
             outputs.PeerProblems.ClearRefusals(added.Peer);
+            outputs.Status.NoteAdmitted(added.Peer);
         }
 
         if (happened is NodeEvent.Erased erased)

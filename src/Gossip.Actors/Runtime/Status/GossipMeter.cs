@@ -77,6 +77,10 @@ internal sealed class GossipMeter : IDisposable
             status => status.NotReady.IsEmpty ? 1 : 0);
         Gauge("topic.warnings", "Causes for which topics need attention.",
             status => status.TopicWarnings.Length);
+        var readStatus = _status.Reader();
+        _meter.CreateObservableGauge(
+            "gossip.problems", () => CountProblems(readStatus().Problems), null,
+            "Problems that need attention, by code and topic.");
         Gauge("peers.connected", "Peers that are connected.", status => status.PeersConnected);
         Gauge("partitions",
             "Peers that appear to be unreachable.", status => status.Partitions.Length);
@@ -96,6 +100,24 @@ internal sealed class GossipMeter : IDisposable
     public TopicMeter Topics { get; }
 
     public void Dispose() => _meter.Dispose();
+
+    /// <summary>
+    /// A healthy node has one series without labels. If there are too many, every code keeps its
+    /// first ones, so that its alert still fires.
+    /// </summary>
+    private IEnumerable<Measurement<long>> CountProblems(ImmutableArray<NodeProblem> problems)
+    {
+        var series = Series.Keep(
+            "problem",
+            problems.GroupBy(problem => problem.Code)
+                .SelectMany(ofCode => ofCode.GroupBy(problem => problem.Topic).Index()),
+            ofTopic => -ofTopic.Index);
+        return series.Select(ofTopic => Count([.. ofTopic.Item])).DefaultIfEmpty(new(0));
+
+        static Measurement<long> Count(NodeProblem[] alike) => alike[0] is { Topic: { } topic }
+            ? new(alike.Length, new("code", alike[0].Code), new("topic", topic))
+            : Of(alike.Length, "code", alike[0].Code);
+    }
 
     /// <summary>Measures how long entries wait for the disk; other stores measure themselves.
     /// </summary>

@@ -13,8 +13,9 @@ internal sealed class NodeReadiness(
     /// <summary>The reasons that are known without testing the store.</summary>
     public ImmutableArray<string> Known => ReasonsWith(storage.Store.Fault);
 
-    /// <inheritdoc cref="TopicConditions.DescribeProblems"/>
-    public ImmutableArray<string> TopicWarnings => conditions.DescribeProblems();
+    /// <summary>Those of the known reasons that do not end by themselves, as a catch-up does.
+    /// </summary>
+    public IEnumerable<string> Faults => FaultsWith(storage.Store.Fault);
 
     /// <summary>Tests the store with a write, and returns all reasons.</summary>
     public async Task<ImmutableArray<string>> CheckAsync(CancellationToken stop)
@@ -33,17 +34,16 @@ internal sealed class NodeReadiness(
     }
 
     private ImmutableArray<string> ReasonsWith(string? storeFault) =>
-    [
-        .. machines.Faults
-            .Concat(new[]
-            {
-                storeFault,
-                files.Fault,
-                damaged.Fault,
-                rotation.NotReady,
-                storage.IsStopping || publisher.IsStopping ? "the node is stopping" : null,
-            }.OfType<string>())
-            .Distinct(),
-        .. conditions.ReportReadiness(),
-    ];
+        [.. FaultsWith(storeFault), .. conditions.ReportReadiness()];
+
+    private IEnumerable<string> FaultsWith(string? storeFault) => machines.Faults
+        .Concat(new[]
+        {
+            storeFault,
+            files.Fault,
+            damaged.Fault,
+            rotation.NotReady,
+            storage.IsStopping || publisher.IsStopping ? "the node is stopping" : null,
+        }.OfType<string>())
+        .Distinct();
 }

@@ -7,10 +7,9 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Composes the status of the node from the latest reports of its parts.</summary>
 internal sealed class NodeStatusReader(
     NodeContext node, IEntryStore store, DuplicateIdentityWrites foreignWrites,
-    PeerProblems peerProblems, ReaderWatch readerWatch, NodeReadModel readModel,
+    PeerProblems peerProblems, NodeProblems nodeProblems, NodeReadModel readModel,
     CarriedTopics topics, NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
-    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors,
-    GroupDirectory groups, FleetWatch fleet, LatestTopics latest)
+    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors)
 {
     /// <summary>Anyone can cause one, and people read the list.</summary>
     private const int PeerWarningsMax = 10;
@@ -19,12 +18,11 @@ internal sealed class NodeStatusReader(
     public IEnumerable<string> CounterNames =>
         readModel.Counters.AddRange(otherCounters()).Keys;
 
-    /// <summary>Describes the delayed messages that cannot be published.</summary>
-    public Func<IEnumerable<string>> ScheduleProblems { get; set; } = () => [];
-
     public NodeStatus Read()
     {
-        var shown = readModel;
+        var (shown, notReady) = (readModel, readiness.Known);
+        var problems = nodeProblems.Read();
+        var consumerFault = string.Join(' ', Describe(problems, ProblemArea.Consumer));
         return new(
             node.Self.Did,
             node.Options.Network,
@@ -32,11 +30,11 @@ internal sealed class NodeStatusReader(
             store.Description,
             (long)node.Now.Elapsed.TotalMilliseconds,
             shown.PeersConnected,
-            readiness.Known,
+            notReady,
             shown.Unreachable,
             [.. shown.Latest<StatusView.Twins>()?.All ?? [], .. foreignWrites.Seen],
             shown.Counters.AddRange(otherCounters()),
-            shown.Refusals)
+            shown.Refusals.Describe(topics.Invites))
         {
             ForgettingSuspended = shown.Latest<StatusView.Stored>()?.Suspended,
             Cluster = isClusterMember() ? shown.Latest<StatusView.Cluster>()?.Own ?? "none" : "off",
@@ -49,21 +47,14 @@ internal sealed class NodeStatusReader(
                 .. peerProblems.Current(shown.Peers).Where(problem => problem.IsFault)
                     .Take(PeerWarningsMax).Select(problem => $"{problem}"),
             ],
-            TopicWarnings = readiness.TopicWarnings.AddRange(latest.Statuses
-                .Select(topic => topic.Problem).Prepend(fleet.Warning).OfType<string>()
-                .Concat(ScheduleProblems())),
+            Problems = problems,
+            TopicWarnings = [.. Describe(problems, ProblemArea.Topic)],
             NotListening = (listener as LateListener)?.Fault,
-            ConsumerFault = ConsumerFault(),
+            ConsumerFault = consumerFault.Length > 0 ? consumerFault : null,
             AbsentActors = [.. actors.Stored.Absent],
         };
     }
 
-    private string? ConsumerFault()
-    {
-        var readers = readerWatch.Faults;
-        var stalls = ReaderWatch.Shorten(groups.Faults, "problems hold up consumer groups");
-        var faults = string.Join(
-            ' ', readers.Prepend(actors.Fault).OfType<string>().Concat(stalls));
-        return faults.Length > 0 ? faults : null;
-    }
+    private static IEnumerable<string> Describe(IEnumerable<NodeProblem> all, ProblemArea area) =>
+        ProblemText.Summarize(all.Where(problem => problem.Area == area)).Select(line => line.Text);
 }

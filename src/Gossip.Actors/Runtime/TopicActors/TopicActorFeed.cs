@@ -389,9 +389,7 @@ internal sealed class TopicActorFeed : ReceivePersistentActor
     {
         if (_progress.Now.State == TopicActorState.Parked)
         {
-            var (topic, name, _) = _progress.Registration;
             _progress.Now = new(TopicActorState.Running, 0, null, null);
-            _node.Logger.ActorRecovered(name, topic.Value);
         }
     }
 

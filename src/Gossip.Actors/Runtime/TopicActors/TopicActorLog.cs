@@ -12,9 +12,6 @@ internal static partial class TopicActorLog
     public static partial void ActorRetries(
         this ILogger logger, string name, string topic, long? position, Exception fault);
 
-    [LoggerMessage(221, LogLevel.Information, "Topic actor {name} of {topic} is running again.")]
-    public static partial void ActorRecovered(this ILogger logger, string name, string topic);
-
     [LoggerMessage(
         222, LogLevel.Error,
         "Topic actor {name} of {topic} stays parked after {retries} retries, because each of them "

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace Gossip.Actors.Runtime;
 
@@ -25,15 +26,13 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
             .ThenBy(s => s.Name, StringComparer.Ordinal),
     ];
 
-    /// <summary>Describes the actors that handle no messages at present; null if all do.</summary>
-    public string? Fault => string.Join(
-        " ", _attached.Values.Select(FaultOf).OfType<string>().Order(StringComparer.Ordinal))
-        is { Length: > 0 } faults
-        ? faults
-        : null;
-
     public static GossipException ParkedError(TopicActorProgress actor) => new(
-        "actor-parked", FaultOf(actor) ?? $"Topic actor '{actor.Registration.Name}' was parked.");
+        "actor-parked",
+        ProblemOf(actor)?.Message ?? $"Topic actor '{actor.Registration.Name}' was parked.");
+
+    /// <summary>Lists the actors that handle no messages at present.</summary>
+    public IEnumerable<NodeProblem> FindProblems() =>
+        _attached.Select(actor => ProblemOf(actor.Value)).OfType<NodeProblem>();
 
     /// <summary>Whether a topic has an actor, or had one in the last run.</summary>
     public bool AreIn(TopicName topic) =>
@@ -81,7 +80,7 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         var watch = parts.ReaderWatch;
         watch.Add(
             progress.Reader, topicName,
-            () => FaultOf(progress) is null && watch.IsBehind(progress.Reader, topic));
+            () => ProblemOf(progress) is null && watch.IsBehind(progress.Reader, topic));
 
         // The name is registered: from here on only the end of the node cancels.
         var stopping = _stop.Token;
@@ -222,15 +221,36 @@ internal sealed class TopicActors(TopicActorParts parts) : IDisposable
         _stop.Dispose();
     }
 
-    private static string? FaultOf(TopicActorProgress actor)
+    /// <summary>The actor's supervisor logs the start, with the application's exception.</summary>
+    private static NodeProblem? ProblemOf(TopicActorProgress actor)
     {
         var (now, (topic, name, _)) = (actor.Now, actor.Registration);
-        var place = now.FailedAt is { } position ? $" at position {position}" : "";
-        var next = now.NextRetry is null ? "must be resumed" : "will try again";
-        return now.State == TopicActorState.Parked
-                ? $"Topic actor '{name}' of '{topic}' is parked{place} and {next}."
-            : now.IsWaiting ? $"Topic actor '{name}' of '{topic}' is waiting for its database."
+        if (now.State == TopicActorState.Parked)
+        {
+            var place = now.FailedAt is { } position ? $" at position {position}" : "";
+            var next = now.NextRetry is null ? "must be resumed" : "will try again";
+            return Describe(
+                NodeProblemCodes.ActorParked,
+                $"is parked{place} and {next}.",
+                "Fix the error that the log shows. To retry or skip the message, run: gossip actor "
+                + "resume");
+        }
+
+        return now.IsWaiting
+            ? Describe(
+                NodeProblemCodes.ActorWaiting,
+                "is waiting for its database.",
+                "If this lasts, check the database that holds the actors' snapshots.")
             : null;
+
+        NodeProblem Describe(string code, string state, string remedy) =>
+            new(code, $"Topic actor '{name}' of '{topic}' {state}", remedy)
+            {
+                Topic = topic.Value,
+                Subject = name,
+                Area = ProblemArea.Consumer,
+                StartLevel = LogLevel.None,
+            };
     }
 
     private async Task VerifyAsync(TopicActorProgress actor, CancellationToken stop)

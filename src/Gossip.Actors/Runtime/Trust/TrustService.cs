@@ -7,7 +7,7 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>
 /// Publishes this node's attestations, and answers trust questions. Its background work runs in
-/// <see cref="TrustGraphActor"/> and <see cref="TrustGateActor"/>.
+/// the jobs <c>trust-graph</c> and <c>trust-gates</c>.
 /// </summary>
 internal sealed class TrustService(
     NodeContext node, StoreAccess storage, EventStreams events, NodeFacts facts,

@@ -161,6 +161,11 @@ internal sealed class SqlWriter
                     {
                         _commit.Apply(first);
                     }
+
+                    if (first?.NewSubscription is { } name)
+                    {
+                        SqlConsumers.Write(session, topics.Get(topic.Id, topic.Id), new(name, 0));
+                    }
                 });
             }
             catch

@@ -20,7 +20,14 @@ internal sealed class NodeLook(
         var status = node.Status();
         view.Set(DashboardView.Now, new MomentShape(
             time.GetUtcNow().ToUnixTimeMilliseconds(), status.UptimeMilliseconds));
-        view.Set("node", SelfShape.Of(status));
+        view.Set("node", SelfShape.Of(status) with { Faults = [.. node.ReadinessFaults] });
+        foreach (var problem in status.Problems)
+        {
+            view.Set(
+                $"problems/{problem.Code} {problem.Topic} {problem.Subject}",
+                ProblemShape.Of(problem), problem.Topic);
+        }
+
         foreach (var topic in _topics)
         {
             view.Set($"topics/{topic.Name}", CarriedTopicShape.Of(topic), topic.Name.Value);
@@ -83,11 +90,6 @@ internal sealed class NodeLook(
             // The time of a connected site would change, and be sent again, every second.
             var steady = site.State == SiteState.Connected ? null : site.LastConnected;
             view.Set($"sites/{site.Topic}", SiteShape.Of(site with { LastConnected = steady }));
-        }
-
-        if (node.FleetWatch.Warning is { } warning)
-        {
-            view.Set("fleet-warning", warning);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 
@@ -9,7 +10,7 @@ namespace Gossip.AspNetCore.Api;
 /// <summary>Routes for the node: status, limits, metrics, health, sync and key rotation.</summary>
 internal sealed class NodeRoutes(
     GossipNode node, GossipOptions options, ApiRefusals refusals, HistogramListener histograms,
-    Func<bool> isStopping, Func<ServiceHealth> checkService)
+    Func<bool> isStopping, Func<string?> serviceNotReady)
 {
     /// <summary>Status and metrics are needed most when the store does not answer.</summary>
     private static readonly TimeSpan StoreWaitMax = TimeSpan.FromSeconds(2);
@@ -98,20 +99,14 @@ internal sealed class NodeRoutes(
     /// <summary>Answers whether the node is ready; the reasons need the scope read.</summary>
     private async Task ReadyAsync(HttpContext context)
     {
-        var service = checkService();
+        string[] service = serviceNotReady() is { } reason ? [reason] : [];
         string[] reasons = isStopping()
             ? ["stopping"]
-            : [.. await node.CheckAsync(context.RequestAborted), .. service.NotReady];
-        var status = node.Status();
-        string[] faults =
-        [
-            .. new[] { node.EntityFault, status.ConsumerFault }.OfType<string>(),
-            .. status.TopicWarnings,
-            .. service.Degraded,
-        ];
+            : [.. await node.CheckAsync(context.RequestAborted), .. service];
+        string[] problems = [.. ProblemText.Describe(node.Problems.Read())];
         var (code, state, why) = reasons.Length > 0
                 ? (StatusCodes.Status503ServiceUnavailable, "not-ready", reasons)
-            : faults.Length > 0 ? (StatusCodes.Status200OK, "degraded", faults)
+            : problems.Length > 0 ? (StatusCodes.Status200OK, "degraded", problems)
             : (StatusCodes.Status200OK, "ready", reasons);
         await WriteAsync(
             context, code, new HealthShape(state, Caller.IsKnown(context) ? why : []));

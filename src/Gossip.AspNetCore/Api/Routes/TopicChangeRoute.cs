@@ -38,9 +38,8 @@ internal sealed class TopicChangeRoute(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var changes = new TurnQueue<TopicName>();
         var watching = topics.RunAsync(
-            "A stream of topic changes",
-            topic => left => WatchAsync(topic, !topics.Initial.Contains(topic), changes, left),
-            ended.Token);
+            "A stream of topic changes", null,
+            topic => CreateWatcher(topic, !topics.Initial.Contains(topic), changes), ended.Token);
         try
         {
             yield return new(
@@ -58,17 +57,23 @@ internal sealed class TopicChangeRoute(
         }
     }
 
-    private async Task WatchAsync(
-        JoinedTopic topic, bool isNew, TurnQueue<TopicName> changes, CancellationToken stop)
+    /// <summary>
+    /// The position is read now, because the client reads the topic as soon as it has been named.
+    /// </summary>
+    private MatchingTopics.Reader CreateWatcher(
+        JoinedTopic topic, bool isNew, TurnQueue<TopicName> changes)
     {
         var reader = node.Incoming.ReaderOf(topic.Id);
         var reported = isNew ? 0 : reader.Newest;
-        while (true)
+        return async stop =>
         {
-            await reader.WaitBeyondAsync(reported, stop);
-            reported = reader.Newest;
-            await changes.OfferAsync(topic.Name, stop);
-            await Task.Delay(Interval, time, stop);
-        }
+            while (true)
+            {
+                await reader.WaitBeyondAsync(reported, stop);
+                reported = reader.Newest;
+                await changes.OfferAsync(topic.Name, stop);
+                await Task.Delay(Interval, time, stop);
+            }
+        };
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gossip.Actors.Runtime;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
@@ -14,7 +15,7 @@ internal static class StatusCommand
         var actors = Flag("--actors", "Show the tree of the node's Akka actors instead.");
         return new Command("status",
             CommandHelp.Of(
-                "Shows a node's identity, readiness and counters.",
+                "Shows a node's identity, readiness, problems and counters.",
                 "Exits with 1 if the node is not ready.",
                 "gossip status"))
         {
@@ -69,6 +70,12 @@ internal static class StatusCommand
             + "one of them, or give it its own data directory";
     }
 
+    /// <summary>A node older than 0.4.0 has no list, but describes some of its problems.</summary>
+    private static IEnumerable<string> DescribeProblems(StatusShape status) =>
+        status.Problems is { } problems
+            ? ProblemText.Describe(problems.Select(problem => problem.ToProblem()))
+            : (status.TopicWarnings ?? []).Prepend(status.ConsumerFault).OfType<string>();
+
     private static void Print(StatusShape status, VersionShape version, Terminal terminal)
     {
         var ready = status.NotReady.Length == 0
@@ -105,8 +112,7 @@ internal static class StatusCommand
                 actor => $"actor    {actor} has stored data but was not started"),
             .. (status.Subscriptions ?? []).Select(reader =>
                 $"reader   {reader.Topic}/{reader.Name} lag {reader.Lag}{LagText.Suffix(reader)}"),
-            .. status.ConsumerFault is { } fault ? [$"degraded {fault}"] : Array.Empty<string>(),
-            .. (status.TopicWarnings ?? []).Select(warning => $"degraded {warning}"),
+            .. DescribeProblems(status).Select(problem => $"degraded {problem}"),
             $"ready    {ready}",
             .. status.Counters.Where(counter => counter.Value != 0)
                 .Select(counter => $"count    {counter.Key} {counter.Value}"),

@@ -43,6 +43,8 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         Node = new(new(_signer.Self, 1, "test", ""), options, clock, Warnings, _stopping.Token);
         Outputs = new(options, new(_signer.Self, 0), _time);
         Storage = new(Store);
+        Problems = new(Node);
+        var jobs = new NodeJobs(Node, Problems, () => Storage.IsStopping);
         var connections = new ConnectionTable(Node, Outputs.Facts);
         var effects = new EffectRunner(Node, Store, Outputs, Topics, connections);
         Machines = new(effects.Router);
@@ -69,6 +71,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         Parts = new()
         {
             Node = Node,
+            Jobs = jobs,
             Effects = effects,
             Outputs = Outputs,
             Topics = Topics,
@@ -85,7 +88,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
                 Topics, Publisher, null!, null),
             Damaged = new(Warnings),
             Groups = new(
-                Node, Storage, Outputs.Watermarks, Topics, null!, Publisher, Calls, incoming,
+                Node, jobs, Storage, Outputs.Watermarks, Topics, null!, Publisher, Calls, incoming,
                 conditions, mayHavePeers: () => false)
             {
                 Peers = null!,
@@ -103,6 +106,8 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         DispatchProxy.Create<IEntryStore, ScriptedStore>();
 
     private protected StoreAccess Storage { get; }
+
+    private protected NodeProblems Problems { get; }
 
     private protected NodeOutputs Outputs { get; }
 

@@ -24,9 +24,10 @@ public sealed class NodeSupervisorTests : ActorTestKit
             ("scores", typeof(ReputationActor)),
             ("retention", typeof(RetentionActor)),
             ("groups", typeof(ConsumerGroupsActor)),
-            ("read-repair", typeof(ReadRepairActor)),
-            ("trust-graph", typeof(TrustGraphActor)),
-            ("trust-gates", typeof(TrustGateActor)),
+            ("jobs", typeof(JobSupervisor)),
+            ("read-repair", typeof(JobActor)),
+            ("trust-graph", typeof(JobActor)),
+            ("trust-gates", typeof(JobActor)),
             ("dead-letters", typeof(DeadLetterListener)),
         ];
         await AwaitAssertAsync(() => Assert.All(children, child =>

@@ -30,11 +30,13 @@ internal sealed class IncomingPipeline(
         new(policy, policy.FindsCopies ? ids.CopiesIn(topic) : null, cursor, Expiry);
 
     /// <inheritdoc cref="StartFinder.FindAsync"/>
-    public Task<ReadStart> FindStartAsync(TopicName name, StartAt start, CancellationToken stop)
+    public async Task<ReadStart> FindStartAsync(
+        TopicName name, StartAt start, CancellationToken stop)
     {
         var topic = new TopicRef(topics.IdOf(name), name);
-        return new StartFinder(topic, ReaderOf(topic.Id), FrontiersOf(topic.Id), catchUp(topic))
-            .FindAsync(start, stop);
+        var finder =
+            new StartFinder(topic, ReaderOf(topic.Id), FrontiersOf(topic.Id), catchUp(topic));
+        return await finder.FindAsync(start, stop).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -8,40 +8,27 @@ namespace Gossip.Actors.Runtime;
 /// Finds the readers of a node that are stuck: those that wait at an unreadable message, and those
 /// that make no progress although messages are waiting. Thread-safe.
 /// </summary>
-internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider time)
+internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider time)
 {
-    /// <summary>People read the list, and one cause can stop hundreds of readers.</summary>
-    private const int FaultsMax = 10;
-
     /// <summary>A report comes at most two of these intervals late.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<ReaderProgress, Watched> _readers = new();
-    private readonly ConcurrentDictionary<Failure, bool> _failures = new();
     private readonly Lock _checking = new();
     private long _added;
 
     /// <summary>The running readers, the oldest first.</summary>
     public IEnumerable<ReaderStatus> All =>
-        from reader in _readers.Values
-        where !reader.Progress.HasEnded
-        orderby reader.Number
-        select reader.Status;
+        Running.OrderBy(reader => reader.Number).Select(reader => reader.Status);
 
-    /// <summary>Describes the readers that are stuck.</summary>
-    public IEnumerable<string> Faults => Shorten(
-        _failures.Keys.Select(failure => failure.Text)
-            .Concat(All.Select(reader => reader.Fault)).OfType<string>(),
-        "readers are stuck");
+    public Job Job =>
+        Job.Every(CheckInterval, "reader-watch", "The node cannot detect stuck readers", Check);
 
-    /// <summary>Replaces the end of a long list of faults by their number.</summary>
-    public static IEnumerable<string> Shorten(IEnumerable<string> faults, string whatIsCounted)
-    {
-        var all = faults.ToList();
-        return all.Count <= FaultsMax
-            ? all
-            : all.Take(FaultsMax).Append($"In total, {all.Count} {whatIsCounted}.");
-    }
+    private IEnumerable<Watched> Running =>
+        _readers.Select(reader => reader.Value).Where(reader => !reader.Progress.HasEnded);
+
+    public IEnumerable<NodeProblem> FindProblems() =>
+        Running.Select(reader => reader.Problem).OfType<NodeProblem>();
 
     /// <summary>Watches a reader that starts or restarts at a place, until it has ended.</summary>
     public void Add(ReaderProgress reader, TopicRef topic, MessageOffset start)
@@ -55,14 +42,6 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
         _readers.GetOrAdd(
             reader, _ => new(reader, topic, hasWork, Interlocked.Increment(ref _added)));
 
-    /// <summary>Lets a reader report why it cannot run, until the result is disposed of.</summary>
-    public Failure TrackFailure()
-    {
-        var failure = new Failure(this);
-        _failures[failure] = true;
-        return failure;
-    }
-
     /// <summary>Returns the position that a running reader has reached, or 0.</summary>
     public long PositionOf(ReaderKind kind, TopicName topic, string name) => _readers
         .Where(r => r.Key.Name == name && r.Key.Kind == kind && !r.Key.HasEnded)
@@ -72,17 +51,8 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
     public bool IsBehind(ReaderProgress reader, TopicId topic) =>
         watermarks.CountBetween(topic, reader.Now.Offset.Position, watermarks.Of(topic)) > 0;
 
-    public async Task RunAsync(ILogger logger, CancellationToken stop)
-    {
-        while (true)
-        {
-            await Task.Delay(CheckInterval, time, stop).ConfigureAwait(false);
-            Check(logger);
-        }
-    }
-
-    /// <summary>Samples all readers, and logs those that have stalled or continued.</summary>
-    public void Check(ILogger logger)
+    /// <summary>Samples the progress of all readers.</summary>
+    public void Check()
     {
         lock (_checking)
         {
@@ -94,24 +64,10 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
                 }
                 else
                 {
-                    reader.Check(time, logger);
+                    reader.Check(time);
                 }
             }
         }
-    }
-
-    [LoggerMessage(740, LogLevel.Warning, "{Fault}")]
-    private static partial void LogStalled(ILogger logger, string fault);
-
-    [LoggerMessage(741, LogLevel.Information, "{Reader} is making progress again.")]
-    private static partial void LogContinued(ILogger logger, string reader);
-
-    internal sealed class Failure(ReaderWatch watch) : IDisposable
-    {
-        /// <summary>Null while the reader runs.</summary>
-        public string? Text { get; set; }
-
-        public void Dispose() => watch._failures.TryRemove(this, out _);
     }
 
     /// <summary>Work has been waiting since a timestamp, at this count of steps.</summary>
@@ -127,38 +83,31 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
         public long Number => number;
 
         public ReaderStatus Status =>
-            new(number, progress.Kind, topic, Name, progress.Now.Offset, Fault);
-
-        private string Name => progress.Name ?? $"#{number}";
-
-        private string Title => $"{progress.Kind.Title} '{Name}' of '{topic}'";
-
-        private string Stalled =>
-            $"{Title} has made no progress for at least {progress.StuckAfter.TotalSeconds} "
-            + $"seconds although messages are waiting. {progress.Kind.Remedy}";
+            new(number, progress.Kind, topic, Name, progress.Now.Offset, Problem?.ToString());
 
         /// <summary>It clears as soon as the reader continues, without the next check.</summary>
-        private string? Fault => progress.Now switch
+        public NodeProblem? Problem => progress.Now switch
         {
-            { BlockedAt: { } at } =>
-                $"{Title} is waiting at an unreadable message, at position {at.Position}."
-                + $"{at.Index}. Deploy a version that can read it, or skip it as the log explains.",
+            { BlockedAt: { } at } => Describe(
+                NodeProblemCodes.MessageUnreadable,
+                $"is waiting at an unreadable message, at position {at.Position}.{at.Index}.",
+                "Deploy a version that can read it, or skip it as the log explains.")
+                with { StartLevel = LogLevel.None },
             var now when _standstill is { IsReported: true } last && last.Steps == now.Steps
-                && hasWork() => Stalled,
+                && hasWork() => Describe(
+                NodeProblemCodes.ReaderStuck,
+                $"has made no progress for at least {progress.StuckAfter.TotalSeconds} seconds "
+                + "although messages are waiting.",
+                progress.Kind.Remedy),
             _ => null,
         };
 
-        public void Check(TimeProvider clock, ILogger logger)
+        private string Name => progress.Name ?? $"#{number}";
+
+        public void Check(TimeProvider clock)
         {
             var now = progress.Now;
             var last = _standstill;
-            if (last is { IsReported: true } && last.Steps != now.Steps)
-            {
-                var title = Title;
-                LogContinued(logger, title);
-            }
-
-            // A reader at an unreadable message has logged the reason itself.
             if (now.BlockedAt is not null || !hasWork())
             {
                 _standstill = null;
@@ -170,10 +119,19 @@ internal sealed partial class ReaderWatch(DeliveryWatermarks watermarks, TimePro
             else if (!last.IsReported && progress.StuckAfter != Timeout.InfiniteTimeSpan
                 && clock.GetElapsedTime(last.Since) >= progress.StuckAfter)
             {
-                LogStalled(logger, Stalled);
                 _standstill = last with { IsReported = true };
             }
         }
+
+        private NodeProblem Describe(string code, string state, string remedy) =>
+            new(code, $"{progress.Kind.Title} '{Name}' of '{topic}' {state}", remedy)
+            {
+                Topic = topic.Value,
+
+                // Only subscriptions, actors and outboxes have names that are unique in a topic.
+                Subject = $"{progress.Kind.Noun}/{(progress.Kind.IsUnnamed ? $"#{number}" : Name)}",
+                Area = ProblemArea.Consumer,
+            };
     }
 }
 

@@ -20,7 +20,7 @@ internal sealed class MessageIdUpkeep(
 
     /// <summary>Loads the history, and continues in the background until the node stops.</summary>
     /// <exception cref="StoreException">The store cannot be read.</exception>
-    public async Task BeginAsync(CancellationToken stop)
+    public async Task BeginAsync(NodeJobs jobs, CancellationToken stop)
     {
         foreach (var (peer, seen) in await store.ReadMembersAsync(stop).ConfigureAwait(false))
         {
@@ -28,24 +28,15 @@ internal sealed class MessageIdUpkeep(
             members.Restore(peer, seen);
         }
 
-        _ = RunAsync();
-    }
-
-    /// <summary>A write that fails, as on a full disk, is repeated in the next turn.</summary>
-    private async Task RunAsync()
-    {
-        var due = Task.Delay(FirstDelay, node.Time, node.Stopping);
-        while (!node.Stopping.IsCancellationRequested)
+        jobs.Start(new("members", "The node cannot save its list of members", _ => SaveAsync())
         {
-            var changed = members.NextChange;
-            await SaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.WhenAny(changed, due).ConfigureAwait(false);
-            if (due.IsCompletedSuccessfully)
-            {
-                due = Task.Delay(MemberHistory.RenewalInterval, node.Time, node.Stopping);
-                await SweepAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
+            NextChange = () => members.NextChange,
+        });
+        jobs.Start(new("message-ids", "The node cannot delete expired message ids", SweepAsync)
+        {
+            FirstDelay = FirstDelay,
+            Interval = MemberHistory.RenewalInterval,
+        });
     }
 
     private async Task SaveAsync()
@@ -66,7 +57,7 @@ internal sealed class MessageIdUpkeep(
         }
     }
 
-    private async Task SweepAsync()
+    private async Task SweepAsync(CancellationToken stop)
     {
         var now = node.Now.UnixMilliseconds;
         foreach (var link in connections.All)
@@ -75,10 +66,10 @@ internal sealed class MessageIdUpkeep(
         }
 
         var window = (long)node.Options.Retention.MessageIdWindow.TotalMilliseconds;
-        await store.ExpireIdsAsync(now - window, node.Stopping).ConfigureAwait(false);
+        await store.ExpireIdsAsync(now - window, stop).ConfigureAwait(false);
         if (!IsCatchingUp())
         {
-            var authors = await store.ReadIdAuthorsAsync(node.Stopping).ConfigureAwait(false);
+            var authors = await store.ReadIdAuthorsAsync(stop).ConfigureAwait(false);
             members.Expire(now - window, authors);
         }
     }

@@ -1,7 +1,8 @@
 // What is wrong, in sentences, as a pure function of the model. A finding either recovers
 // automatically or needs attention. `commands` name what can be done about it: see commands.js.
 import { conditionOf } from './conditions.js';
-import { capital, count, list, plural, span } from './words.js';
+import { problems } from './problems.js';
+import { count, list, plural, span } from './words.js';
 
 const LONG = 10 * 60_000;
 const MANY = 20;
@@ -11,29 +12,29 @@ const GROUPS_MAX = 5;
 export function findings(model) {
   const rank = ({ key, level }) => (key === 'silent' ? 0 : level === 'needs' ? 1 : 2);
   const others = [
-    ...unfit(model), ...fleet(model),
-    ...twins(model), ...consumers(model), ...judged(model),
+    ...unfit(model), ...problems(model),
+    ...twins(model), ...firstGroups(model), ...judged(model),
     ...apart(model), ...behind(model), ...blocked(model), ...clock(model),
   ];
   return [...unready(model), ...others.sort((a, b) => rank(a) - rank(b))];
 }
 
-const mentions = (reason, topic) => reason.includes(`'${topic.name}'`);
-
 /** A first catch-up ends by itself. */
 const unready = (model) => model.node.notReady.map((reason) => ({
-  level: model.topics.some((topic) => topic.condition === 'catching-up' && mentions(reason, topic))
-    ? 'recovering' : 'needs',
+  level: model.node.faults.includes(reason) ? 'needs' : 'recovering',
   key: reason,
   title: 'This node is not ready.',
   detail: model.readable(reason),
 }));
 
-/** Topics with the same reason are one finding, unless the node's readiness has named them. */
+/** Topics with the same reason are one finding, unless the node's readiness covers them. */
 function unfit(model) {
+  const { notReady, faults } = model.node;
+  const isStarting = notReady.some((reason) => !faults.includes(reason));
+  const withProblem = new Set(model.problems.map(({ topic }) => topic));
   const byReason = new Map();
   for (const topic of model.topics.filter(conditionOf)) {
-    if (model.node.notReady.some((reason) => mentions(reason, topic))) continue;
+    if (isStarting && !withProblem.has(topic.name)) continue;
     const key = `${topic.condition} ${topic.conditionReason?.replace(`'${topic.name}'`, '')}`;
     if (!byReason.has(key)) byReason.set(key, []);
     byReason.get(key).push(topic);
@@ -48,39 +49,6 @@ function unfit(model) {
     };
   });
 }
-
-/** The node's own report covers the stuck consumers that have no finding of their own. */
-function consumers(model) {
-  const found = [...parked(model), ...unreadable(model), ...firstGroups(model)];
-  const { consumerFault } = model.node;
-  return found.length || !consumerFault ? found : [{
-    level: 'needs',
-    key: 'stuck',
-    title: 'A consumer is stuck.',
-    detail: model.readable(consumerFault),
-  }];
-}
-
-const parked = (model) => model.all('actors/').filter((actor) => actor.state === 'parked')
-  .map((actor) => ({
-    level: 'needs',
-    key: `${actor.topic}/${actor.name}`,
-    title: `${capital(model.kindOf(actor))} ${actor.name} is parked.`,
-    detail: (actor.parkedAt
-      ? `It fails at position ${actor.parkedAt} of ${model.topicName(actor.topic)}: `
-      : 'It cannot start: ') + actor.lastError,
-    commands: actor.parkedAt ? ['retry', 'skip'] : ['retry'],
-    target: actor,
-  }));
-
-const unreadable = (model) => model.all('subscriptions/').filter(({ blockedAt }) => blockedAt)
-  .map(({ topic, name, blockedAt }) => ({
-    level: 'needs',
-    key: `unreadable ${topic} ${name}`,
-    title: `Subscription ${name} cannot read a message.`,
-    detail: `It waits at position ${blockedAt} of ${model.topicName(topic)}. `
-      + 'The application’s log says why.',
-  }));
 
 const groups = (model) => model.all('groups/')
   .filter(({ problems, deadLetters }) => problems.length || deadLetters)
@@ -104,16 +72,6 @@ function firstGroups(model) {
     title: `${plural(all.length - GROUPS_MAX, 'more group needs', 'more groups need')} attention.`,
     detail: 'They are listed under Consumers.',
   }];
-}
-
-function fleet(model) {
-  const detail = model.values.get('fleet-warning');
-  if (!detail) return [];
-  const overdue = model.sites.filter(({ state }) => state === 'overdue').length;
-  const title = overdue
-    ? `${plural(overdue, 'site has', 'sites have')} been offline for too long.`
-    : 'This node has not fully joined its fleet.';
-  return [{ level: 'needs', key: 'fleet', title, detail }];
 }
 
 const twins = ({ node }) => node.twins === 0 ? [] : [{

@@ -9,7 +9,9 @@ const PATIENCE = 4;
 
 const LEAVING = ['leaving', 'exiting', 'down'];
 
-const UNKNOWN_NODE = { did: 'self', name: 'this node', notReady: [], partitions: [], twins: 0 };
+const UNKNOWN_NODE = {
+  did: 'self', name: 'this node', notReady: [], faults: [], partitions: [], twins: 0,
+};
 
 /** The name of a dead-letter topic contains the group and the id of the source topic. */
 const DEAD_LETTERS = /^dead-letters\/([^/]+)\/([0-9a-f]{64})$/;
@@ -41,6 +43,7 @@ export class Model {
     this.node = this.values.get('node') ?? UNKNOWN_NODE;
     this.allPeers = this.#peers().sort((a, b) => a.address.localeCompare(b.address)
       || (a.name ?? a.did ?? '').localeCompare(b.name ?? b.did ?? ''));
+    this.problems = this.all('problems/');
     this.sites = this.all('sites/');
     this.siteNodes = new Map(this.sites.flatMap(({ name, nodes }) =>
       nodes.map((did) => [did, { did, name }])));

@@ -8,7 +8,7 @@ namespace Gossip.Actors.Runtime;
 /// messages deliver one each in turn.
 /// </summary>
 internal sealed class PatternSubscription<T>(
-    MatchingTopics topics, SubscribeOptions options,
+    MatchingTopics topics, IncomingPipeline incoming, SubscribeOptions options,
     Func<TopicName, SubscribeOptions, IAsyncEnumerable<Message<T>>> subscribe)
     where T : notnull
 {
@@ -46,7 +46,7 @@ internal sealed class PatternSubscription<T>(
     private async Task ReadTopicsAsync(ReaderProgress merged, CancellationToken stop)
     {
         var title = options.Name is { } name ? $"Subscription '{name}'" : "A reader of a pattern";
-        await topics.RunAsync(title, topic => CreateReader(topic, merged), stop)
+        await topics.RunAsync(title, options.Name, topic => CreateReader(topic, merged), stop)
             .ConfigureAwait(false);
         _turns.Complete();
     }
@@ -55,8 +55,18 @@ internal sealed class PatternSubscription<T>(
     {
         var start = topics.Initial.Contains(topic) ? options.Start : StartAt.Beginning;
         Message<T>? last = null;
+
+        // The job starts a moment later, and must not miss what the caller publishes meanwhile.
+        var finding = start is StartAt.Next or StartAt.BeforeEnd
+            ? incoming.FindStartAsync(topic.Name, start, topic.Left)
+            : null;
         return async stop =>
         {
+            if (Interlocked.Exchange(ref finding, null) is { } first)
+            {
+                start = new StartAt.AtOffset((await first.ConfigureAwait(false)).Offset);
+            }
+
             using var progress = new ReaderProgress(_kind, options.Name)
             {
                 Cancellation = stop,

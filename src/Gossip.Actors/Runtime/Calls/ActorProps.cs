@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Gossip.Actors.Remoting;
 
 namespace Gossip.Actors.Runtime;
 
@@ -11,11 +10,6 @@ internal static class ActorProps
 {
     public static Props Of<T>(Func<T> create)
         where T : ActorBase => Props.CreateBy(new Producer<T>(create));
-
-    /// <summary>Props of an actor that runs a state machine, with its bounded mailbox.</summary>
-    public static Props OfMachine<T>(Func<T> create)
-        where T : MachineActor => Of(create)
-        .WithMailbox(SignalMailbox.Path).WithDispatcher(HandOffExecutor.DispatcherPath);
 
     private sealed class Producer<T>(Func<T> create) : IIndirectActorProducer
         where T : ActorBase

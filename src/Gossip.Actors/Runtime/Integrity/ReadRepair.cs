@@ -7,11 +7,10 @@ namespace Gossip.Actors.Runtime;
 /// Repairs damaged entries, <c>/user/gossip/read-repair</c>. It asks their topics to fetch them
 /// from peers, once in each round interval, until they can be read again.
 /// </summary>
-internal sealed class ReadRepairActor(
+internal sealed class ReadRepair(
     NodeContext node, DamagedEntries damaged, IEntryStore store, SignalRouter router)
-    : WorkerActor(node)
 {
-    protected override async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(CancellationToken stop)
     {
         while (true)
         {
@@ -21,7 +20,7 @@ internal sealed class ReadRepairActor(
                 router.Tell(new Signal.Refetch(topic.Key, [.. topic]));
             }
 
-            await Task.Delay(Node.Options.Times.RoundInterval, Node.Time, stop)
+            await Task.Delay(node.Options.Times.RoundInterval, node.Time, stop)
                 .ConfigureAwait(false);
             foreach (var entry in entries)
             {

@@ -1,0 +1,80 @@
+namespace Gossip.Actors;
+
+/// <summary>The values of <see cref="NodeProblem.Code"/> that this package reports.</summary>
+public static class NodeProblemCodes
+{
+    /// <summary>A background job has failed, and is being retried.</summary>
+    public const string JobFailed = "job-failed";
+
+    /// <summary>A source of problems has thrown an exception.</summary>
+    public const string SourceFailed = "problem-source-failed";
+
+    /// <summary>The node cannot listen at its address.</summary>
+    public const string NotListening = "not-listening";
+
+    /// <summary>The node has not received the policy of an owned topic.</summary>
+    public const string TopicNoPolicy = "topic-no-policy";
+
+    /// <summary>The node has no invitation to an owned topic.</summary>
+    public const string TopicNotInvited = "topic-not-invited";
+
+    /// <summary>No member answered during the first catch-up.</summary>
+    public const string TopicNoAnswer = "topic-no-answer";
+
+    /// <summary>The peer from which the node was catching up has disconnected.</summary>
+    public const string TopicInterrupted = "topic-interrupted";
+
+    /// <summary>The first catch-up is slow, or began late.</summary>
+    public const string TopicCatchingUp = "topic-catching-up";
+
+    /// <summary>The node lacks messages that a connected member has.</summary>
+    public const string TopicBehind = "topic-behind";
+
+    /// <summary>Messages wait for earlier ones that have not arrived.</summary>
+    public const string TopicBlocked = "topic-blocked";
+
+    /// <summary>The node cannot store the messages of a topic.</summary>
+    public const string TopicNotStored = "topic-not-stored";
+
+    /// <summary>A consumer or a call waits for a topic that the hub has not sent.</summary>
+    public const string TopicAwaited = "topic-awaited";
+
+    /// <summary>This site has not received its own topic.</summary>
+    public const string SiteNotAdded = "site-not-added";
+
+    /// <summary>A site has been offline for longer than <c>fleet.offline-warning</c>.</summary>
+    public const string SiteOverdue = "site-overdue";
+
+    /// <summary>A reader makes no progress although messages are waiting.</summary>
+    public const string ReaderStuck = "reader-stuck";
+
+    /// <summary>A reader waits at a message that it cannot read.</summary>
+    public const string MessageUnreadable = "message-unreadable";
+
+    /// <summary>This node's worker of a consumer group makes no progress.</summary>
+    public const string GroupStuck = "group-stuck";
+
+    /// <summary>A topic actor or an entity class is parked.</summary>
+    public const string ActorParked = "actor-parked";
+
+    /// <summary>A topic actor or an entity class is waiting for its database.</summary>
+    public const string ActorWaiting = "actor-waiting";
+
+    /// <summary>An event or a checkpoint of a replicated entity has failed.</summary>
+    public const string EntityFailed = "entity-failed";
+
+    /// <summary>A latest-value topic lacks entries that no snapshot covers.</summary>
+    public const string LatestIncomplete = "latest-incomplete";
+
+    /// <summary>A latest-value topic depends on a snapshot that was withdrawn.</summary>
+    public const string LatestWithdrawn = "latest-withdrawn";
+
+    /// <summary>A latest-value topic refuses new keys because of its size.</summary>
+    public const string LatestFull = "latest-full";
+
+    /// <summary>A delayed message is due, but cannot be published.</summary>
+    public const string DelayedMessageFailed = "delayed-message-failed";
+
+    /// <summary>An outbox cannot read or publish its messages.</summary>
+    public const string OutboxFailed = "outbox-failed";
+}

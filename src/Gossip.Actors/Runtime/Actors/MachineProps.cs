@@ -1,0 +1,13 @@
+using Akka.Actor;
+using Gossip.Actors.Remoting;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>Creates the props of an actor that runs a state machine, with its bounded mailbox.
+/// </summary>
+internal static class MachineProps
+{
+    public static Props Of<T>(Func<T> create)
+        where T : MachineActor => ActorProps.Of(create)
+        .WithMailbox(SignalMailbox.Path).WithDispatcher(HandOffExecutor.DispatcherPath);
+}

@@ -1,0 +1,231 @@
+using Akka.Actor;
+using Gossip.Actors.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// A job from its start to its end, through all restarts of its <see cref="JobActor"/>. It holds
+/// the rule for failure, recovery and stop. Thread-safe.
+/// </summary>
+#pragma warning disable CA1001 // A source without a timer or a wait handle holds no resources.
+internal sealed partial class RunningJob(
+    Job job, NodeContext node, NodeJobs jobs, CancellationToken[] stops)
+#pragma warning restore CA1001
+{
+    /// <summary>An idle job shows that it has recovered only by not failing again.</summary>
+    public static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly RestartBackoff _backoff = new();
+    private readonly TaskCompletionSource _lastAttemptEnded =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private volatile NodeProblem? _problem;
+    private IActorRef? _actor;
+    private TimeSpan _wait = job.FirstDelay;
+    private bool _isAttempting;
+
+    public Job Job => job;
+
+    /// <summary>Completes after the job's last step. It never fails.</summary>
+    public Task Ended { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Null unless the job is failing.</summary>
+    public NodeProblem? Problem => _problem;
+
+    /// <summary>Null until the actor has started.</summary>
+    public ActorStatus? Status => _actor is { } actor
+        ? new(actor.Path.ToStringWithoutAddress(), 0, _problem?.Message)
+        : null;
+
+    /// <summary>A token is marked as canceled before its callbacks have run.</summary>
+    private bool IsStopRequested =>
+        _stop.IsCancellationRequested || Array.Exists(stops, stop => stop.IsCancellationRequested);
+
+    /// <summary>Lets the tokens end the job, even if its actor never starts.</summary>
+    public void Open()
+    {
+        using (ExecutionContext.SuppressFlow())
+        {
+            Ended = FinishAsync(Array.ConvertAll(stops, s => s.UnsafeRegister(_ => Stop(), null)));
+        }
+    }
+
+    /// <summary>Ends the job without a report. <see cref="Ended"/> says when it has.</summary>
+    public void Stop()
+    {
+        _stop.Cancel();
+        lock (_gate)
+        {
+            if (!_isAttempting)
+            {
+                _lastAttemptEnded.TrySetResult();
+            }
+        }
+    }
+
+    /// <summary>Names the actor that is stopped when the job ends.</summary>
+    public void AttachTo(IActorRef actor)
+    {
+        lock (_gate)
+        {
+            _actor = actor;
+            if (_lastAttemptEnded.Task.IsCompleted)
+            {
+                actor.Tell(PoisonPill.Instance);
+            }
+        }
+    }
+
+    /// <summary>Makes one attempt. Returns the exception if another attempt is needed.</summary>
+    public async Task<Exception?> AttemptAsync()
+    {
+        lock (_gate)
+        {
+            if (_isAttempting || _lastAttemptEnded.Task.IsCompleted)
+            {
+                return null;
+            }
+
+            _isAttempting = true;
+        }
+
+        // Even a logger that throws must not end the job.
+        var attempt = TryRunAsync();
+        await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var fault = attempt.Exception?.InnerException ?? await attempt.ConfigureAwait(false);
+        lock (_gate)
+        {
+            _isAttempting = false;
+            if (fault is not null && !IsStopRequested)
+            {
+                return fault;
+            }
+
+            _lastAttemptEnded.TrySetResult();
+            return null;
+        }
+    }
+
+    private async Task<Exception?> TryRunAsync()
+    {
+        var (stop, began) = (_stop.Token, 0L);
+        try
+        {
+            await Task.Delay(_wait, node.Time, stop).ConfigureAwait(false);
+            began = node.Time.GetTimestamp();
+            var isRepeated = job.Interval is not null || job.NextChange is not null;
+            await (isRepeated ? RunPassesAsync(stop) : RunOnceAsync(stop)).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e) when (IsEnd(e))
+        {
+            return null;
+        }
+#pragma warning disable CA1031 // Not swallowed: it is reported, and the actor restarts.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            _wait = job.RetryDelay ?? _backoff.After(node.Time.GetElapsedTime(began));
+            if (job.IsExpected?.Invoke(e) != true)
+            {
+                SetProblem(Describe(e));
+            }
+
+            return e;
+        }
+    }
+
+    /// <summary>The application's code can throw the same exceptions while the node runs.</summary>
+    private bool IsEnd(Exception e) => IsStopRequested || job.EndsOn?.Invoke(e) == true
+        || (jobs.IsNodeStopping && e is (OperationCanceledException
+            or GossipException { Code: GossipErrorCodes.Stopped }));
+
+    private async Task RunOnceAsync(CancellationToken stop)
+    {
+        var running = job.Run(stop);
+        while (_problem is not null && !running.IsCompleted)
+        {
+            await running.WaitAsync(RecoveryTime, node.Time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!running.IsCompleted && job.HasRecovered?.Invoke() != false)
+            {
+                SetProblem(null);
+            }
+        }
+
+        await running.ConfigureAwait(false);
+    }
+
+    private async Task RunPassesAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            var changed = job.NextChange?.Invoke();
+            await job.Run(stop).ConfigureAwait(false);
+            SetProblem(null);
+            var interval = job.Interval ?? Timeout.InfiniteTimeSpan;
+            var next = changed?.WaitAsync(interval, node.Time, stop)
+                ?? Task.Delay(interval, node.Time, stop);
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task FinishAsync(CancellationTokenRegistration[] registrations)
+    {
+        await _lastAttemptEnded.Task.ConfigureAwait(false);
+        Array.ForEach(registrations, registration => registration.Unregister());
+        try
+        {
+            await (job.Finish?.Invoke() ?? default).ConfigureAwait(false);
+        }
+#pragma warning disable CA1031 // Not swallowed: it is logged, and nothing is left to retry.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            if (_problem is null)
+            {
+                LastStepFailed(node.Logger, job.Failure, job.Subject, e.Message, StackOf(e));
+            }
+        }
+
+        jobs.Remove(this);
+        SetProblem(null);
+        lock (_gate)
+        {
+            _actor?.Tell(PoisonPill.Instance);
+        }
+    }
+
+    private void SetProblem(NodeProblem? problem)
+    {
+        var hasChanged = _problem is null != problem is null;
+        _problem = problem;
+        if (hasChanged)
+        {
+            jobs.RefreshProblems();
+        }
+    }
+
+    private NodeProblem Describe(Exception error) => new(
+        NodeProblemCodes.JobFailed,
+        $"{job.Failure}, and keeps trying. Job {job.Subject} failed: {ProblemText.ReasonOf(error)}",
+        "If this lasts, fix the cause of the error, or report it with: gossip bugreport")
+    {
+        Topic = job.Topic,
+        Subject = job.Subject,
+        Area = job.Area,
+        Error = StackOf(error),
+    };
+
+    /// <summary>A refusal by the store or the node is no bug, so its stack is not logged.</summary>
+    private static Exception? StackOf(Exception error) =>
+        error is StoreException or GossipException ? null : error;
+
+    [LoggerMessage(1102, LogLevel.Warning,
+        "{failure}. The last step of job {job} failed: {reason}")]
+    private static partial void LastStepFailed(
+        ILogger logger, string failure, string job, string reason, Exception? error);
+}

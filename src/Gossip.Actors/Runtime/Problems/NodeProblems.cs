@@ -1,0 +1,158 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// The one list of a node's problems. Every read asks all sources, so a problem disappears as soon
+/// as its cause does. A read that finds a change logs it. Thread-safe.
+/// </summary>
+internal sealed class NodeProblems(NodeContext node)
+{
+    /// <summary>How often the list is read for the log, if nobody else reads it.</summary>
+    public static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private readonly ProblemLog _log = new(node);
+    private ImmutableArray<Source> _sources = [];
+
+    /// <summary>Adds a function that returns its current problems quickly, from memory.</summary>
+    public IProblemRegistration AddSource(
+        Func<IEnumerable<NodeProblem>> findProblems, bool hasOwnHealthCheck = false)
+    {
+        var source = new Source(this, findProblems, hasOwnHealthCheck);
+        lock (_gate)
+        {
+            _sources = _sources.Add(source);
+        }
+
+        return source;
+    }
+
+    /// <summary>Returns the current problems, ordered by code, topic and subject.</summary>
+    public ImmutableArray<NodeProblem> Read()
+    {
+        Refresh(static _ => true);
+        lock (_gate)
+        {
+            return
+            [
+                .. _sources.SelectMany(source => source.Current.Values)
+                    .OrderBy(problem => problem.Code, StringComparer.Ordinal)
+                    .ThenBy(problem => problem.Topic, StringComparer.Ordinal)
+                    .ThenBy(problem => problem.Subject, StringComparer.Ordinal),
+            ];
+        }
+    }
+
+    private void Refresh(Func<Source, bool> selects)
+    {
+        // A source or a logger that reads the node's status gets the last list.
+        if (_gate.IsHeldByCurrentThread)
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            foreach (var source in _sources.Where(selects))
+            {
+                Replace(source, source.FindProblems());
+            }
+        }
+    }
+
+    private void Remove(Source source)
+    {
+        lock (_gate)
+        {
+            _sources = _sources.Remove(source);
+            Replace(source, []);
+        }
+    }
+
+    private void Replace(Source source, List<NodeProblem> found)
+    {
+        var before = source.Current;
+        if (found.Count == 0 && before.Count == 0)
+        {
+            return;
+        }
+
+        var now = node.Time.GetUtcNow();
+        var current = new Dictionary<Key, NodeProblem>();
+        var started = new List<NodeProblem>();
+        foreach (var problem in found.DistinctBy(Key.Of))
+        {
+            var known = before.GetValueOrDefault(Key.Of(problem));
+            current[Key.Of(problem)] = problem with { Since = known?.Since ?? now, Error = null };
+            if (known is null)
+            {
+                started.Add(problem);
+            }
+        }
+
+        source.Current = current;
+        _log.ReportEnded(before.Values.Where(problem => !current.ContainsKey(Key.Of(problem))));
+        _log.ReportStarted(started);
+    }
+
+    private readonly record struct Key(string Code, string? Topic, string? Subject)
+    {
+        public static Key Of(NodeProblem problem) =>
+            new(problem.Code, problem.Topic, problem.Subject);
+    }
+
+    private sealed class Source(
+        NodeProblems list, Func<IEnumerable<NodeProblem>> findProblems, bool hasOwnHealthCheck)
+        : IProblemRegistration
+    {
+        public Dictionary<Key, NodeProblem> Current { get; set; } = [];
+
+        public void Refresh() => list.Refresh(source => source == this);
+
+        public void Dispose() => list.Remove(this);
+
+        /// <summary>A source that fails keeps its last problems, since they may still exist.
+        /// </summary>
+        public List<NodeProblem> FindProblems()
+        {
+            try
+            {
+                return [.. findProblems().Select(Normalize)];
+            }
+#pragma warning disable CA1031 // Not swallowed: it becomes a problem.
+            catch (Exception e)
+#pragma warning restore CA1031
+            {
+                return [DescribeFailure(e), .. Current.Values];
+            }
+        }
+
+        private NodeProblem DescribeFailure(Exception error) => new(
+            NodeProblemCodes.SourceFailed,
+            $"The node cannot check for some kinds of problem. {ProblemText.ReasonOf(error)}",
+            "Look for the exception in the log, and fix or report the code that threw it.")
+        {
+            Subject = OuterTypeOf(findProblems.Method.DeclaringType)?.Name,
+            Error = error,
+        };
+
+        /// <summary>The compiler puts a lambda into a nested class.</summary>
+        private static Type? OuterTypeOf(Type? type) =>
+            type?.DeclaringType is { } outer ? OuterTypeOf(outer) : type;
+
+        /// <summary>The log and <c>gossip status</c> show a problem on one line.</summary>
+        private NodeProblem Normalize(NodeProblem problem)
+        {
+            ArgumentException.ThrowIfNullOrWhiteSpace(problem.Code);
+            ArgumentException.ThrowIfNullOrWhiteSpace(problem.Message);
+            ArgumentNullException.ThrowIfNull(problem.Remedy);
+            return problem with
+            {
+                Message = problem.Message.ReplaceLineEndings(" "),
+                Remedy = problem.Remedy.ReplaceLineEndings(" "),
+                HasOwnHealthCheck = hasOwnHealthCheck,
+            };
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Text.RegularExpressions;
+
+namespace Gossip.Tests.Jobs;
+
+/// <summary>
+/// Nobody learns of an exception in a task that nobody awaits. Start background work with
+/// <c>NodeJobs</c>, or add the file to the list below with the reason why it is no job.
+/// </summary>
+[Row("G33")]
+public sealed partial class BackgroundWorkTests
+{
+    private const string Library = "src/Gossip.Actors/";
+
+    /// <summary>Files below Runtime/ with their number of unsupervised tasks.</summary>
+    private static readonly (string Reason, (string File, int Count)[] Places)[] Exceptions =
+    [
+        ("It is an actor's own task, and its failure fails that actor or answers its caller.",
+        [
+            ("Jobs/JobActor.cs", 1), ("Actors/MachineActor.cs", 2),
+            ("Actors/RestartingActor.cs", 1), ("Actors/PeerBookActor.cs", 1),
+            ("Groups/ConsumerGroupsActor.cs", 1), ("TopicActors/TopicActorFeed.cs", 1),
+        ]),
+        ("It is part of a call, whose caller gets its result or its exception.",
+        [
+            ("Messaging/Outgoing/PublishAccumulator.cs", 1), ("Latest/LatestFollower.cs", 1),
+            ("Integrity/TopicVerifier.cs", 1), ("TopicActors/ActorPersistence.cs", 1),
+            ("Status/BackgroundReading.cs", 1),
+        ]),
+        ("It runs during or after the stop, when jobs have ended.",
+        [
+            ("Lifecycle/NodeCore.cs", 1), ("Lifecycle/ApplicationShutdown.cs", 1),
+            ("TopicActors/TopicActorContext.cs", 1), ("Facts/JoinedTopic.cs", 1),
+        ]),
+        ("It only brings forward what a timer or the next use does in any case.",
+        [
+            ("Messaging/Outgoing/PeerWait.cs", 1), ("Messaging/Outgoing/PublishKeyRecovery.cs", 2),
+            ("Groups/GroupDirectory.cs", 1), ("Groups/GroupDeadLetters.cs", 1),
+        ]),
+        ("It is a single write of a hint, which handles a failure of the store itself.",
+        [
+            ("Facts/AgeReports.cs", 4), ("TopicActors/StoredActorNames.cs", 3),
+        ]),
+    ];
+
+    [Fact]
+    public void Background_work_is_a_job_unless_the_list_says_why_not()
+    {
+        var found =
+            from file in SourceTree.CSharp
+            where file.StartsWith($"{Library}Runtime/", StringComparison.Ordinal)
+                || file.StartsWith($"{Library}Delayed/", StringComparison.Ordinal)
+            let count = Unsupervised().Count(SourceTree.Read(file))
+            where count > 0
+            select $"{file[Library.Length..]} {count}";
+        var listed = Exceptions.SelectMany(exception => exception.Places)
+            .Select(place => $"Runtime/{place.File} {place.Count}");
+
+        Assert.Empty(found.Except(listed));
+        Assert.Empty(listed.Except(found));
+    }
+
+    [Theory]
+    [InlineData("_ = Task.Run(Loop);", 1)]
+    [InlineData("_running = Task.Factory.StartNew(Loop);", 1)]
+    [InlineData("_ = new Source(node)\n    .RunAsync(stop);", 1)]
+    [InlineData("_ = Load().ContinueWith(Report);", 1)]
+    [InlineData("Ended = RunAsync();", 1)]
+    [InlineData("_ = options.Check(); var ended = await RunAsync(_ => true);", 0)]
+    public void The_scan_finds_what_it_forbids(string code, int count) =>
+        Assert.Equal(count, Unsupervised().Count(code));
+
+    /// <summary>A discarded task, a task of the pool, or a loop that is kept in a member.</summary>
+    [GeneratedRegex("""
+        \b_\s=\s(?!await)[^;]*?(?:Async|Task\.Run|ContinueWith)\b
+        | \bTask\.(?:Run|Factory)\b
+        | \b(?:_[a-z]\w*|[A-Z]\w*)\s=\s(?:Run|Follow|Loop)Async\(\)
+        """, RegexOptions.IgnorePatternWhitespace)]
+    private static partial Regex Unsupervised();
+}
