@@ -20,6 +20,7 @@ public sealed partial class GossipNode
     /// <param name="findProblems">
     /// Returns the problems that exist now. It is called for every read of the list, on any thread
     /// but never concurrently. It must answer from memory, because the health check waits for it.
+    /// If it takes a lock, do not read the status or use the registration while you hold that lock.
     /// </param>
     /// <param name="hasOwnHealthCheck">
     /// True if another health check reports these problems, so that <c>gossip</c> leaves them out.

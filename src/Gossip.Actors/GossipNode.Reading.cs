@@ -119,6 +119,10 @@ public sealed partial class GossipNode : IGossipSubscriber
     internal async Task<StartAt> CurrentEndAsync(string topic, CancellationToken stop) =>
         new StartAt.AtOffset(new(NewestOf(await UseAsync(topic, stop).ConfigureAwait(false)), 0));
 
+    /// <inheritdoc cref="CarriedTopics.WaitUntilJoinedAsync"/>
+    internal Task WaitUntilJoinedAsync(TopicName topic, CancellationToken stop) =>
+        _node.Topics.WaitUntilJoinedAsync(topic, stop);
+
     /// <inheritdoc cref="IncomingPipeline.NewestOf"/>
     internal long NewestOf(TopicName topic) => Incoming.NewestOf(topic);
 

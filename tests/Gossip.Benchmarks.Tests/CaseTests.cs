@@ -33,6 +33,7 @@ public sealed class CaseTests
         "latest --count 500 --writes-per-key 3 --grace 1 --against none",
         "gossip_per_second wire_bytes live_bytes stored_bytes disk_bytes")]
     [InlineData("mqtt-sessions --clients 100", "added_memory_bytes resume_seconds")]
+    [InlineData("idle-topics --count 5", "kind heap_bytes_per_topic cpu_percent")]
     [InlineData("joins --count 20", "build topics cpu_seconds")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]

@@ -20,6 +20,7 @@ internal static class BenchmarkCommand
         ["joins"] = () => new Joins(),
         ["ageing"] = () => new Ageing(),
         ["idle"] = () => new Idle(),
+        ["idle-topics"] = () => new IdleTopics(),
         ["fleet"] = () => new FleetCost(),
         ["fleet-failover"] = () => new FleetFailover(),
         ["micro"] = () => new Micro(),
@@ -98,7 +99,7 @@ internal static class BenchmarkCommand
         Description =
             "Payloads: catch-up 100,000; restart 1,000,000; else the time ends it. reconcile, "
             + "verify: entries. ageing: replacements, 300. latest: keys, 100,000. "
-            + "Sites: fleet 500, fleet-failover 50. joins: topics, 3,000.",
+            + "Sites: fleet 500, fleet-failover 50. Topics: joins 3,000, idle-topics 1,000.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")

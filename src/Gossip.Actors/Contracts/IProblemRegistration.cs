@@ -1,15 +1,14 @@
 namespace Gossip.Actors;
 
 /// <summary>
-/// A source of problems that was added to a node. Disposing of it removes the source, and ends its
+/// A source of problems that was added to a node. Disposing of it removes the source and its
 /// problems.
 /// </summary>
 public interface IProblemRegistration : IDisposable
 {
     /// <summary>
     /// Asks the source now. Otherwise, the node asks every two seconds and whenever the list is
-    /// read, so a shorter problem may not be logged. Do not call it while holding a lock that the
-    /// source takes.
+    /// read, so a shorter problem may not be logged.
     /// </summary>
     void Refresh();
 }

@@ -16,8 +16,9 @@ namespace Gossip.Actors;
 public sealed record NodeProblem(string Code, string Message, string Remedy)
 {
     /// <summary>
-    /// The full name of the topic that is affected; null if the problem is not about one topic. A
-    /// token that is limited to some topics sees only the problems of those topics.
+    /// The topic that is affected; null if the problem is not about one topic. It is the full name,
+    /// unless the topic has yet to arrive from the hub. A token that is limited to some topics sees
+    /// only the problems of those topics.
     /// </summary>
     public string? Topic { get; init; }
 

@@ -14,6 +14,9 @@ internal sealed class ScheduleTopics(
     GossipNode node, CarriedTopics topics, TopicAdministration administration,
     Func<TopicRef, Values, ScheduleRunner> createRunner)
 {
+    /// <summary>How soon delayed messages continue after an attempt to leave has failed.</summary>
+    private static readonly TimeSpan LeaveCheckInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>The topics that have a job, each with its runner while there is one.</summary>
     private readonly ConcurrentDictionary<TopicId, ScheduleRunner?> _running = new();
 
@@ -84,39 +87,42 @@ internal sealed class ScheduleTopics(
         {
             Topic = topic.Name.Value,
             Area = ProblemArea.Topic,
-
-            // The next attempt finds out whether the topic was left, because leaving can fail.
             IsExpected = e => topics.IsStopped(source)
                 || e is GossipException { Code: GossipErrorCodes.TopicUnknown },
         });
     }
 
+    /// <summary>Runs until the topic is gone, because an attempt to leave it can fail.</summary>
     private async Task RunAsync(TopicRef topic, CancellationToken stop)
     {
-        if (!topics.Has(topic.Id))
+        while (topics.Has(topic.Id))
         {
-            // It may have been joined again since that check.
-            _running.TryRemove(topic.Id, out _);
-            Start(topic.Id);
-            return;
+            // Opening the schedules of a topic that is being left would join them again.
+            if (!topics.IsStopped(topic.Id))
+            {
+                await PublishSchedulesAsync(topic, stop).ConfigureAwait(false);
+            }
+
+            await Task.Delay(LeaveCheckInterval, node.Time, stop).ConfigureAwait(false);
         }
 
-        // Opening the schedules of a topic that is being left would join them again.
-        if (!topics.IsStopped(topic.Id))
-        {
-            var name = CompanionTopics.SchedulesOf(topic.Id).Name.Value;
-            var values = await node.OpenLatestAsync(name, null, stop).ConfigureAwait(false);
-            var runner = _running[topic.Id] = createRunner(topic, values);
-            try
-            {
-                await runner.RunAsync(stop).ConfigureAwait(false);
-            }
-            finally
-            {
-                _running[topic.Id] = null;
-            }
-        }
+        // The topic may have been joined again since the last check.
+        _running.TryRemove(topic.Id, out _);
+        Start(topic.Id);
+    }
 
-        throw CallErrors.TopicLeft;
+    private async Task PublishSchedulesAsync(TopicRef topic, CancellationToken stop)
+    {
+        var name = CompanionTopics.SchedulesOf(topic.Id).Name.Value;
+        var values = await node.OpenLatestAsync(name, null, stop).ConfigureAwait(false);
+        var runner = _running[topic.Id] = createRunner(topic, values);
+        try
+        {
+            await runner.RunAsync(stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            _running[topic.Id] = null;
+        }
     }
 }

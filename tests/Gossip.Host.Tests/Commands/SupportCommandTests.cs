@@ -33,6 +33,13 @@ public sealed class SupportCommandTests
         await using var rig = await ApiRig.StartAsync(new());
         using var body = new StringContent("a secret");
         using var published = await rig.Client().PostAsync("/topics/news/entries", body);
+        var owned = await rig.Node.Policies.CreateAsync("x/salaries", new());
+        await rig.Node.OpenLatestAsync(owned.Name.Value);
+        rig.Node.AddProblemSource(() =>
+        [
+            new("of-a-package", "Row 7 has a secret.", "Ask Smith.") { Subject = "Smith" },
+            new("topic-awaited", "It lacks 'plans@hub'.", "") { Topic = "plans@hub" },
+        ]);
 
         var file = Path.GetTempFileName();
         var (code, _, error) = await GossipProcess.RunAsync(
@@ -42,8 +49,9 @@ public sealed class SupportCommandTests
         File.Delete(file);
         var topic = JsonNode.Parse(text)!["/topics"]!["topics"]![0]!;
         Assert.Equal(("topic-1", 1), ((string)topic["name"]!, (int)topic["entries"]!));
-        Assert.All(["news", "secret", "did:key:"], word =>
-            Assert.DoesNotContain(word, text, StringComparison.Ordinal));
+        Assert.Contains("of-a-package", text, StringComparison.Ordinal);
+        string[] hidden = ["news", "secret", "salaries", "Smith", "plans", "did:key:", "did%3A"];
+        Assert.All(hidden, word => Assert.DoesNotContain(word, text, StringComparison.Ordinal));
     }
 
     [Fact]

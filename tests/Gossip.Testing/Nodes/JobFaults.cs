@@ -22,6 +22,7 @@ internal sealed class JobFaults
     private Job Decorate(Job job) => job with
     {
         FirstDelay = TimeSpan.Zero,
+        FirstFailure = null,
         RetryDelay = TimeSpan.FromMilliseconds(200),
         Run = stop => _areAllRepaired || _repaired.ContainsKey(job.Name)
             ? job.Run(stop)

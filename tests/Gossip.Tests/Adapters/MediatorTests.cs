@@ -25,6 +25,21 @@ public sealed class MediatorTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
+    public async Task A_subscription_continues_when_its_topic_is_joined_again()
+    {
+        var probe = CreateTestProbe(_node.System);
+        await Mediator.Ask(new Subscribe("spare", probe), Deadline);
+        await _node.PublishAsync("spare", new Order(1));
+        await probe.ExpectMsgAsync(new Order(1), Deadline);
+
+        await _node.LeaveTopicAsync("spare", force: true);
+        await _node.PublishAsync("spare", new Order(2));
+
+        await probe.ExpectMsgAsync(new Order(2), Deadline);
+        Assert.Empty(_node.Status().Problems);
+    }
+
+    [Fact]
     public async Task Told_messages_reach_another_node_in_order_and_share_entries()
     {
         var other = await _cluster.StartAsync("b", null, _node);

@@ -61,6 +61,39 @@ public sealed class JobTests : ActorTestKit
             ++attempts == 1 ? throw new IOException() : WaitForStopAsync(stop);
     }
 
+    [Fact]
+    public void A_function_that_takes_long_to_fail_is_reported_once()
+    {
+        var timeout = RunningJob.RecoveryTime * 6;
+        Jobs.Start(new("ask", "It cannot ask", async stop =>
+        {
+            await Task.Delay(timeout, Node.Time, stop);
+            throw new TimeoutException();
+        }));
+
+        ExpectTimer(timeout).Fire();
+        ExpectTimer(RestartBackoff.Min).Fire();
+
+        // It would recover only after the time of its next failure.
+        ExpectTimer(timeout + RunningJob.RecoveryTime);
+        Assert.Single(Problems.Read());
+    }
+
+    [Fact]
+    public async Task The_failure_of_an_owner_is_reported_even_if_the_first_retry_succeeds()
+    {
+        var job = Jobs.Start(new("retry", "It cannot join", _ => Task.CompletedTask)
+        {
+            FirstFailure = new IOException("The disk was full."),
+        });
+
+        ExpectTimer(RestartBackoff.Min).Fire();
+
+        await job.Ended.WaitAsync(Patience);
+        Assert.Single(Warnings.With("The disk was full."));
+        Assert.Empty(Problems.Read());
+    }
+
     /// <summary>An application's callback can time out, or use another node that has stopped.
     /// </summary>
     [Theory]

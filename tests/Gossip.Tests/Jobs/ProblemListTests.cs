@@ -56,7 +56,7 @@ public sealed class ProblemListTests : IAsyncLifetime
         Assert.Collection(
             _log.With("[printer-empty]"),
             start => Assert.Matches("^Topic 't10' is off. .* 't20' and 2 more. Add paper.", start),
-            end => Assert.Matches("'t10' has ended. This also applies to topics 't11'", end));
+            end => Assert.Matches("'t10' is no longer checked. This also .* 't11'", end));
     }
 
     [Fact]

@@ -123,7 +123,7 @@ internal sealed class MediatorActor : ReceiveActor
             Sender.Tell(new SubscribeAck(request));
             if (!topics.ContainsKey(topic))
             {
-                topics[topic] = TopicForwarder.Start(node, request, start);
+                topics[topic] = new TopicForwarder(node, request, start).Start();
             }
         }
         catch (Exception e)

@@ -1,38 +1,60 @@
 using Akka.Actor;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors.PublishSubscribe;
 
 /// <summary>
-/// Sends the messages of a topic to one subscriber of the mediator. After an error it continues
-/// where it was, because the subscriber cannot notice that its subscription has ended.
+/// Sends the messages of a topic to one subscriber of the mediator. The subscriber cannot notice
+/// that its subscription has ended, so it continues after an error, and after the topic was left
+/// and joined again.
 /// </summary>
-internal static class TopicForwarder
+internal sealed class TopicForwarder(GossipNode node, Subscribe request, StartAt start)
 {
+    private readonly TopicName _topic = node.Resolve(request.Topic).Name;
+    private readonly string _subscriber = request.Ref.Path.ToStringWithoutAddress();
+    private StartAt _start = start;
+
     /// <summary>No further message is sent once the job has ended.</summary>
-    public static RunningJob Start(GossipNode node, Subscribe request, StartAt start)
+    public RunningJob Start()
     {
-        var (topic, path) = (request.Topic, request.Ref.Path.ToStringWithoutAddress());
-        var progress = new ReaderProgress(ReaderKind.Mediator, path);
+        var progress = new ReaderProgress(ReaderKind.Mediator, _subscriber);
         return node.Jobs.Start(new(
-            "mediator", $"The mediator cannot read topic '{topic}' for {path}", ForwardAsync)
+            "mediator",
+            $"The mediator cannot read topic '{_topic}' for {_subscriber}",
+            stop => ForwardAsync(progress, stop))
         {
-            Topic = node.Resolve(topic).Name.Value,
-            Owner = path,
+            Topic = _topic.Value,
+            Owner = _subscriber,
             Area = ProblemArea.Consumer,
+            IsExpected = IsLeft,
             Finish = Job.Step(progress.Dispose),
         });
+    }
 
-        async Task ForwardAsync(CancellationToken stop)
+    private static bool IsLeft(Exception error) =>
+        error is GossipException { Code: GossipErrorCodes.TopicUnknown };
+
+    private async Task ForwardAsync(ReaderProgress progress, CancellationToken stop)
+    {
+        // Subscribing to a topic that was left would join it again.
+        await node.WaitUntilJoinedAsync(_topic, stop).ConfigureAwait(false);
+        try
         {
-            var options = new SubscribeOptions { Start = start, Progress = progress };
+            var options = new SubscribeOptions { Start = _start, Progress = progress };
             await foreach (var message in
-                node.SubscribeAsync<object>(topic, options, stop).ConfigureAwait(false))
+                node.SubscribeAsync<object>(_topic.Value, options, stop).ConfigureAwait(false))
             {
                 stop.ThrowIfCancellationRequested();
                 request.Ref.Tell(message.Value, ActorRefs.NoSender);
-                start = StartAt.After(message.Position);
+                _start = StartAt.After(message.Position);
             }
+        }
+        catch (Exception e) when (IsLeft(e))
+        {
+            // Positions do not carry over, and messages must not be skipped.
+            _start = StartAt.Beginning;
+            throw;
         }
     }
 }

@@ -14,7 +14,8 @@ namespace Gossip.Actors.Entities.Runtime;
 internal sealed class CheckpointKeeper(GossipNode node)
 {
     private readonly ConcurrentDictionary<TopicName, KeptTopic> _topics = new();
-    private readonly HashSet<(TopicName, string)> _reportedHolds = [];
+    private readonly ConcurrentDictionary<TopicName, bool> _retried = new();
+    private readonly ConcurrentDictionary<(TopicName, string), bool> _reportedHolds = new();
 
     /// <summary>Looks at all topics with an owner at each sweep.</summary>
     public Job Job => new Job(
@@ -72,7 +73,7 @@ internal sealed class CheckpointKeeper(GossipNode node)
     private void ReportHolds(TopicName topic)
     {
         foreach (var hold in node.EntityTopicOf(topic).HoldsWithoutClass
-            .Where(hold => _reportedHolds.Add((topic, hold))))
+            .Where(hold => _reportedHolds.TryAdd((topic, hold), true)))
         {
             node.System.Log.Warning(
                 "Retention removes nothing from '{0}', because it has events of an entity "
@@ -99,32 +100,36 @@ internal sealed class CheckpointKeeper(GossipNode node)
             ? Task.CompletedTask
             : node.Policies.InviteAsync(topic, node.Did, new() { Checkpoints = true }, stop);
 
-    /// <summary>A topic that fails must not hold up the others, so the pass fails at its end.
-    /// </summary>
+    /// <summary>A topic that fails gets a job of its own, so that it holds up no other.</summary>
     private async Task KeepAllAsync(CancellationToken stop)
     {
-        Exception? failure = null;
-        foreach (var topic in node.OwnedTopics)
+        foreach (var topic in node.OwnedTopics.Where(topic => !_retried.ContainsKey(topic)))
         {
             stop.ThrowIfCancellationRequested();
             try
             {
                 await KeepAsync(topic, stop).ConfigureAwait(false);
             }
-            catch (GossipException e) when (e.Code == GossipErrorCodes.TopicUnknown)
+            catch (Exception e) when (!stop.IsCancellationRequested && !node.Jobs.IsNodeStopping)
             {
-                // The topic was left meanwhile.
-            }
-            catch (Exception e) when (e is not GossipException { Code: GossipErrorCodes.Stopped })
-            {
-                failure ??= new InvalidOperationException($"In topic '{topic}': {e.Message}", e);
+                Retry(topic, e);
             }
         }
+    }
 
-        if (failure is not null)
+    private void Retry(TopicName topic, Exception failure)
+    {
+        _retried[topic] = true;
+        node.Jobs.Start(new(
+            "checkpoints",
+            $"The node cannot acknowledge or copy the checkpoints of '{topic}'",
+            stop => KeepAsync(topic, stop))
         {
-            throw failure;
-        }
+            Topic = topic.Value,
+            FirstFailure = failure,
+            EndsOn = e => e is GossipException { Code: GossipErrorCodes.TopicUnknown },
+            Finish = Job.Step(() => _retried.TryRemove(topic, out _)),
+        });
     }
 
     private async Task KeepAsync(TopicName topic, CancellationToken stop)

@@ -22,8 +22,8 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
     private readonly string _name = $"effects/{host.Type}";
     private long _position;
 
-    /// <summary>The position of the last entry whose effects were begun.</summary>
-    private long _attempted;
+    /// <summary>The position of the last entry of which an effect failed.</summary>
+    private long _failedAt;
 
     /// <summary>Position of the topic up to which all effects are done.</summary>
     public long Position => Volatile.Read(ref _position);
@@ -40,7 +40,7 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
             Owner = host.Type,
             Area = ProblemArea.Consumer,
             RetryDelay = host.Node.Options.Times.ActorRetry,
-            HasRecovered = () => Position >= Volatile.Read(ref _attempted),
+            HasRecovered = () => Position >= Volatile.Read(ref _failedAt),
             Finish = Job.Step(progress.Dispose),
         };
         host.Node.Jobs.Start(job, stop);
@@ -60,9 +60,17 @@ internal sealed class SideEffects<TCommand, TEvent, TState>(
                 .ToArray();
             foreach (var (index, payload) in due)
             {
-                Volatile.Write(ref _attempted, position);
                 progress.AdvanceTo(position - 1, index);
-                await PerformAsync(entry, payload, index, stop).ConfigureAwait(false);
+                try
+                {
+                    await PerformAsync(entry, payload, index, stop).ConfigureAwait(false);
+                }
+                catch (Exception e)
+                    when (!stop.IsCancellationRequested && !node.Jobs.IsNodeStopping)
+                {
+                    Volatile.Write(ref _failedAt, position);
+                    throw new InvalidOperationException($"At position {position}: {e.Message}", e);
+                }
             }
 
             if (due.Length > 0 || position - saved >= UnsavedMax)

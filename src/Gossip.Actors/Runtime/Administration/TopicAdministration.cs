@@ -126,22 +126,17 @@ internal sealed class TopicAdministration(
     }
 
     /// <summary>A topic is offered once on each connection, which can last for weeks.</summary>
-    private void RetryJoin(Did sender, GossipMessage.PolicyOffer offer, Exception? firstFailure)
-    {
-        var failure = $"A topic that {sender} offered could not be joined";
-        jobs.Start(new("offered-topic", failure, TryAgainAsync)
+    private void RetryJoin(Did sender, GossipMessage.PolicyOffer offer, Exception failure) =>
+        jobs.Start(new(
+            "offered-topic",
+            $"A topic that {sender} offered could not be joined",
+            stop => topics.ChangeAsync(offer.Topic, () => StoreOfferedAsync(sender, offer), stop))
         {
-            Owner = $"{offer.Topic}",
+            Owner = $"{sender}",
             Area = ProblemArea.Topic,
+            FirstFailure = failure,
             Finish = Job.Step(() => _retried.TryRemove(offer.Topic, out _)),
         });
-
-        // The failure that has just happened is the job's first, so that it is reported.
-        Task TryAgainAsync(CancellationToken stop) =>
-            Interlocked.Exchange(ref firstFailure, null) is { } first
-                ? Task.FromException(first)
-                : topics.ChangeAsync(offer.Topic, () => StoreOfferedAsync(sender, offer), stop);
-    }
 
     private async Task<bool> StoreOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
     {

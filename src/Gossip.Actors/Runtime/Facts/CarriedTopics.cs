@@ -55,6 +55,15 @@ internal sealed class CarriedTopics
         return isNew;
     }
 
+    /// <summary>Waits until a topic can be read, without joining it.</summary>
+    public async Task WaitUntilJoinedAsync(TopicName name, CancellationToken stop)
+    {
+        for (var joined = NextJoin; !IsReady(name); joined = NextJoin)
+        {
+            await joined.WaitAsync(stop).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Joins or leaves a topic, after every earlier join or leave of it.</summary>
     public async Task<T> ChangeAsync<T>(TopicId id, Func<Task<T>> change, CancellationToken stop)
     {

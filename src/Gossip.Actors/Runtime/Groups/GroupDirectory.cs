@@ -66,6 +66,7 @@ internal sealed class GroupDirectory(
     public void Forget(GroupId id)
     {
         _groups.TryRemove(id, out _);
+        deadLetters.Forget(id);
         _writer?.Remove(id);
     }
 
@@ -130,6 +131,9 @@ internal sealed class GroupDirectory(
     /// <inheritdoc cref="GroupStateWriter.FlushAsync"/>
     public Task<GossipException?> FlushAsync() =>
         _writer?.FlushAsync() ?? Task.FromResult<GossipException?>(null);
+
+    /// <inheritdoc cref="GroupStateWriter.WriteLastAsync"/>
+    public Task WriteLastAsync() => _writer?.WriteLastAsync() ?? Task.CompletedTask;
 
     /// <summary>Lets all workers leave, and waits for at most twice their handlers' time.</summary>
     public async Task LeaveAllAsync(TimeSpan handlerTime)

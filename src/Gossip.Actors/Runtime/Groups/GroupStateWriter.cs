@@ -26,18 +26,30 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     private TaskCompletionSource<GossipException?> _next = NewWrite();
     private Task<GossipException?> _last = Task.FromResult<GossipException?>(null);
     private TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _ended = Task.CompletedTask;
     private bool _isClosed;
 
     /// <summary>The job runs until the node has closed its sessions and flushed.</summary>
-    public void Start(NodeJobs jobs) => jobs.Start(new(
-        "group-progress", "The node cannot save the progress of consumer groups",
-        WriteAndPauseAsync)
+    public void Start(NodeJobs jobs)
     {
-        Area = ProblemArea.Consumer,
-        NextChange = () => _arrivals.Next,
-        RetryDelay = RetryDelay,
-        Finish = CloseAsync,
-    });
+        var job = new Job(
+            "group-progress", "The node cannot save the progress of consumer groups",
+            WriteAndPauseAsync)
+        {
+            Area = ProblemArea.Consumer,
+            NextChange = () => _arrivals.Next,
+            RetryDelay = RetryDelay,
+            Finish = CloseAsync,
+        };
+        _ended = jobs.Start(job).Ended;
+    }
+
+    /// <summary>Waits for the job's end, and writes what the actor has reported since.</summary>
+    public async Task WriteLastAsync()
+    {
+        await _ended.ConfigureAwait(false);
+        await CloseAsync().ConfigureAwait(false);
+    }
 
     public void Write(GroupId group, GroupState state)
     {

@@ -25,6 +25,11 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
     /// <summary>The wait before the first attempt.</summary>
     public TimeSpan FirstDelay { get; init; }
 
+    /// <summary>
+    /// An exception of the owner's own attempt. The job reports it, and begins with a retry.
+    /// </summary>
+    public Exception? FirstFailure { get; init; }
+
     /// <summary>The wait between the end of a pass and the next one.</summary>
     public TimeSpan? Interval { get; init; }
 
@@ -46,13 +51,16 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
     public Func<Exception, bool>? EndsOn { get; init; }
 
     /// <summary>
-    /// Whether a function that runs once has got past its last failure. It is needed if an attempt
-    /// can take long to fail.
+    /// Whether a function that runs once has got past its last failure. Without it, the job counts
+    /// as recovered when it has run for longer than the attempt that failed. Repeated work needs
+    /// neither, because a pass that succeeds shows it.
     /// </summary>
     public Func<bool>? HasRecovered { get; init; }
 
     /// <summary>Runs once after the last attempt, also when the node stops.</summary>
     public Func<ValueTask>? Finish { get; init; }
+
+    public bool IsRepeated => Interval is not null || NextChange is not null;
 
     /// <summary>Identifies the job within its topic.</summary>
     public string Subject => Owner is null ? Name : $"{Name}/{Owner}";

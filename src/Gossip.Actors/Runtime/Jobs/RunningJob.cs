@@ -16,6 +16,12 @@ internal sealed partial class RunningJob(
     /// <summary>An idle job shows that it has recovered only by not failing again.</summary>
     public static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// An attempt can take so long to fail, for example in a call of <c>HttpClient</c>, whose
+    /// default timeout is 100 seconds. An attempt that ran for longer has worked.
+    /// </summary>
+    private static readonly TimeSpan SlowFailureMax = TimeSpan.FromMinutes(2);
+
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly RestartBackoff _backoff = new();
@@ -25,6 +31,8 @@ internal sealed partial class RunningJob(
     private volatile NodeProblem? _problem;
     private IActorRef? _actor;
     private TimeSpan _wait = job.FirstDelay;
+    private TimeSpan _failedAfter;
+    private Exception? _firstFailure = job.FirstFailure;
     private bool _isAttempting;
 
     public Job Job => job;
@@ -111,13 +119,18 @@ internal sealed partial class RunningJob(
 
     private async Task<Exception?> TryRunAsync()
     {
-        var (stop, began) = (_stop.Token, 0L);
+        if (Interlocked.Exchange(ref _firstFailure, null) is { } first)
+        {
+            return IsEnd(first) ? null : RecordFailure(first, TimeSpan.Zero);
+        }
+
+        var (stop, began) = (_stop.Token, node.Time.GetTimestamp());
         try
         {
             await Task.Delay(_wait, node.Time, stop).ConfigureAwait(false);
             began = node.Time.GetTimestamp();
-            var isRepeated = job.Interval is not null || job.NextChange is not null;
-            await (isRepeated ? RunPassesAsync(stop) : RunOnceAsync(stop)).ConfigureAwait(false);
+            var running = job.IsRepeated ? RunPassesAsync(stop) : RunOnceAsync(stop);
+            await running.ConfigureAwait(false);
             return null;
         }
         catch (Exception e) when (IsEnd(e))
@@ -128,14 +141,20 @@ internal sealed partial class RunningJob(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _wait = job.RetryDelay ?? _backoff.After(node.Time.GetElapsedTime(began));
-            if (job.IsExpected?.Invoke(e) != true)
-            {
-                SetProblem(Describe(e));
-            }
-
-            return e;
+            return RecordFailure(e, node.Time.GetElapsedTime(began));
         }
+    }
+
+    private Exception RecordFailure(Exception error, TimeSpan lived)
+    {
+        _wait = job.RetryDelay ?? _backoff.After(lived);
+        _failedAfter = lived <= SlowFailureMax && job.HasRecovered is null ? lived : TimeSpan.Zero;
+        if (job.IsExpected?.Invoke(error) != true)
+        {
+            SetProblem(Describe(error));
+        }
+
+        return error;
     }
 
     /// <summary>The application's code can throw the same exceptions while the node runs.</summary>
@@ -148,7 +167,7 @@ internal sealed partial class RunningJob(
         var running = job.Run(stop);
         while (_problem is not null && !running.IsCompleted)
         {
-            await running.WaitAsync(RecoveryTime, node.Time, CancellationToken.None)
+            await running.WaitAsync(_failedAfter + RecoveryTime, node.Time, CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (!running.IsCompleted && job.HasRecovered?.Invoke() != false)
             {
@@ -177,6 +196,17 @@ internal sealed partial class RunningJob(
     {
         await _lastAttemptEnded.Task.ConfigureAwait(false);
         Array.ForEach(registrations, registration => registration.Unregister());
+
+        // Even a logger that throws must not fail the owner, or keep the actor alive.
+        await RunLastStepAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_gate)
+        {
+            _actor?.Tell(PoisonPill.Instance);
+        }
+    }
+
+    private async Task RunLastStepAsync()
+    {
         try
         {
             await (job.Finish?.Invoke() ?? default).ConfigureAwait(false);
@@ -190,18 +220,16 @@ internal sealed partial class RunningJob(
                 LastStepFailed(node.Logger, job.Failure, job.Subject, e.Message, StackOf(e));
             }
         }
-
-        jobs.Remove(this);
-        SetProblem(null);
-        lock (_gate)
+        finally
         {
-            _actor?.Tell(PoisonPill.Instance);
+            jobs.Remove(this);
+            SetProblem(null);
         }
     }
 
     private void SetProblem(NodeProblem? problem)
     {
-        var hasChanged = _problem is null != problem is null;
+        var hasChanged = (_problem is null) != (problem is null);
         _problem = problem;
         if (hasChanged)
         {

@@ -58,7 +58,7 @@ internal sealed class NodeCore : IAsyncDisposable
         // Outputs and effects.
         var node = Context = new(setup.Self, options, setup.Clock, logger, _stopping.Token);
         Storage = new(Store);
-        Problems = new(node);
+        Problems = new(node, () => IsStopping);
         Jobs = new(node, Problems, () => IsStopping) { Decorate = setup.Parts.DecorateJob };
         Outputs = new(options, new(node.Self.Did, node.Now.UnixMilliseconds), node.Time);
         _connectionTable = new(node, Outputs.Facts)
@@ -432,7 +432,7 @@ internal sealed class NodeCore : IAsyncDisposable
         await Actors.Stored.BeginAsync(Context.Stopping).ConfigureAwait(false);
         Jobs.Start(new(
             "left-topics", "The node cannot delete the topics that it has left",
-            _ => Removal.Leaving.DeleteLeftAsync()));
+            Removal.Leaving.DeleteLeftAsync));
     }
 
     private async Task StartTopicAsync(TopicRef topic, TopicOrigin origin)
@@ -496,6 +496,8 @@ internal sealed class NodeCore : IAsyncDisposable
 
         // A topic actor that blocks its thread would hold up its parents and its system for ever.
         await EndAsync(_actors.StopAsync(_stopTimeout)).ConfigureAwait(false);
+        await Groups.Directory.WriteLastAsync().WaitAsync(deadline.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Outputs.Dismiss();
         await EndAsync(_system.DisposeAsync().AsTask()).ConfigureAwait(false);
         await _knownPeers.Saved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -6,13 +6,15 @@ namespace Gossip.Actors.Runtime;
 /// The one list of a node's problems. Every read asks all sources, so a problem disappears as soon
 /// as its cause does. A read that finds a change logs it. Thread-safe.
 /// </summary>
-internal sealed class NodeProblems(NodeContext node)
+/// <param name="node">The node.</param>
+/// <param name="isNodeStopping">Whether the node has begun to stop.</param>
+internal sealed class NodeProblems(NodeContext node, Func<bool> isNodeStopping)
 {
     /// <summary>How often the list is read for the log, if nobody else reads it.</summary>
     public static readonly TimeSpan ReadInterval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
-    private readonly ProblemLog _log = new(node);
+    private readonly ProblemLog _log = new(node.Logger, isNodeStopping);
     private ImmutableArray<Source> _sources = [];
 
     /// <summary>Adds a function that returns its current problems quickly, from memory.</summary>
@@ -46,7 +48,7 @@ internal sealed class NodeProblems(NodeContext node)
 
     private void Refresh(Func<Source, bool> selects)
     {
-        // A source or a logger that reads the node's status gets the last list.
+        // A source that reads the node's status gets the last list.
         if (_gate.IsHeldByCurrentThread)
         {
             return;
@@ -65,8 +67,9 @@ internal sealed class NodeProblems(NodeContext node)
     {
         lock (_gate)
         {
-            _sources = _sources.Remove(source);
-            Replace(source, []);
+            var last = source.Current.Values;
+            (_sources, source.Current) = (_sources.Remove(source), []);
+            _log.ReportRemoved(last);
         }
     }
 

@@ -3,37 +3,44 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Logs the start and the end of problems.</summary>
-internal sealed partial class ProblemLog(NodeContext node)
+internal sealed partial class ProblemLog(ILogger logger, Func<bool> isNodeStopping)
 {
     public void ReportStarted(IEnumerable<NodeProblem> problems)
     {
         var logged = problems.Where(problem => problem.StartLevel != LogLevel.None);
         foreach (var (first, text) in ProblemText.Summarize(logged))
         {
-            ProblemStarted(node.Logger, first.StartLevel, text, first.Code, first.Error);
+            ProblemStarted(logger, first.StartLevel, text, first.Code, first.Error);
         }
     }
 
-    /// <summary>A problem that ends only because the node stops has not been solved.</summary>
-    public void ReportEnded(IEnumerable<NodeProblem> problems)
+    public void ReportEnded(IEnumerable<NodeProblem> problems) => Report(problems, "has ended");
+
+    /// <summary>A source is removed when its service stops, which solves nothing.</summary>
+    public void ReportRemoved(IEnumerable<NodeProblem> problems) =>
+        Report(problems, "is no longer checked");
+
+    /// <summary>The message is not repeated, because it would read like a new alarm.</summary>
+    private static NodeProblem DescribeEnd(NodeProblem problem, string outcome)
     {
-        if (node.Stopping.IsCancellationRequested)
+        var subject = problem.Subject is null ? "" : $" of '{problem.Subject}'";
+        var topic = problem.Topic is null ? "" : $" in topic '{problem.Topic}'";
+        return problem with { Message = $"The problem{subject}{topic} {outcome}.", Remedy = "" };
+    }
+
+    /// <summary>A problem that ends only because the node stops has not been solved.</summary>
+    private void Report(IEnumerable<NodeProblem> ended, string outcome)
+    {
+        if (isNodeStopping())
         {
             return;
         }
 
-        foreach (var (first, text) in ProblemText.Summarize(problems.Select(DescribeEnd)))
+        var lines = ProblemText.Summarize(ended.Select(problem => DescribeEnd(problem, outcome)));
+        foreach (var (first, text) in lines)
         {
-            ProblemEnded(node.Logger, text, first.Code);
+            ProblemEnded(logger, text, first.Code);
         }
-    }
-
-    /// <summary>The message is not repeated, because it would read like a new alarm.</summary>
-    private static NodeProblem DescribeEnd(NodeProblem problem)
-    {
-        var subject = problem.Subject is null ? "" : $" of '{problem.Subject}'";
-        var topic = problem.Topic is null ? "" : $" in topic '{problem.Topic}'";
-        return problem with { Message = $"The problem{subject}{topic} has ended.", Remedy = "" };
     }
 
     [LoggerMessage(EventId = 1100, Message = "{problem} [{code}]")]

@@ -48,12 +48,16 @@ internal sealed class TopicLeaving(
     }
 
     /// <summary>Deletes the data of the topics that were left, also in an earlier run.</summary>
-    public async Task DeleteLeftAsync()
+    /// <exception cref="StoreException">The store cannot write.</exception>
+    public Task DeleteLeftAsync(CancellationToken stop) =>
+        storage.Features.TopicRemoval?.DeleteLeftAsync(stop) ?? Task.CompletedTask;
+
+    /// <summary>The topic has been left, so the call succeeds even if its data remains.</summary>
+    private async Task TryDeleteLeftAsync()
     {
         try
         {
-            await (storage.Features.TopicRemoval?.DeleteLeftAsync(node.Stopping)
-                ?? Task.CompletedTask).ConfigureAwait(false);
+            await DeleteLeftAsync(node.Stopping).ConfigureAwait(false);
         }
         catch (Exception e) when (e is StoreException or OperationCanceledException)
         {
@@ -116,7 +120,7 @@ internal sealed class TopicLeaving(
 
         node.Logger.TopicLeft(topic.Name, held.Payloads, held.Bytes);
         await ForgetAsync(topic).ConfigureAwait(false);
-        await DeleteLeftAsync().ConfigureAwait(false);
+        await TryDeleteLeftAsync().ConfigureAwait(false);
         holds.Forget(topic.Id);
         return new(topic.Name.Value, held.Payloads, held.Bytes);
     }

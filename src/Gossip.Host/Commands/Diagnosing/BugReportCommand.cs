@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
@@ -50,6 +51,12 @@ internal static class BugReportCommand
 
             // They quote hosts and network names of strangers, which the redaction does not know.
             report["/status"]!.AsObject().Remove("peerWarnings");
+            RemoveApplicationText(report["/status"]!);
+            foreach (var actor in report["/status/actors"]!["actors"]!.AsArray())
+            {
+                actor!["path"] = Uri.UnescapeDataString($"{actor["path"]}");
+            }
+
             var target = call.Result.GetValue(file)!;
             await File.WriteAllTextAsync(
                 target.FullName, redaction.Apply(report)!.ToJsonString(Indented) + "\n", call.Stop);
@@ -65,6 +72,24 @@ internal static class BugReportCommand
         WriteIndented = true,
     };
 
+    /// <summary>
+    /// A problem can quote ids of entities, rows of an outbox or the text of any package. The error
+    /// of a job stays, as that of a topic actor does, because it is what is being reported.
+    /// </summary>
+    private static void RemoveApplicationText(JsonNode status)
+    {
+        foreach (var problem in ProblemsIn(status))
+        {
+            if ($"{problem["code"]}" != NodeProblemCodes.JobFailed)
+            {
+                Array.ForEach(["subject", "message", "remedy"], field => problem.Remove(field));
+            }
+        }
+    }
+
+    private static IEnumerable<JsonObject> ProblemsIn(JsonNode status) =>
+        (status["problems"] as JsonArray ?? []).OfType<JsonObject>();
+
     private static JsonObject DescribeSystem() => new()
     {
         ["os"] = RuntimeInformation.OSDescription,
@@ -78,6 +103,10 @@ internal static class BugReportCommand
         JsonArray topics, JsonArray peers, JsonNode status) =>
     [
         .. topics.Select(topic => ("topic", $"{topic!["name"]}")),
+        .. ProblemsIn(status).Select(problem => ("topic", $"{problem["topic"]}")),
+        .. ProblemsIn(status)
+            .Where(problem => $"{problem["code"]}" == NodeProblemCodes.SiteOverdue)
+            .Select(problem => ("name", $"{problem["subject"]}")),
         ("network", $"{status["network"]}"),
         .. peers.Append(status).Select(node => ("name", $"{node!["name"]}")),
         .. peers.Append(status).Select(node => ("region", $"{node!["region"]}")),
