@@ -26,6 +26,9 @@ internal sealed class LatestCompactor(
     /// <summary>The size of the old deletions that the next snapshot will omit.</summary>
     public long OmittedBytes { get; private set; }
 
+    /// <summary>Whether this node should write a snapshot, unless another does so first.</summary>
+    public bool IsSnapshotDue => FindWait() is not null;
+
     /// <summary>Tells retention which entries are no longer needed.</summary>
     public async Task ReleaseAsync(CancellationToken stop)
     {

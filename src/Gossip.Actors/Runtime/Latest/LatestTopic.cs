@@ -14,7 +14,9 @@ internal sealed class LatestTopic : IAsyncDisposable
     private readonly LatestParts _parts;
     private readonly LatestReader _reader;
     private readonly CancellationTokenSource _closing;
-    private readonly RunningJob[] _jobs;
+    private readonly RunningJob _upkeep;
+    private volatile RunningJob? _snapshot;
+    private Task _compactionDue = Task.CompletedTask;
     private TimeSpan? _gapSince;
     private bool _isGapReported;
     private long _loggedMalformed;
@@ -32,7 +34,11 @@ internal sealed class LatestTopic : IAsyncDisposable
         Compactor = new(parts, topic, _reader, Follower) { Options = options };
         View = new(node, _reader, Follower, _closing.Token);
         Stamper = new(topic.Name, _reader, Compactor, node.Time);
-        _jobs = StartJobs();
+        var upkeep = Describe("update its state", UpdateAsync) with
+        {
+            NextChange = () => Task.WhenAny(parts.Watermarks.NextMove(topic.Id), _compactionDue),
+        };
+        _upkeep = parts.Jobs.Start(upkeep, _closing.Token);
     }
 
     public TopicRef Topic { get; }
@@ -61,8 +67,7 @@ internal sealed class LatestTopic : IAsyncDisposable
     public LatestStatus ReadStatus()
     {
         View.Expire();
-        var failures = _jobs.Select(job => job.Problem).OfType<NodeProblem>();
-        var problem = failures.Concat(FindProblems()).FirstOrDefault()?.ToString();
+        var problem = _upkeep.Problem ?? _snapshot?.Problem ?? FindProblems().FirstOrDefault();
         lock (_reader.Gate)
         {
             var state = _reader.State;
@@ -76,7 +81,7 @@ internal sealed class LatestTopic : IAsyncDisposable
                 SnapshotsWritten = Compactor.SnapshotsWritten,
                 Malformed = _reader.Malformed,
                 IsIncomplete = state.HasGap,
-                Problem = problem,
+                Problem = problem?.ToString(),
             };
         }
     }
@@ -134,34 +139,37 @@ internal sealed class LatestTopic : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAll(_jobs.Select(job => job.Ended)).ConfigureAwait(false);
+        await _upkeep.Ended.ConfigureAwait(false);
+        await (_snapshot?.Ended ?? Task.CompletedTask).ConfigureAwait(false);
         _closing.Dispose();
         _parts.Holds.Forget(Topic.Id);
     }
 
-    private RunningJob[] StartJobs()
+    /// <summary>
+    /// A node can have thousands of these topics, so an idle one has only one job. A snapshot gets
+    /// another, because it first waits for other nodes to write theirs.
+    /// </summary>
+    private async Task UpdateAsync(CancellationToken stop)
     {
-        var pause = _parts.Node.Options.Retention.SweepInterval / 2;
-        Job[] jobs =
-        [
-            Describe("latest-follow", "apply new entries", Follower.ApplyNewAsync) with
-            {
-                NextChange = () => _parts.Watermarks.NextMove(Topic.Id),
-            },
-            Describe("latest-release", "update its state", Compactor.ReleaseAsync) with
-            {
-                Interval = pause,
-            },
-            Describe("latest-snapshot", "write a snapshot", Compactor.SnapshotIfDueAsync) with
-            {
-                Interval = pause,
-            },
-        ];
-        return Array.ConvertAll(jobs, job => _parts.Jobs.Start(job, _closing.Token));
+        await Follower.ApplyNewAsync(stop).ConfigureAwait(false);
+        if (!_compactionDue.IsCompleted)
+        {
+            return;
+        }
+
+        await Compactor.ReleaseAsync(stop).ConfigureAwait(false);
+        if (_snapshot is null or { Ended.IsCompleted: true } && Compactor.IsSnapshotDue)
+        {
+            var snapshot = Describe("write a snapshot", Compactor.SnapshotIfDueAsync);
+            _snapshot = _parts.Jobs.Start(snapshot with { Owner = "snapshot" }, _closing.Token);
+        }
+
+        var node = _parts.Node;
+        _compactionDue = Task.Delay(node.Options.Retention.SweepInterval / 2, node.Time, stop);
     }
 
-    private Job Describe(string name, string action, Func<CancellationToken, Task> pass) =>
-        new(name, $"Latest-value topic '{Topic.Name}' cannot {action}", pass)
+    private Job Describe(string action, Func<CancellationToken, Task> run) =>
+        new("latest-values", $"Latest-value topic '{Topic.Name}' cannot {action}", run)
         {
             Topic = Topic.Name.Value,
             Area = ProblemArea.Topic,
