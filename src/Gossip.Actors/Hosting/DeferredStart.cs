@@ -1,5 +1,3 @@
-using Gossip.Actors.Runtime;
-
 namespace Gossip.Actors.Hosting;
 
 /// <summary>

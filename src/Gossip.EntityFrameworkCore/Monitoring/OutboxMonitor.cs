@@ -100,11 +100,11 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
 
         if (_pollFailure is { } unreadable)
         {
-            yield return Describe(
+            var problem = Describe(
                 NodeProblemCodes.OutboxFailed,
                 $"cannot read its table, and keeps trying. {OutboxLog.Describe(unreadable)}",
-                "Check that the database is running and that its migrations are applied.")
-                with { Error = unreadable };
+                "Check that the database is running and that its migrations are applied.");
+            yield return problem with { Error = unreadable };
         }
 
         foreach (var (topic, failure) in _topicFailures)

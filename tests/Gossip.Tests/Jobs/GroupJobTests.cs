@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Transport;

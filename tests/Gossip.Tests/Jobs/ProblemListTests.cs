@@ -60,6 +60,25 @@ public sealed class ProblemListTests : IAsyncLifetime
     }
 
     [Fact]
+    public void The_log_counts_the_problems_of_a_code_beyond_the_first_ten()
+    {
+        var source = _node.AddProblemSource(() => _problems);
+        _problems =
+        [
+            .. Enumerable.Range(0, 13)
+                .Select(till => Empty with { Subject = $"{till}", Message = $"{till} is empty." }),
+        ];
+
+        source.Refresh();
+        _problems = [];
+        source.Refresh();
+
+        Assert.Equal(22, _log.With("[printer-empty]").Length);
+        Assert.Single(_log.With("In total, 13 problems have this code."));
+        Assert.Single(_log.With("In total, 13 problems have ended."));
+    }
+
+    [Fact]
     public void A_source_that_fails_is_a_problem_and_keeps_its_last_ones()
     {
         _problems = [Empty];

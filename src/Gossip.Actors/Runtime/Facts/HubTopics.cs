@@ -199,9 +199,9 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
         return ExpectsOffer(label)
             ? new GossipException(
                 "policy-missing",
-                $"This node has not received the topic '{name}' yet. " + (IsSite
-                    ? $"If it was just added, try again in a few seconds. {EnrolmentAdvice}"
-                    : MissingTopicAdvice))
+                $"This node has not received the topic '{name}' yet. "
+                + (IsSite ? "If it was just added, try again in a few seconds. " : "")
+                + (IsSite && !Sites.Any() ? EnrolmentAdvice : MissingTopicAdvice))
             : new GossipException(
                 "topic-unknown",
                 $"This node has no topic '{name}'. On a hub, gossip fleet list shows the sites. A "

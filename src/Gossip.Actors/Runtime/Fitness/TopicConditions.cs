@@ -151,7 +151,7 @@ internal sealed class TopicConditions(
             _ => SaveMarksAsync())
         {
             NextChange = () => _markChanges.Next,
-            Finish = () => new(SaveMarksAsync()),
+            Finish = SaveMarksAsync,
         }).Ended;
     }
 

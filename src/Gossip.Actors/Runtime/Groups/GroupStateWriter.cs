@@ -98,7 +98,7 @@ internal sealed class GroupStateWriter(NodeContext node, IGroupStore store, Carr
     }
 
     /// <summary>Writes what still waits. Later flushes fail instead of waiting for ever.</summary>
-    private async ValueTask CloseAsync()
+    private async Task CloseAsync()
     {
         lock (_gate)
         {

@@ -58,7 +58,7 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
     public Func<bool>? HasRecovered { get; init; }
 
     /// <summary>Runs once after the last attempt, also when the node stops.</summary>
-    public Func<ValueTask>? Finish { get; init; }
+    public Func<Task>? Finish { get; init; }
 
     public bool IsRepeated => Interval is not null || NextChange is not null;
 
@@ -80,9 +80,9 @@ internal sealed record Job(string Name, string Failure, Func<CancellationToken, 
     };
 
     /// <summary>Adapts a last step that needs no waiting to <see cref="Finish"/>.</summary>
-    public static Func<ValueTask> Step(Action step) => () =>
+    public static Func<Task> Step(Action step) => () =>
     {
         step();
-        return ValueTask.CompletedTask;
+        return Task.CompletedTask;
     };
 }

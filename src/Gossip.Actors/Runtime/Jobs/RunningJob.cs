@@ -209,7 +209,7 @@ internal sealed partial class RunningJob(
     {
         try
         {
-            await (job.Finish?.Invoke() ?? default).ConfigureAwait(false);
+            await (job.Finish?.Invoke() ?? Task.CompletedTask).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // Not swallowed: it is logged, and nothing is left to retry.
         catch (Exception e)
@@ -240,7 +240,7 @@ internal sealed partial class RunningJob(
     private NodeProblem Describe(Exception error) => new(
         NodeProblemCodes.JobFailed,
         $"{job.Failure}, and keeps trying. Job {job.Subject} failed: {ProblemText.ReasonOf(error)}",
-        "If this lasts, fix the cause of the error, or report it with: gossip bugreport")
+        "If this lasts, fix the cause of the error, or report it with the warning from the log.")
     {
         Topic = job.Topic,
         Subject = job.Subject,

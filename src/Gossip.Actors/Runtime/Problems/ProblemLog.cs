@@ -14,11 +14,12 @@ internal sealed partial class ProblemLog(ILogger logger, Func<bool> isNodeStoppi
         }
     }
 
-    public void ReportEnded(IEnumerable<NodeProblem> problems) => Report(problems, "has ended");
+    public void ReportEnded(IEnumerable<NodeProblem> problems) =>
+        Report(problems, "has ended", "have ended");
 
     /// <summary>A source is removed when its service stops, which solves nothing.</summary>
     public void ReportRemoved(IEnumerable<NodeProblem> problems) =>
-        Report(problems, "is no longer checked");
+        Report(problems, "is no longer checked", "are no longer checked");
 
     /// <summary>The message is not repeated, because it would read like a new alarm.</summary>
     private static NodeProblem DescribeEnd(NodeProblem problem, string outcome)
@@ -29,14 +30,15 @@ internal sealed partial class ProblemLog(ILogger logger, Func<bool> isNodeStoppi
     }
 
     /// <summary>A problem that ends only because the node stops has not been solved.</summary>
-    private void Report(IEnumerable<NodeProblem> ended, string outcome)
+    private void Report(IEnumerable<NodeProblem> ended, string outcome, string outcomeOfMany)
     {
         if (isNodeStopping())
         {
             return;
         }
 
-        var lines = ProblemText.Summarize(ended.Select(problem => DescribeEnd(problem, outcome)));
+        var lines = ProblemText.Summarize(
+            ended.Select(problem => DescribeEnd(problem, outcome)), outcomeOfMany);
         foreach (var (first, text) in lines)
         {
             ProblemEnded(logger, text, first.Code);

@@ -23,8 +23,10 @@ internal static class ProblemText
     /// Returns a limited number of lines for each code, each with the first problem that it stands
     /// for. Problems that differ only in their topic share a line.
     /// </summary>
+    /// <param name="problems">The problems.</param>
+    /// <param name="counted">Ends the line with the total: "In total, 12 problems …".</param>
     public static IEnumerable<(NodeProblem First, string Text)> Summarize(
-        IEnumerable<NodeProblem> problems)
+        IEnumerable<NodeProblem> problems, string counted = "have this code")
     {
         foreach (var ofCode in problems.GroupBy(problem => problem.Code))
         {
@@ -38,7 +40,7 @@ internal static class ProblemText
             {
                 yield return (
                     ofCode.First() with { Error = null },
-                    $"In total, {ofCode.Count()} problems have this code.");
+                    $"In total, {ofCode.Count()} problems {counted}.");
             }
         }
     }

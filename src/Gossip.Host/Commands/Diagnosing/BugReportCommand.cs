@@ -16,6 +16,8 @@ namespace Gossip.Host.Commands;
 /// </summary>
 internal static class BugReportCommand
 {
+    private const string Removed = "(removed)";
+
     private static readonly string[] Paths =
         ["/version", "/status", "/limits", "/peers", "/topics", "/actors", "/status/actors"];
 
@@ -54,7 +56,12 @@ internal static class BugReportCommand
             RemoveApplicationText(report["/status"]!);
             foreach (var actor in report["/status/actors"]!["actors"]!.AsArray())
             {
-                actor!["path"] = Uri.UnescapeDataString($"{actor["path"]}");
+                var path = Uri.UnescapeDataString($"{actor!["path"]}");
+                actor["path"] = path;
+                if (path.Contains("/jobs/", StringComparison.Ordinal) && actor["fault"] is not null)
+                {
+                    actor["fault"] = Removed;
+                }
             }
 
             var target = call.Result.GetValue(file)!;
@@ -73,17 +80,26 @@ internal static class BugReportCommand
     };
 
     /// <summary>
-    /// A problem can quote ids of entities, rows of an outbox or the text of any package. The error
-    /// of a job stays, as that of a topic actor does, because it is what is being reported.
+    /// A problem can quote ids of entities, rows of an outbox, or any exception of the application.
+    /// Its code, its topic and the name of its job say enough.
     /// </summary>
     private static void RemoveApplicationText(JsonNode status)
     {
         foreach (var problem in ProblemsIn(status))
         {
+            problem["message"] = Removed;
+            problem["remedy"] = Removed;
             if ($"{problem["code"]}" != NodeProblemCodes.JobFailed)
             {
-                Array.ForEach(["subject", "message", "remedy"], field => problem.Remove(field));
+                problem["subject"] = null;
             }
+        }
+
+        // These repeat the problems, except on a node older than 0.4.0.
+        if (ProblemsIn(status).Any())
+        {
+            status["topicWarnings"] = new JsonArray();
+            status["consumerFault"] = null;
         }
     }
 
@@ -104,9 +120,6 @@ internal static class BugReportCommand
     [
         .. topics.Select(topic => ("topic", $"{topic!["name"]}")),
         .. ProblemsIn(status).Select(problem => ("topic", $"{problem["topic"]}")),
-        .. ProblemsIn(status)
-            .Where(problem => $"{problem["code"]}" == NodeProblemCodes.SiteOverdue)
-            .Select(problem => ("name", $"{problem["subject"]}")),
         ("network", $"{status["network"]}"),
         .. peers.Append(status).Select(node => ("name", $"{node!["name"]}")),
         .. peers.Append(status).Select(node => ("region", $"{node!["region"]}")),

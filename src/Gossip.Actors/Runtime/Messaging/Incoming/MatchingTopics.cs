@@ -40,7 +40,7 @@ internal sealed class MatchingTopics(
             Area = ProblemArea.Consumer,
             FirstDelay = TimeSpan.Zero,
             NextChange = () => topics.NextJoin,
-            Finish = () => new(Task.WhenAll(readers.Values.Select(reader => reader.Ended))),
+            Finish = () => Task.WhenAll(readers.Values.Select(reader => reader.Ended)),
         };
         return jobs.Start(job, stop).Ended;
 

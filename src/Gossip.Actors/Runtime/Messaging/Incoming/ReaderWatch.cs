@@ -91,14 +91,15 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
             { BlockedAt: { } at } => Describe(
                 NodeProblemCodes.MessageUnreadable,
                 $"is waiting at an unreadable message, at position {at.Position}.{at.Index}.",
-                "Deploy a version that can read it, or skip it as the log explains.")
-                with { StartLevel = LogLevel.None },
+                "Deploy a version that can read it, or skip it as the log explains.",
+                LogLevel.None),
             var now when _standstill is { IsReported: true } last && last.Steps == now.Steps
                 && hasWork() => Describe(
                 NodeProblemCodes.ReaderStuck,
                 $"has made no progress for at least {progress.StuckAfter.TotalSeconds} seconds "
                 + "although messages are waiting.",
-                progress.Kind.Remedy),
+                progress.Kind.Remedy,
+                LogLevel.Warning),
             _ => null,
         };
 
@@ -123,7 +124,7 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
             }
         }
 
-        private NodeProblem Describe(string code, string state, string remedy) =>
+        private NodeProblem Describe(string code, string state, string remedy, LogLevel level) =>
             new(code, $"{progress.Kind.Title} '{Name}' of '{topic}' {state}", remedy)
             {
                 Topic = topic.Value,
@@ -131,6 +132,7 @@ internal sealed class ReaderWatch(DeliveryWatermarks watermarks, TimeProvider ti
                 // Only subscriptions, actors and outboxes have names that are unique in a topic.
                 Subject = $"{progress.Kind.Noun}/{(progress.Kind.IsUnnamed ? $"#{number}" : Name)}",
                 Area = ProblemArea.Consumer,
+                StartLevel = level,
             };
     }
 }
