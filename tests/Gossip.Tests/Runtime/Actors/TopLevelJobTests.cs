@@ -8,7 +8,7 @@ namespace Gossip.Tests.Runtime;
 
 /// <summary>The children of the supervisor that run background work.</summary>
 [Row("G9")]
-public sealed class WorkerActorTests : ActorTestKit
+public sealed class TopLevelJobTests : ActorTestKit
 {
     private static readonly Dot Slot = new(Some.Log(2), 5);
 
