@@ -169,7 +169,11 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         await shop.Add().SaveAsync("from a process without a relay");
         await AssertPublishedAsync(app, "from a process without a relay");
         await WaitForHealthAsync(app, "^Healthy");
-        Assert.Single(app.Log.With("cannot read its table"));
+
+        // ASP.NET Core logs the result of each health check.
+        Assert.Single(
+            app.Log.With("cannot read its table"),
+            line => !line.StartsWith("Health check", StringComparison.Ordinal));
     }
 
     [Theory, On(Provider.Sqlite)]

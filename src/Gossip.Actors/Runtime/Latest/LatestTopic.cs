@@ -169,7 +169,7 @@ internal sealed class LatestTopic : IAsyncDisposable
     }
 
     private Job Describe(string action, Func<CancellationToken, Task> run) =>
-        new("latest-values", $"Latest-value topic '{Topic.Name}' cannot {action}", run)
+        new Job("latest-values", $"Latest-value topic '{Topic.Name}' cannot {action}", run)
         {
             Topic = Topic.Name.Value,
             Area = ProblemArea.Topic,
