@@ -38,7 +38,9 @@ internal sealed class PendingCalls
     /// <summary>Fails all calls to a state machine that ended.</summary>
     public void FailAll(MachineId to, GossipException reason)
     {
-        foreach (var (id, _) in _calls.Where(call => call.Value.To.Equals(to)))
+        // A caller may retry at once, and its new call has nothing to do with this failure.
+        var waiting = _calls.Where(call => call.Value.To.Equals(to)).ToList();
+        foreach (var (id, _) in waiting)
         {
             Fail(id, reason);
         }
