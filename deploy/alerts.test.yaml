@@ -65,6 +65,21 @@ tests:
             exp_annotations:
               summary: "a has the problem job-failed. Run gossip status."
 
+  - name: A site cannot send its messages
+    interval: 1m
+    input_series:
+      - series: 'gossip_site_unsent_age_seconds{job="gossip", instance="a"}'
+        values: 3700+60x6
+      - series: 'gossip_site_unsent_age_seconds{job="gossip", instance="b"}'
+        values: 0+60x6
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GossipSiteHasUnsentMessages
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossip, instance: a}
+            exp_annotations:
+              summary: "The hub lacks messages of a that are over an hour old."
+
   - name: A topic stays behind
     interval: 1m
     input_series:

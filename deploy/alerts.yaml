@@ -29,6 +29,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has the problem {{ $labels.code }}. Run gossip status."
 
+      - alert: GossipSiteHasUnsentMessages
+        expr: gossip_site_unsent_age_seconds > 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The hub lacks messages of {{ $labels.instance }} that are over an hour old."
+
       - alert: GossipTopicNotCurrent
         expr: gossip_topic_warnings > 0
         for: 5m

@@ -8,7 +8,7 @@ metadata:
   name: gossip
   labels: { app: gossip }
 spec:
-  # A headless service gives each pod a stable name, such as gossip-0.gossip.
+  # The name of a headless service stands for the addresses of all its pods.
   clusterIP: None
   # A node that is not ready yet must be able to find the others.
   publishNotReadyAddresses: true
@@ -49,8 +49,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
-            - { name: GOSSIP_ADVERTISE, value: "$(POD_NAME).gossip:7700" }
-            - { name: GOSSIP_BOOTSTRAP, value: "gossip-0.gossip:7700,gossip-1.gossip:7700" }
+            - { name: GOSSIP_BOOTSTRAP, value: "gossip:7700" }
             - { name: GOSSIP_NETWORK, value: production }
             - { name: GOSSIP_TOPICS, value: news }
             - { name: GOSSIP_NODE_NAME, value: "$(POD_NAME)" }

@@ -43,7 +43,7 @@ public sealed class FleetSites
 
     /// <summary>
     /// Revokes a site's nodes in its topic and in the common one. The messages that this node has
-    /// received stay, and all others are withdrawn.
+    /// received stay, and all others are withdrawn. The node logs a warning if the site is offline.
     /// </summary>
     /// <param name="name">The name of the site.</param>
     /// <param name="nodes">The DIDs of the nodes to revoke; null for all.</param>
@@ -56,6 +56,10 @@ public sealed class FleetSites
         string name, IEnumerable<string>? nodes = null,
         CancellationToken cancellationToken = default) =>
         _enrolment.RemoveAsync(name, nodes?.ToArray(), cancellationToken);
+
+    /// <inheritdoc cref="SiteEnrolment.WarningForRemoval"/>
+    internal string? WarningForRemoval(string name, IEnumerable<string>? nodes) =>
+        _enrolment.WarningForRemoval(name, nodes?.ToArray());
 
     /// <summary>
     /// Makes the second hub node the owner of all the fleet's topics, after the first one is lost

@@ -36,9 +36,10 @@ public sealed partial class GossipNode : IAsyncDisposable
         Groups = new(this, node.Context, node.Storage, node.Topics, node.Groups);
         _groupMeter = new(this, _meter.Series);
         Checkpoints = new(this);
+        var facts = node.Outputs.Facts;
         DelayedMessages = new(
-            this, node.Topics, node.Outputs.Facts, node.TopicAdministration, node.MessageIds,
-            node.Outgoing);
+            new(this, node.Context, facts, node.Rollbacks, new(node.Topics, facts)), node.Topics,
+            node.TopicAdministration, node.MessageIds, node.Outgoing);
         node.Outgoing.Schedules = DelayedMessages;
     }
 

@@ -22,6 +22,7 @@ internal sealed class Outbox
         Logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(OutboxLog.Category);
         Commits = new(this);
         Monitor = new(this);
+        Clock = new(this);
     }
 
     public string Name { get; }
@@ -39,8 +40,7 @@ internal sealed class Outbox
     /// <summary>The first use starts the node, which a migration must not do.</summary>
     public GossipNode Node => field ??= _services.GetRequiredService<GossipNode>();
 
-    /// <summary>The time in Unix milliseconds, which every provider can compare.</summary>
-    public long Now => Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public OutboxClock Clock { get; }
 
     /// <exception cref="InvalidOperationException">The context is not set up.</exception>
     public static Outbox Of(DbContext db)

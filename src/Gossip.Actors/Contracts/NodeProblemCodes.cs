@@ -45,6 +45,25 @@ public static class NodeProblemCodes
     /// <summary>A site has been offline for longer than <c>fleet.offline-warning</c>.</summary>
     public const string SiteOverdue = "site-overdue";
 
+    /// <summary>This site's hub refuses its connections.</summary>
+    public const string SiteRefused = "site-refused";
+
+    /// <summary>Peers hold a topic that this node's key has founded, and that it lacks.</summary>
+    public const string TopicForgotten = "topic-forgotten";
+
+    /// <summary>Two topics of one owner have the same name.</summary>
+    public const string TopicDuplicated = "topic-duplicated";
+
+    /// <summary>The node holds withdrawn messages that nobody has dealt with.</summary>
+    public const string MessagesWithdrawn = "messages-withdrawn";
+
+    /// <summary>Two running processes use one node key.</summary>
+    public const string KeyShared = "key-shared";
+
+    /// <summary>The node's clock has jumped, or no majority of its members agrees with it.
+    /// </summary>
+    public const string ClockInDoubt = "clock-in-doubt";
+
     /// <summary>A reader makes no progress although messages are waiting.</summary>
     public const string ReaderStuck = "reader-stuck";
 

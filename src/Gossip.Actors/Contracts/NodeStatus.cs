@@ -63,6 +63,12 @@ public sealed record NodeStatus(
     /// </summary>
     public ImmutableArray<string> TopicWarnings { get; init; } = [];
 
+    /// <summary>
+    /// On a site, the messages of its topic that its hub has not reported holding, as of about a
+    /// second ago; null on other nodes.
+    /// </summary>
+    public Backlog? Unsent { get; init; }
+
     /// <summary>Why retention by age is suspended; null when it is not.</summary>
     public string? ForgettingSuspended { get; init; }
 

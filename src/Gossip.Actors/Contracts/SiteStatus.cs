@@ -21,6 +21,11 @@ public sealed record SiteStatus(
     public long? Lag { get; init; }
 
     /// <summary>
+    /// Those of its nodes whose key is in use by two running processes, as after a disk was cloned.
+    /// </summary>
+    public IReadOnlyList<string> SharedKeys { get; init; } = [];
+
+    /// <summary>
     /// The messages in its topic that wait for the hub's slowest consumer; null without a consumer.
     /// </summary>
     public Backlog? Backlog { get; init; }

@@ -16,23 +16,18 @@ internal sealed class DelayedMessages : IScheduleStore
     private readonly GossipNode _node;
     private readonly MessageIdIndex _published;
     private readonly OutgoingPipeline _outgoing;
-    private readonly SchedulePermissions _permissions;
+    private readonly ScheduleParts _parts;
     private readonly ScheduleTopics _topics;
 
-    /// <summary>Keeps this node from publishing a message while it is being canceled.</summary>
-    private readonly MessageIdLocks _locks = new();
-
     public DelayedMessages(
-        GossipNode node, CarriedTopics topics, NodeFacts facts, TopicAdministration administration,
+        ScheduleParts parts, CarriedTopics topics, TopicAdministration administration,
         MessageIdIndex published, OutgoingPipeline outgoing)
     {
-        _node = node;
+        _node = parts.Node;
+        _parts = parts;
         _published = published;
         _outgoing = outgoing;
-        _permissions = new(topics, facts);
-        _topics = new(
-            node, topics, administration,
-            (topic, values) => new(node, facts, _permissions, _locks, topic, values));
+        _topics = new(_node, topics, administration, parts);
     }
 
     /// <inheritdoc cref="ScheduleTopics.StartAll"/>
@@ -40,7 +35,8 @@ internal sealed class DelayedMessages : IScheduleStore
 
     public async Task StoreAsync(TopicRef topic, OutgoingPayload[] messages)
     {
-        _permissions.ThrowUnlessWriter(topic, _node.Did);
+        var clock = _parts.Context.Clock.Judge();
+        _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
         var payloads = MessageTracing.Stamp(OutgoingPayload.PayloadsOf(messages));
         var writes = new LatestWrite[messages.Length];
@@ -52,9 +48,18 @@ internal sealed class DelayedMessages : IScheduleStore
             }
 
             var id = payload.HeaderOf(Payload.MessageIdHeader)!;
-            writes[index] = await values.GetAsync(id).ConfigureAwait(false) is { } waiting
-                ? Repeat(new(waiting), messages[index])
-                : Schedule.CreateWrite(payload, index);
+            if (await values.GetAsync(id).ConfigureAwait(false) is { } waiting)
+            {
+                writes[index] = Repeat(new(waiting), messages[index]);
+                continue;
+            }
+
+            writes[index] = Schedule.CreateWrite(payload, index);
+            if (messages[index].Options.HasDelay
+                && MessageExpiry.Parse(payload.HeaderOf(Payload.DueHeader)) is { } dueAt)
+            {
+                _topics.QueueOf(topic.Id).BeginDelay(id, dueAt.ToUnixTimeMilliseconds(), clock);
+            }
         }
 
         var schedules = CompanionTopics.SchedulesOf(topic.Id);
@@ -73,10 +78,10 @@ internal sealed class DelayedMessages : IScheduleStore
     /// <inheritdoc cref="IGossipPublisher.CancelDelayedAsync"/>
     public async Task<bool> CancelAsync(TopicRef topic, string id, CancellationToken stop)
     {
-        _permissions.ThrowUnlessWriter(topic, _node.Did);
+        _parts.Permissions.ThrowUnlessWriter(topic, _node.Did);
         var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
         UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
-        using var held = await _locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
+        using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
         var isWaiting = await values.GetAsync(id, stop).ConfigureAwait(false) is { } value
             && !(await _published.FindAsync(topic, hashes, false, stop).ConfigureAwait(false))[0]
                 .Any(found => found.Content == ContentOf(new(value)));

@@ -27,6 +27,9 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
         ? index
         : 0;
 
+    public ScheduleTerms Terms =>
+        new(MessageId, Author, Version, Index, DueAt?.ToUnixTimeMilliseconds());
+
     /// <summary>The message to publish. It has no due time, so it is not delayed again.</summary>
     public Payload Message => new(stored.Value,
     [
@@ -54,9 +57,21 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
     }
 
     /// <summary>Keeps the version, so that a retry cannot undo a concurrent cancellation.</summary>
-    public LatestWrite CreateRewrite()
+    /// <param name="shift">Milliseconds by which the due time and the expiry move.</param>
+    public LatestWrite CreateRewrite(long shift = 0)
     {
-        var value = OutgoingMessage.Of(stored.Value) with { Headers = stored.Headers };
+        var headers = stored.Headers.ToDictionary();
+        foreach (var name in new[] { Payload.DueHeader, MessagePrefix + MessageExpiry.Header })
+        {
+            if (shift != 0 && MessageExpiry.Parse(headers.GetValueOrDefault(name)) is { } time)
+            {
+                var moved = Math.Clamp(
+                    time.ToUnixTimeMilliseconds() + shift, 0, ProtocolLimits.TimeMax);
+                headers[name] = moved.ToString(CultureInfo.InvariantCulture);
+            }
+        }
+
+        var value = OutgoingMessage.Of(stored.Value) with { Headers = headers };
         return LatestWrite.Put(MessageId, value) with { Version = Version };
     }
 

@@ -37,9 +37,22 @@ internal sealed class SchedulePermissions(CarriedTopics topics, NodeFacts facts)
                 + "schedule or cancel messages. Ask the owner for an invitation.");
     }
 
-    /// <summary>Whether a key may write to a topic, or was rotated into one that may.</summary>
-    public bool MayWrite(TopicRef topic, string author) => topic.Name.IsPublic
-        || (Did.TrySpell(author, out var key, out _)
+    /// <summary>
+    /// Whether the author of a schedule may write to a topic, was rotated into a key that may, or
+    /// made the schedule before its node was replaced.
+    /// </summary>
+    public bool MaySchedule(TopicRef topic, Schedule schedule) => topic.Name.IsPublic
+        || (Did.TrySpell(schedule.Author, out var key, out _)
             && (topics.WritersOf(topic.Id).Allow(key)
-                || facts.Policies.Of(topic.Id)?.RotatedWriters.Contains(key) == true));
+                || facts.Policies.Of(topic.Id)?.RotatedWriters.Contains(key) == true
+                || WasReplacedAfter(topic, key, schedule.Version / 1000)));
+
+    /// <summary>
+    /// A take-over replaces the owner, and a revocation in a site's topic replaces one of its
+    /// nodes. Any other revocation is meant to silence its subject.
+    /// </summary>
+    private bool WasReplacedAfter(TopicRef topic, Did key, long time) =>
+        (facts.Policies.Of(topic.Id)?.FormerWriters ?? []).Any(former => former.Did == key
+            && time <= former.RevokedAt + ClockJudge.Tolerance
+            && (former.WasOwner || FleetTopics.SiteOf(topic.Name.Value) is not null));
 }

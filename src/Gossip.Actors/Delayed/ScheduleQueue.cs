@@ -7,23 +7,29 @@ namespace Gossip.Actors.Delayed;
 /// </summary>
 internal sealed class ScheduleQueue(Did self)
 {
-    /// <summary>Enough for the scheduling node to publish and delete a schedule.</summary>
-    private const long TakeOverMilliseconds = 2000;
+    /// <summary>A smaller change of the wall clock is within the error of reading it.</summary>
+    private const long StepMillisecondsMin = 20;
 
-    /// <summary>The other nodes take their turns within this time, so that few coincide.</summary>
-    private const ulong SpreadMilliseconds = 3000;
-
-    private readonly string _self = self.ToString();
     private readonly Lock _gate = new();
     private readonly Pulse _changes = new();
-    private readonly Dictionary<string, Turn> _turns = [];
+    private readonly ScheduleTimes _times = new(self);
+    private readonly Dictionary<string, ScheduleTurn> _turns = [];
     private readonly Dictionary<string, string> _failures = [];
-    private readonly SortedSet<Turn> _order = new(Comparer<Turn>.Create(Compare));
+    private readonly SortedSet<ScheduleTurn> _order = new(Comparer<ScheduleTurn>.Create(Compare));
+
+    /// <summary>The own schedules whose stored due times have become wrong.</summary>
+    private readonly HashSet<string> _misdated = [];
+
+    /// <summary>
+    /// The verdict by which all turns were computed. Two readings differ by a millisecond, which
+    /// would change the order of messages that are due together.
+    /// </summary>
+    private ClockVerdict? _clock;
 
     /// <summary>Completes when a schedule becomes the first one.</summary>
     public Task NextChange => _changes.Next;
 
-    /// <summary>When the first turn comes, in Unix milliseconds; null if there is none.</summary>
+    /// <summary>When the first turn comes; null if there is none.</summary>
     public long? NextTurn
     {
         get
@@ -35,57 +41,118 @@ internal sealed class ScheduleQueue(Did self)
         }
     }
 
-    public void Set(Schedule schedule)
+    /// <inheritdoc cref="ScheduleTimes.Begin"/>
+    public void BeginDelay(string id, long dueAt, ClockVerdict clock)
     {
         lock (_gate)
         {
-            var id = schedule.MessageId;
-            if (_turns.GetValueOrDefault(id)?.IsFor(schedule) != true)
+            _clock ??= clock;
+            _times.Begin(id, dueAt, AreAlike(_clock.Value, clock) ? _clock.Value : clock);
+        }
+    }
+
+    public void Set(ScheduleTerms terms, ClockVerdict clock)
+    {
+        lock (_gate)
+        {
+            FollowClock(clock);
+            if (_turns.GetValueOrDefault(terms.Id)?.Terms != terms)
             {
-                Remove(id);
-                Add(new(TurnOf(schedule), schedule.Version, schedule.Index, id, schedule.DueAt));
+                RemoveTurn(terms.Id);
+                Add(_times.TurnOf(terms, _clock!.Value, clock.Reading.Elapsed));
             }
         }
     }
 
-    /// <summary>Removes a schedule, unless a condition is given that its turn does not meet.
+    /// <summary>Removes a schedule; with terms, only if it still has them.</summary>
+    public void Remove(string id, ScheduleTerms? terms = null)
+    {
+        lock (_gate)
+        {
+            if (_turns.TryGetValue(id, out var turn) && (terms is null || turn.Terms == terms))
+            {
+                _times.Forget(turn.Terms);
+                RemoveTurn(id);
+            }
+        }
+    }
+
+    /// <summary>Removes the schedules that a new reading of the topic does not have.</summary>
+    public void KeepOnly(IReadOnlySet<string> ids)
+    {
+        lock (_gate)
+        {
+            _turns.Keys.Where(id => !ids.Contains(id)).ToList().ForEach(id => Remove(id));
+
+            // Corrections that the last runner could not store are found again.
+            _misdated.UnionWith(_turns.Keys);
+        }
+    }
+
+    /// <summary>Computes all turns again if the node's idea of the time has changed.</summary>
+    public void FollowClock(ClockVerdict clock)
+    {
+        lock (_gate)
+        {
+            if (_clock is { } last && AreAlike(last, clock))
+            {
+                return;
+            }
+
+            _clock = clock;
+            var turns = _turns.Values.ToList();
+            _order.Clear();
+            turns.ForEach(turn => Add(_times.TurnOf(turn.Terms, clock, turn.KnownSince)));
+        }
+    }
+
+    /// <summary>Returns the first turns that have come and that meet a condition.</summary>
+    public ScheduleTurn[] FindDue(TimeSpan now, Func<ScheduleTurn, bool> isAllowed, int countMax)
+    {
+        lock (_gate)
+        {
+            var due = _order.TakeWhile(turn => turn.At <= now.TotalMilliseconds);
+            return [.. due.Where(isAllowed).Take(countMax)];
+        }
+    }
+
+    /// <summary>
+    /// Returns own schedules that must be stored again, each with its corrected due time.
     /// </summary>
-    public void Remove(string id, Predicate<Turn>? condition = null)
+    public List<(ScheduleTerms Terms, long DueAt)> TakeMisdated(int countMax)
     {
         lock (_gate)
         {
-            if (_turns.TryGetValue(id, out var turn) && condition?.Invoke(turn) != false)
+            var taken = new List<(ScheduleTerms, long)>();
+            foreach (var id in _misdated.ToList().TakeWhile(_ => taken.Count < countMax))
             {
-                _turns.Remove(id);
-                _order.Remove(turn);
-                _failures.Remove(id);
+                _misdated.Remove(id);
+                var terms = _turns[id].Terms;
+                if (_times.FindCorrectedDue(terms, _clock!.Value) is { } dueAt)
+                {
+                    _times.Move(terms, dueAt);
+                    taken.Add((terms, dueAt));
+                }
             }
-        }
-    }
 
-    /// <summary>Returns the first turns that have come.</summary>
-    public Turn[] FindDue(long now, int countMax)
-    {
-        lock (_gate)
-        {
-            return [.. _order.TakeWhile(turn => turn.At <= now).Take(countMax)];
+            return taken;
         }
     }
 
     /// <summary>Gives a schedule a later turn. Returns true at its first failure.</summary>
-    public bool Postpone(Schedule schedule, long until, string? failure)
+    public bool Postpone(ScheduleTerms terms, TimeSpan until, string? failure)
     {
         lock (_gate)
         {
-            var id = schedule.MessageId;
-            if (!_turns.TryGetValue(id, out var turn) || !turn.IsFor(schedule))
+            var id = terms.Id;
+            if (!_turns.TryGetValue(id, out var turn) || turn.Terms != terms)
             {
                 return false;
             }
 
             var hadFailed = _failures.ContainsKey(id);
-            Remove(id);
-            Add(turn with { At = until });
+            RemoveTurn(id);
+            Add(turn with { At = (long)until.TotalMilliseconds });
             if (failure is not null)
             {
                 _failures[id] = failure;
@@ -106,33 +173,40 @@ internal sealed class ScheduleQueue(Did self)
         }
     }
 
-    private static int Compare(Turn a, Turn b) =>
-        (a.At, a.Version, a.Index).CompareTo((b.At, b.Version, b.Index)) is not 0 and var order
+    private static int Compare(ScheduleTurn a, ScheduleTurn b) =>
+        (a.At, a.Terms.Version, a.Terms.Index).CompareTo((b.At, b.Terms.Version, b.Terms.Index))
+            is not 0 and var order
             ? order
             : string.CompareOrdinal(a.Id, b.Id);
 
-    private long TurnOf(Schedule schedule)
-    {
-        var due = schedule.DueAt?.ToUnixTimeMilliseconds() ?? 0;
-        return schedule.Author == _self
-            ? due
-            : due + TakeOverMilliseconds + (long)(Buckets.HashOf(_self) % SpreadMilliseconds);
-    }
+    private static bool AreAlike(ClockVerdict one, ClockVerdict other) =>
+        Math.Abs(one.Origin - other.Origin) < StepMillisecondsMin
+        && Math.Abs(one.OwnOrigin - other.OwnOrigin) < StepMillisecondsMin
+        && one.IsVouchedFor == other.IsVouchedFor && one.IsTimeUnknown == other.IsTimeUnknown;
 
-    private void Add(Turn turn)
+    private void RemoveTurn(string id)
     {
-        _turns[turn.Id] = turn;
-        _order.Add(turn);
-        if (_order.Min == turn)
+        if (_turns.Remove(id, out var turn))
         {
-            _changes.Beat();
+            _order.Remove(turn);
+            _failures.Remove(id);
+            _misdated.Remove(id);
         }
     }
 
-    internal sealed record Turn(long At, long Version, int Index, string Id, DateTimeOffset? DueAt)
+    private void Add(ScheduleTurn turn)
     {
-        /// <summary>Concurrent schedules with one id can have the same version.</summary>
-        public bool IsFor(Schedule schedule) =>
-            Version == schedule.Version && DueAt == schedule.DueAt;
+        _turns[turn.Id] = turn;
+        _order.Add(turn);
+        var isMisdated = _times.FindCorrectedDue(turn.Terms, _clock!.Value) is not null;
+        if (isMisdated)
+        {
+            _misdated.Add(turn.Id);
+        }
+
+        if (isMisdated || _order.Min == turn)
+        {
+            _changes.Beat();
+        }
     }
 }

@@ -9,8 +9,7 @@ namespace Gossip.Actors.Delayed;
 
 /// <summary>Publishes the delayed messages of one topic when they are due.</summary>
 internal sealed partial class ScheduleRunner(
-    GossipNode node, NodeFacts facts, SchedulePermissions permissions, MessageIdLocks locks,
-    TopicRef topic, Values values)
+    ScheduleParts parts, TopicRef topic, Values values, ScheduleQueue queue)
 {
     /// <summary>Soon enough after a repair, and rare enough to cost nothing until then.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
@@ -20,20 +19,27 @@ internal sealed partial class ScheduleRunner(
 
     /// <summary>A timer does not notice that the clock was set, or that the machine slept.
     /// </summary>
-    private const long SleepMillisecondsMax = 1000;
+    private static readonly TimeSpan SleepMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>How often a due message that may not be published yet is checked again.</summary>
+    private static readonly TimeSpan HoldInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The wait is short, because it delays the next messages.</summary>
     private static readonly PublishOptions WithPeer =
         new() { Acks = Acks.Peers(1), AcksTimeout = TimeSpan.FromSeconds(1) };
 
     private readonly TopicId _schedules = CompanionTopics.SchedulesOf(topic.Id).Id;
-    private readonly ScheduleQueue _queue = new(node.Did);
+    private readonly GossipNode _node = parts.Node;
+    private readonly ScheduleGate _gate =
+        new(parts.Node.Did, parts.Context.Options.Times.CatchUpTimeout);
+
+    private Task _comparison = Task.CompletedTask;
 
     /// <summary>
     /// Describes the schedules that cannot be published, each of which is logged; null if there are
     /// none.
     /// </summary>
-    public NodeProblem? Problem => _queue.FindFailures() is var (count, id, reason)
+    public NodeProblem? Problem => queue.FindFailures() is var (count, id, reason)
         ? new(
             NodeProblemCodes.DelayedMessageFailed,
             $"Topic '{topic.Name}' has delayed messages that this node cannot publish ({count}). "
@@ -47,15 +53,15 @@ internal sealed partial class ScheduleRunner(
         }
         : null;
 
-    private long Now => node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-
     /// <summary>Runs until the schedules can no longer be read.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         // Overdue messages keep their order only if all are known before the first is published.
-        foreach (var value in await values.ListAsync(cancellationToken: stop).ConfigureAwait(false))
+        var stored = await values.ListAsync(cancellationToken: stop).ConfigureAwait(false);
+        queue.KeepOnly(stored.Select(value => value.Key).ToHashSet());
+        foreach (var value in stored)
         {
-            _queue.Set(new(value));
+            queue.Set(new Schedule(value).Terms, parts.Context.Clock.Judge());
         }
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -72,11 +78,11 @@ internal sealed partial class ScheduleRunner(
         {
             if (current is null)
             {
-                _queue.Remove(id);
+                queue.Remove(id);
             }
             else
             {
-                _queue.Set(new(current));
+                queue.Set(new Schedule(current).Terms, parts.Context.Clock.Judge());
             }
         }
     }
@@ -85,39 +91,107 @@ internal sealed partial class ScheduleRunner(
     {
         while (!stop.IsCancellationRequested)
         {
-            var changed = _queue.NextChange;
-            var left = _queue.NextTurn - Now;
-            if (left <= 0)
-            {
-                // What is still to arrive may cancel a schedule, or show that it was published.
-                await node.Conditions.WaitWhileAsync(_schedules, report => report.IsSyncing, stop)
-                    .ConfigureAwait(false);
-                await PublishDueAsync(stop).ConfigureAwait(false);
-                continue;
-            }
-
-            var sleep = left is null
-                ? Timeout.InfiniteTimeSpan
-                : TimeSpan.FromMilliseconds(Math.Min(left.Value, SleepMillisecondsMax));
-            await changed.WaitAsync(sleep, node.Time, stop)
+            var changed = queue.NextChange;
+            var sleep = await TryPublishAsync(stop).ConfigureAwait(false);
+            await changed.WaitAsync(sleep, _node.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task PublishDueAsync(CancellationToken stop)
+    /// <summary>Publishes one batch if it may, and returns the time until the next try.</summary>
+    private async Task<TimeSpan> TryPublishAsync(CancellationToken stop)
     {
-        var turns = _queue.FindDue(Now, BatchMax);
-        UInt128[] hashes = [.. turns.Select(turn => IdentifiedMessage.HashOf(topic.Id, turn.Id))];
-        using var held = await locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
+        var situation = ReadSituation();
+        queue.FollowClock(situation.Clock);
+        if (queue.TakeMisdated(BatchMax) is [_, ..] misdated)
+        {
+            await CorrectAsync(misdated, stop).ConfigureAwait(false);
+            return TimeSpan.Zero;
+        }
+
+        var uncompared = _gate.FindUncompared(situation);
+        var left = queue.NextTurn - situation.Now.TotalMilliseconds;
+        if (left is null or > 0)
+        {
+            return left is null ? Timeout.InfiniteTimeSpan
+                : left < SleepMax.TotalMilliseconds
+                    ? TimeSpan.FromMilliseconds(Math.Ceiling(left.Value))
+                : SleepMax;
+        }
+
+        // What is still to arrive may cancel a schedule, or show that it was published.
+        if (uncompared.Count > 0 || _node.Conditions.Check(_schedules).IsSyncing)
+        {
+            CompareWith(uncompared, stop);
+            return HoldInterval;
+        }
+
+        var turns = queue.FindDue(situation.Now, turn => _gate.Allows(turn, situation), BatchMax);
+        if (turns.Length == 0)
+        {
+            return HoldInterval;
+        }
+
+        await PublishDueAsync(turns, situation.Contact, stop).ConfigureAwait(false);
+        return TimeSpan.Zero;
+    }
+
+    private ScheduleGate.Situation ReadSituation()
+    {
+        var (clock, facts) = (parts.Context.Clock.Judge(), parts.Facts);
+        return new(
+            clock, facts.Contact.Read(clock.Reading), facts.HoldingsOf(_schedules)?.Copies ?? [])
+        {
+            RemembersMembers = facts.Members.All.Any(row => row.Value > 0 && row.Key != _node.Did),
+            IsRestored = parts.Rollbacks.IsRestored || parts.Rollbacks.IsRecovering,
+        };
+    }
+
+    /// <summary>The regular rounds take one peer at a time. The gate sees the result.</summary>
+    private void CompareWith(List<Did> members, CancellationToken stop)
+    {
+        if (_comparison.IsCompleted)
+        {
+            _comparison = Task.WhenAll(members.Select(CompareAsync));
+        }
+
+        async Task CompareAsync(Did member)
+        {
+            Task round = _node.SyncAsync(member, stop);
+            await round.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(SleepMax, _node.Time, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Stores own schedules again, after this node's clock was set.</summary>
+    private async Task CorrectAsync(
+        List<(ScheduleTerms Terms, long DueAt)> misdated, CancellationToken stop)
+    {
+        using var held = await LockAsync(misdated.Select(m => m.Terms), stop).ConfigureAwait(false);
+        List<LatestWrite> writes = [];
+        foreach (var (terms, dueAt) in misdated)
+        {
+            if (await FindAsync(terms, stop).ConfigureAwait(false) is { } schedule)
+            {
+                writes.Add(schedule.CreateRewrite(shift: dueAt - terms.DueAt!.Value));
+            }
+        }
+
+        await values.WriteAsync(writes, PublishOptions.ForSchedules, stop).ConfigureAwait(false);
+    }
+
+    private async Task PublishDueAsync(
+        ScheduleTurn[] turns, MemberContact contact, CancellationToken stop)
+    {
+        using var held = await LockAsync(turns.Select(t => t.Terms), stop).ConfigureAwait(false);
         List<Schedule> due = [];
         foreach (var turn in turns)
         {
-            // The queue follows the topic with a delay, so it may lack a cancellation.
-            var value = await values.GetAsync(turn.Id, stop).ConfigureAwait(false);
-            var schedule = value is null ? null : new Schedule(value);
-            if (schedule is null || !turn.IsFor(schedule))
+            if (await FindAsync(turn.Terms, stop).ConfigureAwait(false) is not { } schedule)
             {
-                _queue.Remove(turn.Id, turn.Equals);
+                // The queue is about to learn what has replaced it.
+                queue.Postpone(turn.Terms, parts.Context.Now.Elapsed + RetryInterval, null);
             }
             else if (RefusalOf(schedule) is { } reason)
             {
@@ -129,12 +203,28 @@ internal sealed partial class ScheduleRunner(
             }
         }
 
-        await PublishAndDeleteAsync(due, stop).ConfigureAwait(false);
+        // The node may have been paused while it read the schedules.
+        if (ReadSituation().Contact.ResumedAt == contact.ResumedAt)
+        {
+            await PublishAndDeleteAsync(due, stop).ConfigureAwait(false);
+        }
     }
+
+    private async Task<IDisposable> LockAsync(
+        IEnumerable<ScheduleTerms> schedules, CancellationToken stop) => await parts.Locks
+        .AcquireAsync([.. schedules.Select(s => IdentifiedMessage.HashOf(topic.Id, s.Id))], stop)
+        .ConfigureAwait(false);
+
+    /// <summary>The queue follows the topic with a delay, so it may lack a cancellation.</summary>
+    private async Task<Schedule?> FindAsync(ScheduleTerms terms, CancellationToken stop) =>
+        await values.GetAsync(terms.Id, stop).ConfigureAwait(false) is { } value
+        && new Schedule(value) is var schedule && schedule.Terms == terms
+            ? schedule
+            : null;
 
     private string? RefusalOf(Schedule schedule) =>
         schedule.DueAt is null ? "The schedule has no valid due time."
-        : permissions.MayWrite(topic, schedule.Author)
+        : parts.Permissions.MaySchedule(topic, schedule)
             ? SchedulePermissions.RefusalOf(topic, schedule.Message)
         : $"The scheduling node {schedule.Author} may no longer write to the topic.";
 
@@ -143,15 +233,14 @@ internal sealed partial class ScheduleRunner(
         try
         {
             // If a peer got only the deletion, the message would be lost with this node's disk.
-            var options = facts.ComparisonsOf(_schedules).IsEmpty ? null : WithPeer;
-            await node.PublishBatchAsync(
+            var options = parts.Facts.ComparisonsOf(_schedules).IsEmpty ? null : WithPeer;
+            await _node.PublishBatchAsync(
                 topic.Name.Value, due.Select(schedule => schedule.ToOutgoing()), options, stop)
                 .ConfigureAwait(false);
             await values.WriteAsync(
                 due.Select(schedule => schedule.CreateDeletion()),
                 PublishOptions.ForSchedules, stop).ConfigureAwait(false);
-            due.ForEach(
-                schedule => _queue.Remove(schedule.MessageId, turn => turn.IsFor(schedule)));
+            due.ForEach(schedule => queue.Remove(schedule.MessageId, schedule.Terms));
         }
         catch (AcknowledgementException)
         {
@@ -176,9 +265,9 @@ internal sealed partial class ScheduleRunner(
 
     private void Postpone(Schedule schedule, string? failure)
     {
-        if (_queue.Postpone(schedule, Now + (long)RetryInterval.TotalMilliseconds, failure))
+        if (queue.Postpone(schedule.Terms, parts.Context.Now.Elapsed + RetryInterval, failure))
         {
-            LogFailure(node.Logger, schedule.MessageId, topic.Name, failure!);
+            LogFailure(_node.Logger, schedule.MessageId, topic.Name, failure!);
         }
     }
 

@@ -11,14 +11,18 @@ namespace Gossip.Actors.Delayed;
 /// that this node begins, and those that a cluster member offers. Thread-safe.
 /// </summary>
 internal sealed class ScheduleTopics(
-    GossipNode node, CarriedTopics topics, TopicAdministration administration,
-    Func<TopicRef, Values, ScheduleRunner> createRunner)
+    GossipNode node, CarriedTopics topics, TopicAdministration administration, ScheduleParts parts)
 {
     /// <summary>How soon delayed messages continue after an attempt to leave has failed.</summary>
     private static readonly TimeSpan LeaveCheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The topics that have a job, each with its runner while there is one.</summary>
     private readonly ConcurrentDictionary<TopicId, ScheduleRunner?> _running = new();
+
+    /// <summary>A queue outlives a runner that fails, because it measures the delays.</summary>
+    private readonly ConcurrentDictionary<TopicId, ScheduleQueue> _queues = new();
+
+    public ScheduleQueue QueueOf(TopicId topic) => _queues.GetOrAdd(topic, _ => new(node.Did));
 
     /// <summary>Starts to publish the schedules in the store, and those that members offer.
     /// </summary>
@@ -107,6 +111,7 @@ internal sealed class ScheduleTopics(
         }
 
         // The topic may have been joined again since the last check.
+        _queues.TryRemove(topic.Id, out _);
         _running.TryRemove(topic.Id, out _);
         Start(topic.Id);
     }
@@ -115,7 +120,7 @@ internal sealed class ScheduleTopics(
     {
         var name = CompanionTopics.SchedulesOf(topic.Id).Name.Value;
         var values = await node.OpenLatestAsync(name, null, stop).ConfigureAwait(false);
-        var runner = _running[topic.Id] = createRunner(topic, values);
+        var runner = _running[topic.Id] = new(parts, topic, values, QueueOf(topic.Id));
         try
         {
             await runner.RunAsync(stop).ConfigureAwait(false);

@@ -365,12 +365,18 @@ public sealed record GossipOptions
     /// </summary>
     internal bool HasGuests => MembersOnly && AdmitInvited;
 
+    /// <summary>Whether this node gets its topics from a hub, and is not a node of that hub.
+    /// </summary>
+    internal bool IsSite => Preset != GossipPreset.Hub && JoinOffersFrom.Count > 0;
+
     internal bool HasMembers =>
         Members.Count > 0 || MemberSecretFile is not null || TrustsLoopback;
 
     /// <summary>Whether members can know this node's address before it has started.</summary>
     internal bool IsKnownToMembers => HasMembers && Listen is not null
         && Address.TryParse(Advertise ?? Listen) is { Port: not 0 };
+
+    internal bool IsHubOfSite(Did peer) => IsSite && JoinOffersFrom.Contains(peer);
 
     internal TopicScope ScopeOf(TopicName topic) =>
         TopicScopes.LastOrDefault(t => t.Topic == topic.Value)?.Scope ?? DefaultTopicScope;

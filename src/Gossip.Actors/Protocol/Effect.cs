@@ -72,7 +72,11 @@ public abstract record Effect
     internal sealed record ExtendSendDeadlines(Link Link) : Effect;
 
     /// <summary>Answered by a new session, or by <see cref="Signal.DialFailed"/>.</summary>
-    public sealed record Dial(string Address) : Effect;
+    public sealed record Dial(string Address) : Effect
+    {
+        /// <summary>Whether nothing is to happen if a connected peer answers.</summary>
+        internal bool WantsNewPeer { get; init; }
+    }
 
     /// <summary>
     /// Commits to the store. Answered by <see cref="Signal.Stored"/>. If the store fails, the state
@@ -184,6 +188,15 @@ public abstract record Effect
 
     /// <summary>Reports the entries that a commit delivered, for metrics.</summary>
     public sealed record ReportDelivered(ImmutableArray<DeliveryPosition> Entries) : Effect;
+
+    /// <summary>Reports that a peer holds entries of this node that its store lacks.</summary>
+    internal sealed record ReportRollback(TopicName Topic) : Effect;
+
+    /// <summary>Publishes the messages of own entries again, which a fork has withdrawn.</summary>
+    internal sealed record RepublishReturned(TopicId Topic, ImmutableArray<Entry> Entries) : Effect;
+
+    /// <summary>Warns of a revocation that keeps more logs than earlier releases read.</summary>
+    internal sealed record ReportLongRevocation(TopicName Topic, Did Author, int Logs) : Effect;
 
     /// <summary>Joins the schedules that a cluster member has for a carried topic.</summary>
     internal sealed record JoinSchedules(TopicId Topic) : Effect;

@@ -130,6 +130,9 @@ public abstract record GossipMessage
         /// <summary>Whether it reads <see cref="PullRequest.WantsAges"/>.</summary>
         internal bool TellsAges { get; init; }
 
+        /// <summary>Whether the sender reads the messages of <see cref="LogGuard"/>.</summary>
+        internal bool GuardsLogs { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }
@@ -281,6 +284,23 @@ public abstract record GossipMessage
     /// <summary>Nodes that an operator has removed. Only cluster members exchange this.</summary>
     internal sealed record PeerRemovals(ImmutableArray<PeerRemoval> All) : GossipMessage;
 
+    /// <summary>Keeps a node that was rolled back or copied from losing messages.</summary>
+    internal abstract record LogGuard(TopicId Topic) : GossipMessage;
+
+    /// <summary>Asks whether the sender may continue these logs, all of one incarnation.</summary>
+    internal sealed record LogClaim(TopicId Topic, ImmutableArray<LastSlot> Logs) : LogGuard(Topic)
+    {
+        /// <summary>An incarnation has one log for each invitation of its node.</summary>
+        public const int LogsMax = 16;
+    }
+
+    /// <summary>Answer to a <see cref="LogClaim"/>.</summary>
+    internal sealed record LogVerdict(TopicId Topic, ClaimAnswer Answer) : LogGuard(Topic);
+
+    /// <summary>Entries of the receiver that a fork has withdrawn.</summary>
+    internal sealed record ReturnedEntries(TopicId Topic, ImmutableArray<Entry> Entries)
+        : LogGuard(Topic);
+
     /// <summary>
     /// Some policy entries and key rotations of a topic, at least one and oldest first, for a
     /// reader that has not subscribed: its policy may be too old to name the sender.
@@ -315,6 +335,18 @@ public abstract record GossipMessage
         /// <summary>For the session that sends a status. It is not transmitted.</summary>
         public StatusLabel? Label { get; init; }
     }
+}
+
+/// <summary>What a peer says of a <see cref="GossipMessage.LogClaim"/>.</summary>
+internal enum ClaimAnswer
+{
+    /// <summary>Another instance may be writing the logs, or the peer cannot tell.</summary>
+    Refused,
+
+    Confirmed,
+
+    /// <summary>The peer holds entries of the logs that their author lacks.</summary>
+    Outdated,
 }
 
 /// <summary>The steps of a round, in order.</summary>

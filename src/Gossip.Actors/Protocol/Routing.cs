@@ -78,7 +78,7 @@ public static class Routing
             [new MachineId.PeerBook(), new MachineId.AntiEntropy()], Everyone.Topics),
         Signal.DialFailed or Signal.RedialDue or Signal.MemberAddresses or Signal.Discovered
             or Signal.AddressExpired or Signal.PeersKnown or Signal.VisitOver
-            or Signal.RemovalAsked => To(new MachineId.PeerBook()),
+            or Signal.RemovalAsked or Signal.ProbeDue => To(new MachineId.PeerBook()),
         Signal.PeerForgotten => To(new MachineId.AntiEntropy(), new MachineId.PeerExchange()),
         Signal.PeerExchangeDue or Signal.PeerUnreachable => To(new MachineId.PeerExchange()),
 
@@ -114,6 +114,9 @@ public static class Routing
         Signal.PullDelayed(var topic, _, _) => To(new MachineId.Topic(topic)),
         Signal.ErasurePullDelayed(var topic, _) => To(new MachineId.Topic(topic)),
         Signal.PushDue(var topic) => To(new MachineId.Topic(topic)),
+        Signal.ClaimDue(var topic) => To(new MachineId.Topic(topic)),
+        Signal.ReturnEntries(var topic, _) => To(new MachineId.Topic(topic)),
+        Signal.RolledBack => ([], Everyone.Topics),
         Signal.PullDue(var topic) => To(new MachineId.Topic(topic)),
         Signal.PullExpired(var topic, _, _) => To(new MachineId.Topic(topic)),
 
@@ -128,6 +131,7 @@ public static class Routing
         GossipMessage.PullResponse(var topic, _, _, _, _) => new MachineId.Topic(topic),
         GossipMessage.MeshControl(var topic) => new MachineId.Topic(topic),
         GossipMessage.PolicyOffer offer => new MachineId.Topic(offer.Topic),
+        GossipMessage.LogGuard guard => new MachineId.Topic(guard.Topic),
         GossipMessage.ErasureRequest request => new MachineId.Topic(request.Topic),
         GossipMessage.ErasureResponse response => new MachineId.Topic(response.Topic),
         GossipMessage.GroupReport => new MachineId.Groups(),

@@ -81,6 +81,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
         /// <summary>The hash that stands for the key in the entry; the topic computes it.</summary>
         internal UInt128 KeyHash { get; init; }
+
+        /// <summary>Further fields of the payload list; only a policy entry has any.</summary>
+        internal ReadOnlyMemory<byte> ListSuffix { get; init; }
     }
 
     /// <summary>Erases the payloads of an entry.</summary>
@@ -269,6 +272,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     public sealed record RedialDue(string Address, long Attempt) : Signal;
 
+    /// <summary>Dials a connected bootstrap address, which may lead to another node.</summary>
+    internal sealed record ProbeDue(string Address) : Signal;
+
     /// <summary>Asks a peer whom it knows.</summary>
     public sealed record PeerExchangeDue : Signal;
 
@@ -449,6 +455,11 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <inheritdoc cref="GossipMessage.Hello.ReportsDelivery"/>
         internal bool ReportsDelivery { get; init; }
 
+        /// <summary>
+        /// The peer's process, if it reads <see cref="GossipMessage.LogGuard"/>; otherwise null.
+        /// </summary>
+        internal ulong? GuardingInstance { get; init; }
+
         /// <inheritdoc cref="SharedTopics.TakesPartInGroups"/>
         internal bool TakesPartInGroups { get; init; }
 
@@ -473,6 +484,16 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
 
     /// <summary>The entries that wait for a shared push may be due.</summary>
     internal sealed record PushDue(TopicId Topic) : Signal;
+
+    /// <summary>A publish may have waited long enough for a peer to confirm its log.</summary>
+    internal sealed record ClaimDue(TopicId Topic) : Signal;
+
+    /// <summary>To every topic: the store has lost commits, so positions must be skipped.</summary>
+    internal sealed record RolledBack : Signal;
+
+    /// <summary>To a topic: send these withdrawn entries, all of one log, to their author.
+    /// </summary>
+    internal sealed record ReturnEntries(TopicId Topic, ImmutableArray<Entry> Entries) : Signal;
 
     /// <summary>The topic stops, so no entry may wait for a shared push any longer.</summary>
     internal sealed record FlushPushes(TopicId Topic, CallId Call) : Called(Topic, Call);

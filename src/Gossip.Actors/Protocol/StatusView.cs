@@ -97,6 +97,10 @@ public abstract record StatusView
         internal long EndOf(LogId log) => Math.Min(
             LogLists.Find(Closures, c => c.Log, log) is [var closed] ? closed.Slot : long.MaxValue,
             LogLists.Find(Revoked, dot => dot.Log, log) is [var cut] ? cut.Seq : long.MaxValue);
+
+        /// <summary>The fork that has closed a log; null if there is none.</summary>
+        internal LogClosure? ForkOf(LogId log) =>
+            LogLists.Find(Closures, c => c.Log, log) is [{ Proof.IsEnd: false } fork] ? fork : null;
     }
 
     /// <summary>
@@ -134,6 +138,9 @@ public sealed record PolicyView(
     /// <inheritdoc cref="Permissions.RotatedWriters"/>
     internal ImmutableArray<Did> RotatedWriters { get; init; } = [];
 
+    /// <inheritdoc cref="Permissions.FormerWriters"/>
+    internal ImmutableArray<FormerWriter> FormerWriters { get; init; } = [];
+
     /// <inheritdoc cref="Permissions.RotatedInvitations"/>
     internal ImmutableArray<RotatedKeys> RotatedInvitations { get; init; } = [];
 
@@ -170,6 +177,7 @@ public sealed record PolicyView(
                 ?? permissions.WritesUnder(self) == permissions.OwnersAdmission,
             MayRead = permissions.Readers.Allow(self),
             RotatedWriters = [.. permissions.RotatedWriters],
+            FormerWriters = [.. permissions.FormerWriters],
             RotatedInvitations = [.. permissions.RotatedInvitations],
             IsAnyRevocationVoid = permissions.IsAnyRevocationVoid,
             CheckpointGrants = [.. permissions.CheckpointGrants],

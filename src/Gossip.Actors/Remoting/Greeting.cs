@@ -112,6 +112,7 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
             Network = ByteString.CopyFromUtf8(self.Network),
             TimeMs = (ulong)(self.Now() ?? 0),
             ListsMembers = self.KnownMembers is not null,
+            ExplainsRefusal = self.Evidence is not null,
         };
         if (!answers)
         {
@@ -121,8 +122,10 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         var received = await ReceiveAsync(connection, Wire.Proto.MembershipProof.Parser, stop)
             .ConfigureAwait(false);
         var isInvited = members.IsInvited?.Invoke(peer.Did);
+        var evidence = received.ExplainsRefusal ? self.Evidence : null;
         if (received.Refused)
         {
+            await ExchangeEvidenceAsync(isRefusedHere: false).ConfigureAwait(false);
             var why = ProblemOf(isInvited is not null ? PeerProblemKind.NotInvitedByPeer
                 : members.HasSecret ? PeerProblemKind.NotAccepted
                 : PeerProblemKind.SecretRequired);
@@ -138,8 +141,14 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
         var isRefused = members.IsRequired && !isKnown && !peer.Did.Equals(own.Did);
         if (answers)
         {
-            var answer = isRefused ? new() { Refused = true } : proof;
+            var answer = isRefused
+                ? new() { Refused = true, ExplainsRefusal = evidence is not null }
+                : proof;
             await connection.SendAsync([answer.ToByteArray()], stop).ConfigureAwait(false);
+            if (isRefused)
+            {
+                await ExchangeEvidenceAsync(isRefusedHere: true).ConfigureAwait(false);
+            }
         }
 
         var mismatch = isRefused && isInvited == false
@@ -175,6 +184,10 @@ internal sealed record Greeting(AkkaAddress Address, bool IsMember)
                 ? (long)received.TimeMs - self.Now()
                 : null,
         };
+
+        Task ExchangeEvidenceAsync(bool isRefusedHere) => evidence is null
+            ? Task.CompletedTask
+            : RefusalExchange.RunAsync(connection, evidence, isRefusedHere, stop);
 
         PeerProblem ProblemOf(PeerProblemKind cause, string detail = "") =>
             new(peer.Did, address.Shown, cause, detail) { IsIncoming = isAccepted };
@@ -266,6 +279,9 @@ internal sealed record LocalGreeting(Did Did, string ListenAddress, int Process)
 
     /// <summary>See <see cref="KnownMemberList"/>; null if it exchanges no such list.</summary>
     public KeyValuePair<Did, long>[]? KnownMembers { get; init; }
+
+    /// <summary>Null unless the node is part of a fleet.</summary>
+    public IRefusalEvidence? Evidence { get; init; }
 
     public long? Now() => Time?.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -74,6 +74,9 @@ internal sealed class PeerConnections(
     /// <summary>Returns this node's <see cref="KnownMemberList"/>.</summary>
     public Func<KeyValuePair<Did, long>[]>? KnownMembers { get; set; }
 
+    /// <inheritdoc cref="LocalGreeting.Evidence"/>
+    public IRefusalEvidence? Evidence { get; set; }
+
     /// <inheritdoc cref="Membership.IsSecretNew"/>
     public bool IsSecretNew => members.IsSecretNew;
 
@@ -257,7 +260,7 @@ internal sealed class PeerConnections(
                 throw new TransportException(refusal);
             }
 
-            var own = self with { KnownMembers = KnownMembers?.Invoke() };
+            var own = self with { KnownMembers = KnownMembers?.Invoke(), Evidence = Evidence };
             var greeting = await Greeting
                 .ExchangeAsync(connection, own, members, readsFirst, isAccepted, either.Token)
                 .ConfigureAwait(false);

@@ -36,6 +36,8 @@ internal sealed record ActorParts
 
     public required DamagedEntries Damaged { get; init; }
 
+    public required RollbackWatch Rollbacks { get; init; }
+
     public required GroupParts Groups { get; init; }
 
     /// <summary>Returns the addresses that were found by other means than the options.</summary>

@@ -22,6 +22,12 @@ internal interface ITopicRemovalStore
     /// </summary>
     Task LeaveAsync(TopicRef topic, CancellationToken stop);
 
+    /// <summary>
+    /// Gives topics new names, one after the other in one transaction. Their state machines must
+    /// have stopped.
+    /// </summary>
+    Task RenameAsync(IReadOnlyList<TopicRef> topics, CancellationToken stop);
+
     /// <summary>The names of the topics that were left and not joined again.</summary>
     Task<ImmutableArray<TopicName>> LeftAsync(CancellationToken stop);
 

@@ -228,6 +228,31 @@ internal static partial class Log
     [LoggerMessage(LogLevel.Information, "Log {log} was ended by its author before slot {slot}.")]
     private static partial void LogEnded(this ILogger logger, string log, long slot);
 
+    [LoggerMessage(1111, LogLevel.Warning,
+        "The revocation of {author} keeps {logs} logs of topic '{topic}'. Nodes of version 0.3.0 "
+        + "and earlier keep only the longest {limit}, and withdraw the others. Upgrade all nodes "
+        + "of the topic before they receive this revocation.")]
+    public static partial void RevocationIsLong(
+        this ILogger logger, Did author, int logs, TopicName topic, int limit);
+
+    [LoggerMessage(1112, LogLevel.Warning,
+        "The system clock is behind the times in this node's store ({offset}). Either it is wrong "
+        + "now, or it was wrong before. Delays and times to live are counted by this clock.")]
+    public static partial void ClockIsBehindStore(this ILogger logger, string offset);
+
+    [LoggerMessage(1114, LogLevel.Information,
+        "Took back the topic '{topic}', which this node's key had founded before a restore. Its "
+        + "messages and its members are fetched from peers.")]
+    public static partial void TopicTakenBack(this ILogger logger, TopicName topic);
+
+    [LoggerMessage(1115, LogLevel.Warning,
+        "The topic '{topic}' had been founded twice. This node now uses the first one again. The "
+        + "second is kept as '{alias}', and its messages are copied into the first.")]
+    public static partial void TopicReplaced(this ILogger logger, TopicName topic, TopicName alias);
+
+    [LoggerMessage(1113, LogLevel.Warning, "{warning}")]
+    public static partial void OnNetworkFileSystem(this ILogger logger, string warning);
+
     [LoggerMessage(
         LogLevel.Warning,
         "Another process at {address} uses this node's key. Both continue and write to separate "

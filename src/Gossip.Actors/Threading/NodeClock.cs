@@ -1,14 +1,56 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Threading;
 
-/// <summary>Clock of a node, with one start time for all its state machines.</summary>
+/// <summary>
+/// Clock of a node, with one start time for all its state machines. Whatever decides by the time
+/// of day what is published, expired or deleted must use <see cref="Judge"/>. Thread-safe.
+/// </summary>
 internal sealed class NodeClock(TimeProvider time)
 {
     private readonly long _start = time.GetTimestamp();
+    private readonly Lock _gate = new();
+    private readonly ClockJudge _judge = new();
 
     public TimeProvider Time => time;
 
     public ClockReading Now => new(
         time.GetElapsedTime(_start), time.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>The time from which deadlines and versions are computed.</summary>
+    public DateTimeOffset CorrectedTime =>
+        time.GetUtcNow().AddMilliseconds(Judge().Correction ?? 0);
+
+    public ClockVerdict Judge()
+    {
+        lock (_gate)
+        {
+            return _judge.Judge(ReadBothAtOnce());
+        }
+    }
+
+    public void SetWitnesses(ImmutableArray<ClockWitness> connected)
+    {
+        lock (_gate)
+        {
+            _judge.SetWitnesses(connected, ReadBothAtOnce());
+        }
+    }
+
+    /// <inheritdoc cref="ClockJudge.Confirm"/>
+    public bool Confirm()
+    {
+        lock (_gate)
+        {
+            return _judge.Confirm(ReadBothAtOnce());
+        }
+    }
+
+    /// <summary>A pause between the readings of the two clocks would look like a jump.</summary>
+    private ClockReading ReadBothAtOnce()
+    {
+        var now = Now;
+        return time.GetElapsedTime(_start) - now.Elapsed < TimeSpan.FromSeconds(1) ? now : Now;
+    }
 }

@@ -23,7 +23,7 @@ internal static class LinkMessageDecoder
         var reportsDelivery = false;
         var tellsAges = false;
         var (takesShortEnvelopes, takesShortEntries, asksForHeads) = (false, false, false);
-        var removesPeers = false;
+        var (removesPeers, guardsLogs) = (false, false);
         ReadOnlyMemory<byte> name = default;
         var reader = new ProtobufReader(body);
         while (reader.Next())
@@ -84,6 +84,9 @@ internal static class LinkMessageDecoder
                 case Proto.Hello.RemovesPeersFieldNumber:
                     removesPeers = reader.Varint != 0;
                     break;
+                case Proto.Hello.GuardsLogsFieldNumber:
+                    guardsLogs = reader.Varint != 0;
+                    break;
                 case Proto.Hello.TakesShortEnvelopesFieldNumber:
                     takesShortEnvelopes = reader.Varint != 0;
                     break;
@@ -142,6 +145,7 @@ internal static class LinkMessageDecoder
             ReportsDelivery = reportsDelivery,
             Name = NodeName.Read(name.Span),
             RemovesPeers = removesPeers,
+            GuardsLogs = guardsLogs,
         };
     }
 

@@ -87,6 +87,9 @@ public static class MessageCodec
         GossipMessage.PolicyOffer => "PolicyOffer",
         GossipMessage.GroupReport => "GroupReport",
         GossipMessage.PeerRemovals => "PeerRemovals",
+        GossipMessage.LogClaim => "LogClaim",
+        GossipMessage.LogVerdict => "LogVerdict",
+        GossipMessage.ReturnedEntries => "ReturnedEntries",
         _ => throw new System.Diagnostics.UnreachableException(
             $"BUG! {message.GetType().Name} has no name on the wire."),
     };
@@ -98,7 +101,7 @@ public static class MessageCodec
         GossipMessage.Announcement or GossipMessage.PolicyOffer => SendPriority.Relayed,
         GossipMessage.PullResponse or GossipMessage.Heads or GossipMessage.PeersResponse
             or GossipMessage.EntryQuery or GossipMessage.EntryReport => SendPriority.Relayed,
-        GossipMessage.ErasureResponse => SendPriority.Relayed,
+        GossipMessage.ErasureResponse or GossipMessage.LogGuard => SendPriority.Relayed,
         _ => SendPriority.Control,
     };
 }

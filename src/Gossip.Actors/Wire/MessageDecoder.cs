@@ -64,7 +64,7 @@ internal sealed class MessageDecoder(
         {
             if (reader.Field is not ((>= (int)Field.Hello and <= (int)Field.AntiEntropy)
                 or (int)Field.ErasureRequest or (int)Field.ErasureResponse
-                or (int)Field.GroupReport or (int)Field.PeerRemovals
+                or (>= (int)Field.GroupReport and <= (int)Field.ReturnedEntries)
                 or (int)Field.PeersRequest or (int)Field.PeersResponse
                 or (>= (int)Field.Graft and <= (int)Field.PolicyOffer)))
             {
@@ -108,6 +108,9 @@ internal sealed class MessageDecoder(
             Field.PeersRequest => LinkMessageDecoder.PeersRequest(body),
             Field.PeersResponse => PeersResponse(body),
             Field.PeerRemovals => PeerRemovalFormat.Decode(body),
+            Field.LogClaim => RollbackFormat.DecodeClaim(Resolve(body), body),
+            Field.LogVerdict => RollbackFormat.DecodeVerdict(Resolve(body), body),
+            Field.ReturnedEntries => RollbackFormat.DecodeEntries(Resolve(body), body, _items),
             Field.EntryQuery => EntryTraceFormat.Query(Resolve(body), body),
             Field.EntryReport => EntryTraceFormat.Report(Resolve(body), body),
             Field.PolicyOffer => PolicyOffer(body),

@@ -49,6 +49,10 @@ internal static class MessageEncoder
         }
     }
 
+    /// <summary>Encodes a <c>PolicyOffer</c> that is not part of a frame.</summary>
+    public static byte[] EncodeEntries(IEnumerable<Entry> entries) =>
+        new Proto.PolicyOffer { Entries = { entries.Select(Of) } }.ToByteArray();
+
     private static byte[] BytesOf(Proto.Frame frame)
     {
         var bytes = GC.AllocateUninitializedArray<byte>(frame.CalculateSize());
@@ -112,6 +116,19 @@ internal static class MessageEncoder
         },
         GossipMessage.PeerRemovals removals =>
             new Proto.Frame { PeerRemovals = PeerRemovalFormat.Encode(removals) },
+        GossipMessage.LogClaim claim => new Proto.Frame
+        {
+            LogClaim = RollbackFormat.Encode(claim, Token(claim.Topic, names)),
+        },
+        GossipMessage.LogVerdict(var topic, var answer) => new Proto.Frame
+        {
+            LogVerdict = new() { Topic = Token(topic, names), Answer = (uint)answer },
+        },
+        GossipMessage.ReturnedEntries(var topic, var entries) => new Proto.Frame
+        {
+            ReturnedEntries =
+                new() { Topic = Token(topic, names), Entries = { entries.Select(Of) } },
+        },
         GossipMessage.GroupReport report => new Proto.Frame
         {
             GroupReport = GroupStatusFormat.Encode(report, Token(report.Topic, names)),
@@ -151,6 +168,7 @@ internal static class MessageEncoder
         ReportsDelivery = hello.ReportsDelivery,
         Name = ByteString.CopyFromUtf8(hello.Name ?? ""),
         RemovesPeers = hello.RemovesPeers,
+        GuardsLogs = hello.GuardsLogs,
     };
 
     /// <summary>Cuts the reason to fit: a character takes three bytes at most.</summary>

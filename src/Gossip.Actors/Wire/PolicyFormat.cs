@@ -136,7 +136,8 @@ public static class PolicyFormat
             Seq = (ulong)a.Seq,
             Id = a == InvitationId.None ? ByteString.Empty : EntryFormat.ToBytes(a.Id.Hash),
         }));
-        message.Logs.AddRange(revocation.Logs.Select(l => new Proto.LastSlot
+        var listed = revocation.Logs.Take(PolicyChange.Revocation.LogsMax);
+        message.Logs.AddRange(listed.Select(l => new Proto.LastSlot
         {
             Log = EntryFormat.Encode(l.Log),
             Seq = (ulong)l.Seq,

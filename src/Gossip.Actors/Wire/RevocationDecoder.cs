@@ -69,7 +69,7 @@ internal static class RevocationDecoder
             : new(EntryFormat.DecodeSeq(seq), new(Hash.Read(id.Span)));
     }
 
-    private static LastSlot LastSlotIn(ReadOnlyMemory<byte> body)
+    public static LastSlot LastSlotIn(ReadOnlyMemory<byte> body)
     {
         var (log, seq) = (default(LogId), 0UL);
         var reader = new ProtobufReader(body);

@@ -20,11 +20,16 @@ internal sealed record SelfShape(
     /// <summary>Those of the reasons in NotReady that do not end by themselves.</summary>
     public string[] Faults { get; init; } = [];
 
+    public UnsentShape? Unsent { get; init; }
+
     public static SelfShape Of(NodeStatus status) => new(
         $"{status.Did}", status.Network, status.Address, status.Store, status.Cluster,
         ApiNames.Version, [.. status.NotReady],
         [.. status.Partitions.OrderBy(apart => apart.Did, StringComparer.Ordinal)],
-        status.Twins.Length, status.ForgettingSuspended, status.Name, status.ConsumerFault);
+        status.Twins.Length, status.ForgettingSuspended, status.Name, status.ConsumerFault)
+    {
+        Unsent = UnsentShape.Of(status.Unsent),
+    };
 }
 
 /// <summary>

@@ -12,10 +12,17 @@ internal sealed record SiteShape(
     string Name, string Topic, string State, string[] Nodes, long LastConnected, long LastMessage,
     long? Lag, long? Backlog)
 {
+    /// <summary>Its nodes whose key two running processes use; absent if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? SharedKeys { get; init; }
+
     public static SiteShape Of(SiteStatus site) => new(
         site.Name, site.Topic, ApiJson.NameOf(site.State), [.. site.Nodes],
         site.LastConnected?.ToUnixTimeMilliseconds() ?? 0,
-        site.LastMessage?.ToUnixTimeMilliseconds() ?? 0, site.Lag, site.Backlog?.Messages);
+        site.LastMessage?.ToUnixTimeMilliseconds() ?? 0, site.Lag, site.Backlog?.Messages)
+    {
+        SharedKeys = site.SharedKeys.Count > 0 ? [.. site.SharedKeys] : null,
+    };
 }
 
 internal sealed record SitesShape(SiteShape[] Sites);
@@ -33,6 +40,11 @@ internal sealed record SitesAddedShape(int Changed, int Unchanged);
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record RemoveSiteShape(string[]? Nodes);
 
-internal sealed record SiteRemovedShape(string Name, int Revoked);
+internal sealed record SiteRemovedShape(string Name, int Revoked)
+{
+    /// <summary>Is present if a node was offline, and may hold unsent messages.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Warning { get; init; }
+}
 
 internal sealed record FleetTakenOverShape(int Topics);

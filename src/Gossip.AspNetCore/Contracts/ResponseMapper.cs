@@ -159,6 +159,7 @@ internal static class ResponseMapper
             Problems = [.. status.Problems.Select(ProblemShape.Of)],
             PeerWarnings = [.. status.PeerWarnings],
             TopicWarnings = [.. status.TopicWarnings],
+            Unsent = UnsentShape.Of(status.Unsent),
             AccessWarnings = [.. status.AccessWarnings],
             AbsentActors = [.. status.AbsentActors],
             ConsumerFault = status.ConsumerFault,

@@ -179,6 +179,10 @@ internal sealed record StatusShape(
     /// <summary>Null in the answer of a node older than 0.4.0.</summary>
     public ProblemShape[]? Problems { get; init; }
 
+    /// <summary>Only a site has it.</summary>
+    [JsonIgnore(Condition = WhenWritingNull)]
+    public UnsentShape? Unsent { get; init; }
+
     public string[]? PeerWarnings { get; init; }
 
     public string[]? TopicWarnings { get; init; }
@@ -195,6 +199,16 @@ internal sealed record StatusShape(
     [JsonIgnore(Condition = WhenWritingNull)]
     public string? ConsumerFault { get; init; }
 }
+
+/// <summary>The messages of a site that its hub lacks, and the age of the oldest.</summary>
+internal sealed record UnsentShape(long Messages, long AgeSeconds)
+{
+    public static UnsentShape? Of(Backlog? unsent) =>
+        unsent is null ? null : new(unsent.Messages, unsent.Seconds);
+}
+
+/// <summary>WasInDoubt is false if the node already trusted its clock.</summary>
+internal sealed record ClockConfirmedShape(bool WasInDoubt);
 
 internal sealed record ActorTreeShape(ActorStatus[] Actors);
 

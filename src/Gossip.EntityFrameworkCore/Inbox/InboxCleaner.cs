@@ -33,7 +33,13 @@ internal sealed class InboxCleaner(Outbox outbox)
     /// <summary>Returns whether there may be more to delete.</summary>
     private async Task<bool> DeleteAsync(DbContext db, CancellationToken stop)
     {
-        var limit = outbox.Now - (long)outbox.Options.InboxRetention.TotalMilliseconds;
+        await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
+        if (outbox.Clock.IsInDoubt)
+        {
+            return false;
+        }
+
+        var limit = outbox.Clock.Now - (long)outbox.Options.InboxRetention.TotalMilliseconds;
         var last = await db.Set<InboxRecord>().Where(record => record.HandledAt < limit)
             .OrderBy(record => record.HandledAt).Take(RecordsPerStatement)
             .MaxAsync(record => (long?)record.HandledAt, stop).ConfigureAwait(false);

@@ -54,7 +54,7 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
             {
                 Consumer = consumer,
                 IdempotencyKey = key,
-                HandledAt = _outbox.Now,
+                HandledAt = _outbox.Clock.Now,
             });
             await db.SaveChangesAsync(stop).ConfigureAwait(false);
             record.State = EntityState.Detached;

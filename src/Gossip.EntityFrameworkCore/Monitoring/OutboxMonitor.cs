@@ -28,7 +28,7 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
     public void ReportBacklog(OutboxBacklog backlog)
     {
         var ageSeconds = backlog.Topics.Where(topic => topic.Waiting > 0)
-            .Select(topic => (outbox.Now - topic.FirstDueAt) / 1000).Append(0).Max();
+            .Select(topic => (outbox.Clock.Now - topic.FirstDueAt) / 1000).Append(0).Max();
         Interlocked.Exchange(ref _ageSeconds, ageSeconds);
         _backlog = backlog;
         _pollFailure = null;
@@ -115,6 +115,16 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
                 "The rows stay in the table until the cause is fixed.");
             var unexpected = failure is GossipException or TimeoutException ? null : failure;
             yield return problem with { Topic = topic, Error = unexpected };
+        }
+
+        if (outbox.Clock.DatabaseOffset is { } offset)
+        {
+            yield return Describe(
+                OutboxProblemCodes.Clock,
+                $"has a clock that is {Math.Abs(offset) / 1000} seconds "
+                + $"{(offset > 0 ? "behind" : "ahead of")} that of its database. It follows the "
+                + "database's clock, and deletes no records of the inbox.",
+                "Run a time service on both machines.");
         }
 
         if (AgeSeconds >= outbox.Options.StuckAfter.TotalSeconds)

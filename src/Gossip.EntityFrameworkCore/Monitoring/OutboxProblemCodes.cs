@@ -4,5 +4,6 @@ namespace Gossip.EntityFrameworkCore;
 internal static class OutboxProblemCodes
 {
     public const string RowFailed = "outbox-row-failed";
+    public const string Clock = "outbox-clock";
     public const string Stuck = "outbox-stuck";
 }

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.EntityFrameworkCore;
@@ -60,8 +61,7 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
         {
             try
             {
-                var backlog = await outbox
-                    .UseContextAsync(db => OutboxBacklog.ReadAsync(db, outbox.Now, stop))
+                var backlog = await outbox.UseContextAsync(db => ReadBacklogAsync(db, stop))
                     .ConfigureAwait(false);
                 outbox.Monitor.ReportBacklog(backlog);
                 foreach (var topic in backlog.Topics.Where(topic => topic.Waiting > 0))
@@ -76,6 +76,12 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
 
             await Task.Delay(outbox.Options.PollInterval, outbox.Time, stop).ConfigureAwait(false);
         }
+    }
+
+    private async Task<OutboxBacklog> ReadBacklogAsync(DbContext db, CancellationToken stop)
+    {
+        await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
+        return await OutboxBacklog.ReadAsync(db, outbox.Clock.DueBy, stop).ConfigureAwait(false);
     }
 
     private void Wake(string topic, CancellationToken stop)

@@ -27,7 +27,8 @@ internal sealed class TopicRows(Outbox outbox, string topic)
     public async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadBatchAsync(
         DbContext db, CancellationToken stop)
     {
-        var now = outbox.Now;
+        await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
+        var now = outbox.Clock.DueBy;
         var all = db.Set<OutboxMessage>().AsNoTracking().Where(row => row.Topic == topic);
         var failedKeys = all.Where(row => row.Failures > 0)
             .Select(row => row.KeyHash ?? 0);
@@ -58,7 +59,8 @@ internal sealed class TopicRows(Outbox outbox, string topic)
         foreach (var alike in failed.GroupBy(f => (f.Row.Failures, f.Error), f => f.Row.Id))
         {
             var (failures, error) = alike.Key;
-            var next = outbox.Now + (1000 * (long)Math.Min(Math.Pow(2, failures), RetrySecondsMax));
+            var seconds = (long)Math.Min(Math.Pow(2, failures), RetrySecondsMax);
+            var next = outbox.Clock.DueBy + (1000 * seconds);
             await WithIds(db, [.. alike]).ExecuteUpdateAsync(
                 set => set
                     .SetProperty(row => row.Failures, failures + 1)

@@ -34,7 +34,7 @@ internal static class OutboxWriter
     {
         var id = options.MessageId ?? Guid.CreateVersion7(outbox.Time.GetUtcNow()).ToString("N");
         var delay = options.Delay > TimeSpan.Zero ? options.Delay.Value : TimeSpan.Zero;
-        var dueAt = outbox.Now + (long)Math.Ceiling(delay.TotalMilliseconds);
+        var dueAt = outbox.Clock.Now + (long)Math.Ceiling(delay.TotalMilliseconds);
         var serialized = outbox.Node.Serialize(topic, message with
         {
             MessageId = id,

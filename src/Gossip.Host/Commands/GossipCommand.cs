@@ -127,6 +127,8 @@ internal static class GossipCommand
                 TraceCommand.Create(),
                 SyncCommand.Create(),
                 VerifyCommand.Create(time),
+                WithdrawnCommand.Create(),
+                ClockCommand.Create(),
                 BugReportCommand.Create(),
             ]),
             ("Administer",

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Storage;
 using Gossip.Host.Contracts;
 
@@ -16,10 +17,6 @@ internal static class StorageCheck
 
     /// <summary>A node that waits longer for each commit is slow to publish one by one.</summary>
     private static readonly TimeSpan WriteTimeMax = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>SQLite's write-ahead log needs memory that all processes share.</summary>
-    private static readonly string[] NetworkFileSystems =
-        ["nfs", "nfs4", "cifs", "smb2", "smb3", "9p", "fuse.sshfs", "ceph", "afs"];
 
     public static IEnumerable<Finding> Run(string? directory)
     {
@@ -63,11 +60,9 @@ internal static class StorageCheck
                 + "publish. Free up space, or limit what is stored with gossip.retention.");
         }
 
-        if (NetworkFileSystems.Contains(system))
+        if (NetworkFileSystem.WarningForFormat(system) is { } warning)
         {
-            yield return new(Name, FindingLevel.Failure,
-                $"The data directory is on a network file system ({system}), where SQLite can "
-                + "corrupt its data. Use a local disk.");
+            yield return new(Name, FindingLevel.Failure, warning);
         }
     }
 

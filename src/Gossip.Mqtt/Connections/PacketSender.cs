@@ -98,7 +98,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     /// <summary>Writes what is ready, and returns what has to be read from the store.</summary>
     private (Bookmark? Gap, RetainedScan? Scan) Fill()
     {
-        var now = parts.Context.Now;
+        var now = parts.Context.ExpiredBy;
         var state = session.State;
         using var scope = session.Gate.EnterScope();
         if (_replies.WrittenCount > 0)

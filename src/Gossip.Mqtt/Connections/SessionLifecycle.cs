@@ -19,7 +19,8 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
         var previous = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
-        var canResume = !terms.IsCleanStart && previous?.CanResumeAt(parts.Context.Now) == true;
+        var canResume =
+            !terms.IsCleanStart && previous?.CanResumeAt(parts.Context.ExpiredBy) == true;
         var resumed = canResume ? previous : null;
         var replacesWill = previous?.Will is not null;
         if (!canResume && previous is { DisconnectedAt: not null })

@@ -15,7 +15,11 @@ internal sealed record ListenerContext(
     /// </summary>
     public long Id { get; } = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long)));
 
-    public DateTimeOffset Now => Time.GetUtcNow();
+    /// <summary>The time, corrected as the node corrects its own deadlines.</summary>
+    public DateTimeOffset Now => Time.GetUtcNow() + Node.Clock.Correction;
+
+    /// <summary>The time by which a session or a message has certainly expired.</summary>
+    public DateTimeOffset ExpiredBy => Now - Node.Clock.Uncertainty;
 
     /// <summary>Runs work again and again, with pauses, and reports its failures.</summary>
     public async Task RepeatAsync(

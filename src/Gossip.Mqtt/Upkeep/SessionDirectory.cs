@@ -20,7 +20,7 @@ internal sealed class SessionDirectory(
     {
         get
         {
-            var now = context.Now;
+            var now = context.ExpiredBy;
             return Records.Where(record => record.CanResumeAt(now));
         }
     }

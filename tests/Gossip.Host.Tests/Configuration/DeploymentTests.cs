@@ -69,14 +69,15 @@ public sealed partial class DeploymentTests
             > Read(Variables(file)).Settings.Options.Times.StopTimeout);
     }
 
-    /// <summary>Else the first pods dial themselves, or nobody finds them.</summary>
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public void A_first_pod_advertises_what_all_pods_dial(int pod)
+    [Fact]
+    public void All_pods_dial_one_name_and_advertise_nothing()
     {
-        var options = Read(Variables("kubernetes.yaml", pod)).Settings.Options;
-        Assert.Equal(options.Bootstrap[pod], options.Advertise);
+        var first = Read(Variables("kubernetes.yaml")).Settings.Options;
+        var second = Read(Variables("kubernetes.yaml", pod: 1)).Settings.Options;
+
+        Assert.Equal("gossip:7700", Assert.Single(first.Bootstrap).ToString());
+        Assert.Equal(first.Bootstrap, second.Bootstrap);
+        Assert.Null(first.Advertise);
     }
 
     private static ConfigurationResult Read(Dictionary<string, string> variables) =>

@@ -53,6 +53,12 @@ internal static class Operations
         },
         new($"GET {Topic}/delayed", "listDelayed", "Lists a page of the delayed messages."),
         new($"DELETE {Topic}/delayed/{{id}}", "cancelDelayed", "Cancels a delayed message."),
+        new("GET /withdrawn", "listWithdrawn", "Counts the withdrawn messages of all topics."),
+        new($"GET {Topic}/withdrawn", "readWithdrawn", "Reads a page of withdrawn messages."),
+        new(
+            $"POST {Topic}/withdrawn/republish", "republishWithdrawn",
+            "Publishes withdrawn messages again."),
+        new($"POST {Topic}/withdrawn/discard", "discardWithdrawn", "Discards withdrawn messages."),
         new("GET /entries/{id}", "getEntry", "Reads one entry."),
         new("POST /entries/{id}/erase", "eraseEntry", "Erases an entry's messages on all nodes."),
     ];
@@ -213,6 +219,7 @@ internal static class Operations
 
     private static Operation[] Node =>
     [
+        new("POST /clock/confirm", "confirmClock", "Declares that the node's clock is right."),
         new("GET /healthz", "getLiveness", "Tells whether the node is alive.")
         {
             Details = "HEAD works too.",

@@ -31,6 +31,8 @@ internal static class Parameters
         ["ttl"] = "The time to live, such as 30s or 2h. After it, readers pass over the message.",
         ["delay"] = "Publish the messages after this time, such as 30s or 2h.",
         ["cancelDelayed {id}"] = "The messageId in the receipt of the delayed message.",
+        ["author"] = "Only the messages of the node with this DID.",
+        ["next"] = "Continue here. It is the field next of the previous page.",
         ["after-id"] = "Start after this message id, which is next in the previous page.",
         ["message-id"] = "Makes a retry of one message safe on any member of the cluster.",
         ["subject"] = "Only messages whose subject matches this pattern, such as orders.*.placed. "

@@ -153,6 +153,12 @@ public sealed partial class SimulatedNode
     private void JoinOffered(Effect.JoinOffered offered)
     {
         var (link, sender, offer, bytes) = offered;
+        if (!Options.JoinOffersFrom.Contains(sender))
+        {
+            GiveBack(link, bytes);
+            return;
+        }
+
         if (Topics.All(joined => joined.Id != offer.Topic)
             && OfferedTopic.Of(offer, Options, _signer, Clock.UnixMilliseconds)
                 is var (topic, first))

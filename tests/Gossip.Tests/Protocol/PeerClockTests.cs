@@ -22,7 +22,7 @@ public sealed class PeerClockTests
 
         clock.Receive(new GossipMessage.Pong(2) { Time = Hour + 61_000 }, At(61, 2 * Hour));
         Assert.False(clock.IsOutdated(At(63, 2 * Hour)));
-        Assert.Equal(-Hour, clock.Offset);
+        Assert.Equal(-Hour, clock.Sample?.Offset);
     }
 
     private static ClockReading At(int seconds, long start) =>

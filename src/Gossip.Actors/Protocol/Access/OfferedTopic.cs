@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 
 namespace Gossip.Actors.Protocol;
 
-/// <summary>A topic that a node may join because of <c>join-offers-from</c>.</summary>
+/// <summary>
+/// A topic that a node may join because of <c>join-offers-from</c>, or because its own key has
+/// founded it.
+/// </summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="First">
 /// The start of the founder's policy log. It is stored together with the join, because a topic
@@ -10,7 +13,16 @@ namespace Gossip.Actors.Protocol;
 /// </param>
 internal sealed record OfferedTopic(TopicRef Topic, TopicCommit First)
 {
-    /// <summary>Returns null unless the offer has a founding entry that a listed key signed.
+    /// <summary>When it was founded, in Unix milliseconds.</summary>
+    public long FoundedAt => First.Entries[0].Header.Time;
+
+    public PolicyChange.Founding Founding =>
+        (PolicyChange.Founding)PolicyEntry.Of(First.Entries[0]).Change!;
+
+    public static bool IsFoundedBy(Did key, GossipMessage.PolicyOffer offer) =>
+        offer.Entries.Any(entry => entry.Header.IsFounding && entry.Header.Log.Author == key);
+
+    /// <summary>Returns null unless a listed key or this node has signed a founding entry in it.
     /// </summary>
     public static OfferedTopic? Of(
         GossipMessage.PolicyOffer offer, GossipOptions options, ISigner signer, long time)
@@ -18,7 +30,7 @@ internal sealed record OfferedTopic(TopicRef Topic, TopicCommit First)
         var rules = new EntryValidator(options.Network, offer.Topic, signer);
         if (offer.Entries.FirstOrDefault(entry => entry.Header.IsFounding)?.Header.Log
                 is not { } log
-            || !options.JoinOffersFrom.Contains(log.Author)
+            || !(options.JoinOffersFrom.Contains(log.Author) || log.Author == signer.Self)
             || VerifiedStartOf(log, offer, rules) is not [var first, ..] entries
             || PolicyEntry.Of(first).Change is not PolicyChange.Founding(var label, _, _)
             || TopicName.Refusal($"{label}@{log.Author}") is not null)

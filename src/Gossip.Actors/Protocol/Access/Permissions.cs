@@ -108,6 +108,20 @@ internal sealed class Permissions
         where _keySuccession.IsRotated(grant.Invitation, key)
         select key;
 
+    /// <summary>The keys of revoked writers and of replaced owners.</summary>
+    public IEnumerable<FormerWriter> FormerWriters => _delegations is null ? [] :
+    [
+        .. from seat in ReplacedSeats
+           from takeOver in _delegations.Revocations.Replacing(seat.Invitation)
+           from key in _keySuccession.Authors(seat.Invitation, seat.Author)
+           select new FormerWriter(key, takeOver.Entry.Header.Time, WasOwner: true),
+        .. from invitation in _invitations
+           where invitation.Value.Writes
+           from revocation in _delegations.Revocations.Against(invitation.Key)
+           from key in _keySuccession.Authors(invitation.Key, invitation.Value.Author)
+           select new FormerWriter(key, revocation.Entry.Header.Time, WasOwner: false),
+    ];
+
     /// <summary>For each invitation whose key was rotated, all keys that it has had.</summary>
     public IEnumerable<RotatedKeys> RotatedInvitations => _keySuccession.IsEmpty ? [] :
         from i in _invitations
@@ -169,6 +183,11 @@ internal sealed class Permissions
         where seat.Role is not null && IsSeated(seat)
         from holder in Holders(seat)
         select (holder, seat.Role!.Value, MayAct(seat));
+
+    /// <summary>The owner and its successors, who are expected to hold all entries.</summary>
+    public IEnumerable<Did> Custodians => Appointed
+        .Where(appointed => appointed.Role == PolicyRole.Successor)
+        .Select(appointed => appointed.Author).Append(Owner).OfType<Did>();
 
     /// <summary>Addresses of members, where the policy names them.</summary>
     public ImmutableArray<(Did Did, string Address)> Addresses =>

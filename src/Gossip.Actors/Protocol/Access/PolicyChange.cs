@@ -106,7 +106,7 @@ public abstract record PolicyChange
         Did Author, ImmutableArray<InvitationId> Admissions, ImmutableArray<LastSlot> Logs)
         : PolicyChange
     {
-        /// <summary>Most logs that are listed; all others are revoked from slot 1.</summary>
+        /// <summary>Most logs in the revocation itself. Others follow it in its entry.</summary>
         public const int LogsMax = 1024;
 
         public const int AdmissionsMax = 1024;

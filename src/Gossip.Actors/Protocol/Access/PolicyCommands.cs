@@ -170,7 +170,10 @@ internal static class PolicyCommands
         return new(changes.DrainToImmutable());
     }
 
-    /// <summary>Keeps what is held of each log; logs too many to list are revoked whole.</summary>
+    /// <summary>
+    /// Keeps what is held of each log. Long logs come first, because earlier releases read only the
+    /// first ones.
+    /// </summary>
     private static PolicyChange.Revocation RevocationOf(
         Did who, ImmutableArray<InvitationId> admissions, TopicState topic) => new(
         who,
@@ -179,7 +182,6 @@ internal static class PolicyCommands
             .. topic.Logs.Values
                 .Where(s => admissions.Contains(s.Log.Invitation) && s.Holdings.Head > 0)
                 .OrderByDescending(s => s.Holdings.Head)
-                .Take(PolicyChange.Revocation.LogsMax)
                 .Select(s => new LastSlot(s.Log, s.Holdings.Head)),
         ]);
 

@@ -128,9 +128,7 @@ internal sealed class PolicyEnforcement(TopicState topic, LocalNode self)
 
     private ReadAccess FindCustodians()
     {
-        var custodians = ReadAccess.Of(topic.Permissions.Appointed
-            .Where(appointed => appointed.Role == PolicyRole.Successor)
-            .Select(appointed => appointed.Author).Append(topic.Permissions.Owner).OfType<Did>());
+        var custodians = ReadAccess.Of(topic.Permissions.Custodians);
         return topic.Name.IsPublic || custodians.Allow(self.Did) ? ReadAccess.Everyone : custodians;
     }
 

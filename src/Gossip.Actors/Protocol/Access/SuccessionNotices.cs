@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Policy entries for keys that a change of owner left without the right to read: the replaced
-/// owner, a successor whose appointment is void or revoked, and those whom a revoked one invited.
+/// Policy entries for keys that have lost the right to read: revoked members, the replaced owner, a
+/// successor whose appointment is void or revoked, and those whom a revoked one invited.
 /// No session shares the topic with them, so without a notice they would keep acknowledging writes
 /// that reach nobody.
 /// </summary>
@@ -21,7 +21,7 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
 
     /// <summary>The entries to offer to each key that is not among the readers.</summary>
     public ImmutableDictionary<Did, ImmutableArray<Entry>> ForOthersThan(ReadAccess readers) =>
-        delegations.All.SelectMany(Of)
+        delegations.All.SelectMany(seat => Of(seat).Concat(ForRevokedMembersOf(seat)))
             .Where(notice => !readers.Allow(notice.To))
             .GroupBy(notice => notice.To, notice => notice.Entry)
             .ToImmutableDictionary(
@@ -69,6 +69,14 @@ internal sealed class SuccessionNotices(PolicyDelegations delegations, KeySucces
             from to in keys.Holders(grant.Id, grant.To)
             select (to, entry));
     }
+
+    private IEnumerable<(Did To, Entry Entry)> ForRevokedMembersOf(PolicyDelegation seat) =>
+        from grant in delegations.Entries(seat)
+        where grant.Change is PolicyChange.Invitation
+        from revocation in delegations.Revocations.Against(grant.Invitation)
+        from to in keys.Holders(grant.Invitation, grant.Grantee!)
+        from entry in WithProof(revocation)
+        select (to, entry);
 
     /// <summary>
     /// The take-overs that end this delegation or one above it, and the entries that show a fork

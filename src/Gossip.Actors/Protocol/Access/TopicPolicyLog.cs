@@ -178,6 +178,10 @@ internal sealed class TopicPolicyLog
 /// </summary>
 internal sealed record PolicyEntry(Entry Entry, PolicyChange? Change)
 {
+    /// <summary>A revocation can list thousands of logs, and is asked about each of them.</summary>
+    private readonly Dictionary<LogId, long>? _lastSlots = (Change as PolicyChange.Revocation)?.Logs
+        .DistinctBy(last => last.Log).ToDictionary(last => last.Log, last => last.Seq);
+
     public LogId Log => Entry.Header.Log;
 
     public long Seq => Entry.Header.Seq;
@@ -197,14 +201,14 @@ internal sealed record PolicyEntry(Entry Entry, PolicyChange? Change)
         (Change as PolicyChange.Revocation)?.Admissions ?? [];
 
     /// <summary>The first slot of this log that it revokes; null for none.</summary>
-    public long? EndOf(LogId log) => (Change as PolicyChange.Revocation)?.EndOf(log);
+    public long? EndOf(LogId log) =>
+        Revoked.Contains(log.Invitation) ? _lastSlots!.GetValueOrDefault(log) + 1 : null;
 
     /// <summary>Whether it revokes the slot of the other entry.</summary>
     public bool Cuts(PolicyEntry other) => other.Seq >= EndOf(other.Log);
 
     /// <summary>Whether it is a revocation that names the last slot of this log.</summary>
-    public bool Lists(LogId log) => Change is PolicyChange.Revocation revocation
-        && Revoked.Contains(log.Invitation) && revocation.Logs.Any(l => l.Log == log);
+    public bool Lists(LogId log) => Revoked.Contains(log.Invitation) && _lastSlots!.ContainsKey(log);
 
     public static PolicyEntry Of(Entry entry)
     {
@@ -215,7 +219,12 @@ internal sealed record PolicyEntry(Entry Entry, PolicyChange? Change)
                 && payload.Headers.IsEmpty
                 && PolicyFormat.TryDecode(payload.Data, out var change)
                 && change is PolicyChange.Founding == entry.Header.IsFounding
-                    ? change
+                    ? WithFurtherSlots(change, entry)
                     : null);
     }
+
+    private static PolicyChange WithFurtherSlots(PolicyChange change, Entry entry) =>
+        change is PolicyChange.Revocation { Logs.Length: PolicyChange.Revocation.LogsMax } full
+            ? full with { Logs = [.. full.Logs, .. FurtherSlotsFormat.Decode(entry.PayloadList)] }
+            : change;
 }

@@ -10,10 +10,16 @@ internal static class IdempotencyKeys
 {
     /// <summary>
     /// Returns null for a message without a message id, which has no copies. The message of a dead
-    /// letter that was published again has the key of its original.
+    /// letter that was published again, and the copy of a withdrawn message, have the key of their
+    /// original.
     /// </summary>
     public static string? SharedBy(TopicId topic, Payload payload)
     {
+        if (WithdrawnCopy.OriginalIdOf(payload, topic) is { } id)
+        {
+            return SharedBy(topic, WithdrawnCopy.OriginalOf(payload, id)) ?? id.ToString();
+        }
+
         if (payload.HeaderOf(Payload.MessageIdHeader) is null)
         {
             return RepublishedMessage.FirstIdOf(payload, topic);

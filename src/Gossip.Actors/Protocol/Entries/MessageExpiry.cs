@@ -14,8 +14,6 @@ internal static class MessageExpiry
     /// <summary>Returns null if the header is missing or is not a time.</summary>
     public static DateTimeOffset? Of(Payload payload) => Parse(payload.HeaderOf(Header));
 
-    public static bool IsExpired(Payload payload, DateTimeOffset now) => Of(payload) <= now;
-
     public static DateTimeOffset? Parse(string? text) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
         && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()

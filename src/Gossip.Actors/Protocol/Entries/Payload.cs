@@ -28,6 +28,9 @@ public sealed record Payload(
     /// </summary>
     internal const string DueHeader = "gossip-due";
 
+    /// <summary>Names the withdrawn message of which this one is a copy.</summary>
+    internal const string OriginalHeader = "gossip-original";
+
     /// <summary>The first header of the W3C Trace Context.</summary>
     internal const string TraceParent = "traceparent";
 

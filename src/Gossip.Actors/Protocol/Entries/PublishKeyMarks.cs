@@ -65,7 +65,8 @@ internal static class PublishKeyMarks
         for (var i = 0; i < headers.Length; i++)
         {
             if (headers[i].Key is not (Payload.TraceParent or Payload.TraceState
-                or Payload.DueHeader or MessageExpiry.Header or LatestHeaders.Version))
+                or Payload.DueHeader or MessageExpiry.Header or LatestHeaders.Version
+                or Payload.OriginalHeader))
             {
                 order[count++] = i;
             }

@@ -1,7 +1,8 @@
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Decides whether a queued message goes to a handler.</summary>
-internal sealed class DeliveryRules(PayloadFilter? filter, FinishedRanges finished)
+internal sealed class DeliveryRules(
+    PayloadFilter? filter, FinishedRanges finished, RecentMessages handled)
 {
     public enum Verdict
     {
@@ -33,7 +34,22 @@ internal sealed class DeliveryRules(PayloadFilter? filter, FinishedRanges finish
             return DoWorkersDiffer ? Verdict.Wait : Verdict.Pass;
         }
 
+        if (entry.Originals?[item.Index] is { } original && WasHandled(original, item, progress))
+        {
+            return Verdict.Pass;
+        }
+
         return entry.Copies is null ? Verdict.Deliver : DecideByCopies(item, progress);
+    }
+
+    private bool WasHandled(
+        WithdrawnOriginal original, BucketQueue.Item copy, MessageFrontier progress)
+    {
+        var (log, slot, isUnique) = original;
+        var bucket = copy.Range.Buckets;
+        return (progress.Contains(log, slot, bucket)
+                || finished.Contains(copy.Bucket.Epoch, log, slot, bucket))
+            && (isUnique || handled.Contains(log, slot));
     }
 
     /// <summary>

@@ -52,6 +52,10 @@ internal sealed class GroupEntry
     /// <summary>The copies of each message, by its index; null if none has any.</summary>
     public ILookup<int, MessageCopy>? Copies { get; init; }
 
+    /// <summary>The withdrawn original of each message, by its index; null if none is a copy.
+    /// </summary>
+    public IReadOnlyList<WithdrawnOriginal?>? Originals { get; init; }
+
     public int BucketOf(int index) => _buckets[index];
 
     public MessageSlot SlotOf(int index) => new(Entry.Header.Seq, index);

@@ -2,7 +2,7 @@ namespace Gossip.Actors.Protocol;
 
 /// <summary>
 /// The last messages that a worker handled. When a partition ends, they show how many the other
-/// side handled too.
+/// side handled too. After a fork, they show which of the withdrawn messages it had.
 /// </summary>
 internal sealed class RecentMessages
 {
@@ -20,6 +20,9 @@ internal sealed class RecentMessages
 
         _messages.Enqueue((log, slot, bucket, now));
     }
+
+    public bool Contains(LogKey log, MessageSlot slot) =>
+        _messages.Any(message => message.Slot == slot && message.Log == log);
 
     /// <summary>Counts those since a time that another worker has in its own buckets.</summary>
     public int CountIn(GroupStatus other, TimeSpan since) => _messages.Count(message =>

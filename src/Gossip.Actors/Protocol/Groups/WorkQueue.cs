@@ -39,7 +39,7 @@ internal sealed class WorkQueue(
 
     public FinishedRanges Finished { get; } = new();
 
-    public DeliveryRules Rules => field ??= new(settings.Filter, Finished);
+    public DeliveryRules Rules => field ??= new(settings.Filter, Finished, Handled);
 
     public RecentMessages Handled { get; } = new();
 

@@ -1,16 +1,21 @@
 namespace Gossip.Actors.Protocol;
 
-/// <summary>Decides which deletions and expired values a snapshot leaves out.</summary>
-/// <param name="Now">The time in Unix milliseconds.</param>
+/// <summary>
+/// Decides which deletions and expired values a snapshot leaves out. That deletes them on all
+/// nodes, so a node that doubts its clock leaves out none.
+/// </summary>
+/// <param name="Clock">What the node believes of the time.</param>
 /// <param name="Keep">How long they are kept.</param>
-/// <param name="IsClockTrusted">A clock that is far ahead would destroy valid values.</param>
-internal readonly record struct DeletionHorizon(long Now, TimeSpan Keep, bool IsClockTrusted)
+internal readonly record struct DeletionHorizon(ClockVerdict Clock, TimeSpan Keep)
 {
+    /// <summary>A time server corrects a clock within this time after a start.</summary>
+    private static readonly TimeSpan StartTime = TimeSpan.FromMinutes(1);
+
     public bool Omits(KeyedWrite write)
     {
-        var oldest = Now - (long)Keep.TotalMilliseconds;
-        return write.IsDeletion
+        var oldest = Clock.Now - (long)Keep.TotalMilliseconds;
+        return !Clock.IsInDoubt && (write.IsDeletion
             ? write.Version / 1000 < oldest
-            : IsClockTrusted && write.ExpiresAt < oldest;
+            : Clock.Reading.Elapsed >= StartTime && write.ExpiresAt < oldest);
     }
 }

@@ -5,13 +5,18 @@ namespace Gossip.Actors.Protocol;
 /// <summary>The winning write of each key, including deletions and expired values.</summary>
 internal sealed class LatestTable
 {
+    private static readonly Comparer<(long Time, string Key)> ByTime =
+        Comparer<(long Time, string Key)>.Create((one, other) => one.Time == other.Time
+            ? string.CompareOrdinal(one.Key, other.Key)
+            : one.Time.CompareTo(other.Time));
+
     private readonly SortedSet<string> _keys = new(StringComparer.Ordinal);
 
     /// <summary>The values that can expire and that <see cref="Expire"/> has not reached.</summary>
-    private readonly SortedSet<(long Time, string Key)> _expiring = new(
-        Comparer<(long Time, string Key)>.Create((one, other) => one.Time == other.Time
-            ? string.CompareOrdinal(one.Key, other.Key)
-            : one.Time.CompareTo(other.Time)));
+    private readonly SortedSet<(long Time, string Key)> _expiring = new(ByTime);
+
+    /// <summary>Those that it has reached. They come back if the clock is set back.</summary>
+    private readonly SortedSet<(long Time, string Key)> _expired = new(ByTime);
 
     private Dictionary<string, KeyedWrite> _winners = [];
 
@@ -87,15 +92,24 @@ internal sealed class LatestTable
         }
     }
 
-    /// <summary>Reports the values that have expired by a time in Unix milliseconds.</summary>
+    /// <summary>Reports the values that a time in Unix milliseconds ends or brings back.</summary>
     public void Expire(long now)
     {
         while (NextExpiry <= now)
         {
             var next = _expiring.Min;
             _expiring.Remove(next);
+            _expired.Add(next);
             Values--;
             Changed?.Invoke(next.Key, true);
+        }
+
+        while (_expired.Count > 0 && _expired.Max is var last && last.Time > now)
+        {
+            _expired.Remove(last);
+            _expiring.Add(last);
+            Values++;
+            Changed?.Invoke(last.Key, false);
         }
     }
 
@@ -111,7 +125,7 @@ internal sealed class LatestTable
     private void RecordChange(string key, KeyedWrite? before, KeyedWrite? after)
     {
         var hadValue = before is { CanExpire: true }
-            ? _expiring.Remove((before.ExpiresAt, key))
+            ? !_expired.Remove((before.ExpiresAt, key)) && _expiring.Remove((before.ExpiresAt, key))
             : before is { IsDeletion: false };
         var hasValue = after is { IsDeletion: false };
         if (after is { CanExpire: true })

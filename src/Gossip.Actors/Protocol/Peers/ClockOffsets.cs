@@ -3,8 +3,7 @@ namespace Gossip.Actors.Protocol;
 /// <summary>Describes how far a peer's clock is from this node's.</summary>
 internal static class ClockOffsets
 {
-    /// <summary>Well above the error of the estimate, which includes the network's delay.</summary>
-    public const long MillisecondsMax = 30_000;
+    public const long MillisecondsMax = ClockJudge.Tolerance;
 
     /// <summary>Formats milliseconds with their sign, in the largest unit that fits.</summary>
     public static string Show(long offset)
@@ -23,7 +22,7 @@ internal static class ClockOffsets
     public static string? Warning(string? peer, long? offset) =>
         offset is > MillisecondsMax or < -MillisecondsMax
             ? $"The clock of {peer} differs from this node's by {Show(offset.Value)}. Entries "
-                + "still replicate, but one of the two writes wrong timestamps. Run a time service "
-                + "on both machines."
+                + "still replicate, but delays and times to live depend on the clocks. Run a time "
+                + "service on both machines."
             : null;
 }

@@ -43,6 +43,15 @@ internal sealed class DialTarget(string address)
 
     public string? LastError { get; set; }
 
+    /// <summary>Whether the last dial led to this node itself.</summary>
+    public bool IsSelf { get; set; }
+
+    /// <summary>Whether several nodes have answered here, as behind a load balancer.</summary>
+    public bool IsShared { get; set; }
+
+    /// <summary>The dials in search of further nodes; null until the search has begun.</summary>
+    public int? Probes { get; set; }
+
     /// <summary>Reasons of failed dials since the last success.</summary>
     public HashSet<string> Failures { get; } = new(StringComparer.Ordinal);
 
@@ -51,6 +60,7 @@ internal sealed class DialTarget(string address)
     {
         Peer ??= peer;
         (State, Attempts, LastError, LastSeen) = (TargetState.Connected, 0, null, since);
+        IsSelf = false;
         Successes++;
         Failures.Clear();
     }

@@ -15,8 +15,8 @@ public sealed record Peer(Did Did, ulong Instance, string ListenAddress, string?
     /// <summary>Name of its region, as it says; empty for none.</summary>
     public string Region { get; init; } = "";
 
-    /// <inheritdoc cref="PeerClock.Offset"/>
-    internal long? ClockOffset { get; init; }
+    /// <inheritdoc cref="PeerClock.Sample"/>
+    internal ClockSample? Clock { get; init; }
 
     /// <inheritdoc cref="GossipMessage.Hello.Name"/>
     internal string? Name { get; init; }

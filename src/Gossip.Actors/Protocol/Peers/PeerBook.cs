@@ -21,6 +21,14 @@ public sealed class PeerBook(
     // Some seconds: a known peer that does not answer gives its place to another.
     private const int KnownPeerDialsMax = 5;
 
+    // So many peers behind one address are enough to learn of all the others.
+    private const int LinksPerAddressMax = 8;
+
+    // In multiples of redial-max: the longest wait before an address is tried that works, but may
+    // lead to further nodes. Each try costs both sides a handshake.
+    private const int SharedWaitMax = 6;
+    private const int UnsharedWaitMax = 60;
+
     // A visitor can learn of thousands of peers in this time, and dials them from then on.
     private static readonly TimeSpan VisitTime = TimeSpan.FromSeconds(5);
 
@@ -54,6 +62,9 @@ public sealed class PeerBook(
                 break;
             case Signal.RedialDue(var address, var attempt):
                 Redial(address, attempt, outbox);
+                break;
+            case Signal.ProbeDue(var address):
+                Probe(address, outbox);
                 break;
             case Signal.MemberAddresses(_, var members):
                 DialMembers(members, outbox);
@@ -287,6 +298,8 @@ public sealed class PeerBook(
                 outbox.Tell(new Signal.PeerUnreachable(record));
             }
 
+            dialed.IsShared |= dialed.Peer is { } before && before.Did != peer.Did
+                && Connected.Any(other => other.Did == before.Did);
             dialed.Peer = peer;
         }
 
@@ -329,7 +342,45 @@ public sealed class PeerBook(
         foreach (var target in TargetsAt(peer))
         {
             target.Reach(peer, now.UnixMilliseconds);
+            if (target.Probes is null && MayLeadToOthers(target, peer))
+            {
+                ProbeLater(target, outbox);
+            }
         }
+    }
+
+    /// <summary>
+    /// Whether a bootstrap address can stand for several replicas. Each pair of them could
+    /// otherwise meet there, and form an island.
+    /// </summary>
+    private bool MayLeadToOthers(DialTarget target, Peer peer) =>
+        options.Bootstrap.Contains(target.Address)
+        && (target.IsShared || (peer.IsMember && peer.ListenAddress != target.Address));
+
+    private void Probe(string address, Outbox outbox)
+    {
+        if (!_targets.TryGetValue(address, out var target))
+        {
+            return;
+        }
+
+        if (target.State == TargetState.Connected
+            && Connected.Count(peer => peer.DialedAddress == address) < LinksPerAddressMax)
+        {
+            outbox.Add(new Effect.Dial(address) { WantsNewPeer = true });
+        }
+
+        ProbeLater(target, outbox);
+    }
+
+    private void ProbeLater(DialTarget target, Outbox outbox)
+    {
+        var (times, probes) = (options.Times, target.Probes ?? 0);
+        target.Probes = probes + 1;
+        var delay = target.IsShared
+            ? Backoff.Delay(times.RedialMin, probes, times.RedialMax * SharedWaitMax)
+            : Backoff.Delay(times.RedialMax, probes, times.RedialMax * UnsharedWaitMax);
+        outbox.After(delay * (0.5 + random.NextDouble() / 2), new Signal.ProbeDue(target.Address));
     }
 
     /// <summary>
@@ -384,14 +435,24 @@ public sealed class PeerBook(
             return;
         }
 
-        if (code == GoodbyeCode.SelfDial)
+        if (code == GoodbyeCode.SelfDial && !options.Bootstrap.Contains(address))
         {
             Drop(target, isUnreachable: true, outbox);
+        }
+        else if (code == GoodbyeCode.SelfDial)
+        {
+            // A name that all replicas share can lead to another one the next time.
+            target.IsShared = true;
+            if (target.State == TargetState.Dialing)
+            {
+                target.IsSelf = true;
+                Wait(target, reason, outbox);
+            }
         }
         else if (target.State == TargetState.Dialing)
         {
             // Nobody asked for a known peer, so nobody has to hear that it is gone.
-            if (target.Record is null
+            if (target is { Record: null, IsSelf: false }
                 && target.Failures.Count < FailuresMax && target.Failures.Add(reason))
             {
                 outbox.Add(new Effect.RaiseEvent(new NodeEvent.DialFailed(address, reason)));
@@ -422,9 +483,10 @@ public sealed class PeerBook(
         (target.State, target.LastError) = (TargetState.Waiting, reason);
         target.Attempts++;
         var times = options.Times;
+        var delayMax = target.IsSelf ? times.RedialMax * SharedWaitMax : times.RedialMax;
         var delay = _candidates.AreSpare(Connected)
             ? options.Discovery.Interval
-            : Backoff.Delay(times.RedialMin, target.Attempts - 1, times.RedialMax);
+            : Backoff.Delay(times.RedialMin, target.Attempts - 1, delayMax);
 
         // Half to all of the delay: nodes that lost the same peer do not redial in step.
         delay *= 0.5 + random.NextDouble() / 2;
@@ -475,6 +537,7 @@ public sealed class PeerBook(
         // since, only the link has its current hello.
         var dialled =
             from t in _targets.Values
+            where !t.IsSelf
             let linked = _links.Values.FirstOrDefault(l => t.IsAt(l.Peer)).Peer
             let peer = linked ?? t.Peer
             select new PeerView(
@@ -484,7 +547,7 @@ public sealed class PeerBook(
                 Name = peer?.Name,
                 Region = peer?.Region ?? "",
                 HasFinalRevocations = peer?.HasFinalRevocations == true,
-                ClockOffset = linked?.ClockOffset,
+                ClockOffset = linked?.Clock?.Offset,
                 IsDialed = true,
             };
         var accepted = _links.Values
@@ -495,7 +558,7 @@ public sealed class PeerBook(
                 Name = l.Peer.Name,
                 Region = l.Peer.Region,
                 HasFinalRevocations = l.Peer.HasFinalRevocations,
-                ClockOffset = l.Peer.ClockOffset,
+                ClockOffset = l.Peer.Clock?.Offset,
             });
         return [.. dialled, .. accepted];
     }

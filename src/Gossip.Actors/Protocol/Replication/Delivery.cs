@@ -26,7 +26,7 @@ internal sealed class Delivery(TopicState topic, long position)
     public long Position { get; private set; } = position;
 
     /// <summary>New entries get positions above this one.</summary>
-    public long SkippedTo { get; init; }
+    public long SkippedTo { get; set; }
 
     /// <summary>What has been delivered, which the next entry of this node follows.</summary>
     public CausalPast Past { get; } = new(topic);

@@ -207,7 +207,7 @@ internal sealed class EntryIngest(
             own.Renounce(outbox);
         }
 
-        own.RecoverKeys(entry);
+        own.Recover(entry);
         Hold(entry, outbox);
         return true;
     }

@@ -12,6 +12,7 @@ internal sealed class LocalLogs(
 {
     private ulong _incarnation = author.Draw();
     private ulong? _stored;
+    private bool _hasLoss;
 
     /// <summary>
     /// Whether this node was told to take over. It then writes policy as successor, even while it
@@ -73,18 +74,43 @@ internal sealed class LocalLogs(
     /// </summary>
     public void Renounce(Outbox outbox)
     {
-        _incarnation = author.Draw();
-        Open(outbox);
+        ChangeIncarnation(outbox);
         outbox.Count(Counter.IncarnationsBegun);
     }
 
-    /// <summary>Stores the publish keys of an entry from a peer, if this node wrote it.</summary>
-    public void RecoverKeys(Entry entry)
+    public void ChangeIncarnation(Outbox outbox)
     {
-        if (!entry.Header.KeyMarks.IsEmpty && entry.Header.Log.Author.Equals(author.Did))
+        _incarnation = author.Draw();
+        Open(outbox);
+    }
+
+    /// <summary>
+    /// Notes an entry from a peer that this node lacks, and stores its publish keys if this node
+    /// wrote it.
+    /// </summary>
+    public void Recover(Entry entry)
+    {
+        if (!entry.Header.Log.Author.Equals(author.Did))
+        {
+            return;
+        }
+
+        // A closure can make a node fetch entries again that retention had deleted.
+        var state = topic.Logs.GetValueOrDefault(entry.Header.Log);
+        _hasLoss |=
+            state is null || (state.ClosedAt is null && entry.Header.Seq > state.Holdings.Last);
+        if (!entry.Header.KeyMarks.IsEmpty)
         {
             topic.Next.RecoveredKeys.AddRange(PublishKeyMarks.KeysIn(entry));
         }
+    }
+
+    /// <summary>Whether own entries have come back from a peer since the last call.</summary>
+    public bool TakeLoss()
+    {
+        var hasLoss = _hasLoss;
+        _hasLoss = false;
+        return hasLoss;
     }
 
     /// <summary>Takes the head of an own log, read back; false for other headers.</summary>
@@ -130,7 +156,7 @@ internal sealed class LocalLogs(
 
         foreach (var change in changes)
         {
-            Policy.Enqueue(new(topic.Id, asked.Call, [new Payload(PolicyFormat.Encode(change))]));
+            Policy.Enqueue(PublishOf(change, asked.Call, outbox));
         }
     }
 
@@ -152,7 +178,7 @@ internal sealed class LocalLogs(
         Renounce(outbox);
         var writer = new LogWriter(topic, author, isPolicy: true);
         writer.Open(new(author.Did, _incarnation, seat.Invitation), outbox);
-        writer.Enqueue(new(topic.Id, asked.Call, [new Payload(PolicyFormat.Encode(revocation))]));
+        writer.Enqueue(PublishOf(revocation, asked.Call, outbox));
         return writer.Write(past: null, now, outbox);
     }
 
@@ -216,6 +242,19 @@ internal sealed class LocalLogs(
 
         outbox.Add(new Effect.Acknowledge(end.Call, []));
         return true;
+    }
+
+    private Signal.Publish PublishOf(PolicyChange change, CallId call, Outbox outbox)
+    {
+        var publish = new Signal.Publish(topic.Id, call, [new(PolicyFormat.Encode(change))]);
+        if (change is not PolicyChange.Revocation(var revoked, _, var logs)
+            || logs.Length <= PolicyChange.Revocation.LogsMax)
+        {
+            return publish;
+        }
+
+        outbox.Add(new Effect.ReportLongRevocation(topic.Name, revoked, logs.Length));
+        return publish with { ListSuffix = FurtherSlotsFormat.Encode(logs) };
     }
 
     private bool Decline(LogWriter writer, string code, string reason, Outbox outbox)

@@ -88,6 +88,11 @@ internal sealed class LogWriter(TopicState topic, LocalAuthor author, bool isPol
         var publishes = TakePublishes();
         var list = EntryFormat.EncodePayloads(
             publishes is [var only] ? only.Payloads : publishes.SelectMany(p => p.Payloads));
+        if (!publishes[0].ListSuffix.IsEmpty)
+        {
+            list = [.. list, .. publishes[0].ListSuffix.Span];
+        }
+
         var state = topic.Logs.GetValueOrDefault(Log!) ?? new(Log!);
         var seq = state.Holdings.Last + 1;
         Invariant.Holds(state.Holdings.Islands.IsEmpty, $"our own log {Log} has a gap");

@@ -47,6 +47,9 @@ internal sealed class PendingCommit
     /// <inheritdoc cref="TopicCommit.Unconfirmed"/>
     public ImmutableArray<Did>? Unconfirmed { get; set; }
 
+    /// <inheritdoc cref="TopicCommit.PositionGap"/>
+    public SeqRange? PositionGap { get; set; }
+
     /// <summary>Calls that confirmed a member.</summary>
     public List<CallId> Confirmations { get; } = [];
 
@@ -109,7 +112,7 @@ internal sealed class PendingCommit
     public bool IsEmpty =>
         Entries.Count == 0 && Placements.Count == 0 && Proofs.Count == 0 && Credits.Count == 0
         && Policies.Count == 0 && Revoked.Count == 0 && Erasures.Count == 0 && Bounds.Count == 0
-        && Reopened.Count == 0 && Unconfirmed is null;
+        && Reopened.Count == 0 && Unconfirmed is null && PositionGap is null;
 
     /// <summary>The entries that were added after the first ones.</summary>
     public Entry[] EntriesFrom(int first) =>
@@ -160,6 +163,7 @@ internal sealed class PendingCommit
             RecoveredKeys = [.. RecoveredKeys],
             OwnIncarnation = ownIncarnation,
             Unconfirmed = Unconfirmed,
+            PositionGap = PositionGap,
         };
     }
 

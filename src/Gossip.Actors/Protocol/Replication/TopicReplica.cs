@@ -31,6 +31,7 @@ public sealed class TopicReplica : IStateMachine
     private readonly ErasureSync _erasures;
     private readonly EntryValidator _rules;
     private readonly LocalAuthor _author;
+    private readonly RollbackGuard _guard;
     private PendingCommit? _committing;
 
     /// <summary>The commit that waits for its erasures to be looked up.</summary>
@@ -60,6 +61,7 @@ public sealed class TopicReplica : IStateMachine
         _sync = new(_topic, options, _ingest, _lanes, new(_topic, rules), _erasures);
         _tracer = new(_topic, _delivery, _sync);
         _pacing = new(_topic.Id, options.Times.PushDelay);
+        _guard = new(_topic, self.Did, _own, _delivery, rules);
     }
 
     /// <inheritdoc cref="AgeAdoption.IsNew"/>
@@ -67,6 +69,13 @@ public sealed class TopicReplica : IStateMachine
     {
         get => _sync.Pulls.Ages.IsNew;
         init => _sync.Pulls.Ages.IsNew = value;
+    }
+
+    /// <summary>Null if the stored logs can be continued without asking a peer.</summary>
+    internal RollbackRisk? RollbackRisk
+    {
+        get => _guard.Risk;
+        init => _guard.Risk = value;
     }
 
     /// <summary>
@@ -77,6 +86,7 @@ public sealed class TopicReplica : IStateMachine
         var before = _topic.Next.Entries.Count;
         _erasures.Hear(signal, now, outbox);
         Receive(signal, now, outbox);
+        _guard.Handle(signal, outbox);
         if (signal is Signal.Received received)
         {
             _tracer.Note(before, received);
@@ -107,9 +117,14 @@ public sealed class TopicReplica : IStateMachine
     private void Commit(ClockReading now, Outbox outbox)
     {
         if (_topic.Next is { Touched.Count: 0, ChangesRights: false, ErasureSlots.Count: 0 }
-            && !_own.HasWork && !_rotation.IsDue)
+            && _topic.Next.PositionGap is null && !_own.HasWork && !_rotation.IsDue)
         {
             return;
+        }
+
+        if (_own.Policy.HasWork)
+        {
+            _guard.PrepareWrite(outbox);
         }
 
         _topic.Next.BeforeOwnPolicy ??= _own.Policy.HasWork ? _topic.Permissions : null;
@@ -121,9 +136,14 @@ public sealed class TopicReplica : IStateMachine
             _own.Carry(erasure, CallId.None);
         }
 
-        Write(_own.Content, now, outbox);
+        if (_own.Content.HasWork && _guard.AllowsPublish(now, outbox))
+        {
+            Write(_own.Content, now, outbox);
+        }
+
         if (_rotation.IsDue)
         {
+            _guard.PrepareWrite(outbox);
             foreach (var end in _rotation.Write(_delivery.Past, now, outbox))
             {
                 if (end.Header.Seq < _topic.Permissions.RulingOn(end.Header.Log).End)
@@ -277,6 +297,9 @@ public sealed class TopicReplica : IStateMachine
 
                 outbox.Add(new Effect.Credit(link, bytes));
                 break;
+            case Signal.Received { Message: GossipMessage.LogGuard } or Signal.ClaimDue
+                or Signal.ReturnEntries or Signal.RolledBack:
+                break;
             case Signal.ErasuresLookedUp found:
                 Commit(found, now, outbox);
                 break;
@@ -333,6 +356,7 @@ public sealed class TopicReplica : IStateMachine
         _policy.Tell(outbox);
         _policy.Show(outbox);
         _own.Resume(_storedIncarnation, outbox);
+        _guard.Start(outbox);
         _policy.Revoke(outbox);
         _topic.TellDurable(outbox);
         _topic.Next.Touched.UnionWith(_topic.Logs.Keys);

@@ -29,6 +29,7 @@ internal static class Handshake
             ReportsDelivery = true,
             Name = options.NodeName,
             RemovesPeers = true,
+            GuardsLogs = true,
         };
 
     public static string NetworkMismatch(string theirs, string own) =>

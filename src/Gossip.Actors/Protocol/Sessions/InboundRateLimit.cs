@@ -47,6 +47,9 @@ internal sealed class InboundRateLimit(Did peer, IPeerRateLimiter peerRateLimite
             case GossipMessage.PolicyOffer said:
                 entries = Cut(said.Entries, [], now, outbox).Entries;
                 return entries.IsEmpty ? null : said with { Entries = entries };
+            case GossipMessage.ReturnedEntries said:
+                entries = Cut(said.Entries, [], now, outbox).Entries;
+                return entries.IsEmpty ? null : said with { Entries = entries };
             case GossipMessage.Heads { AwaitsHeads: true, Rows.IsEmpty: true }:
                 return Take(LimitKind.PeerRows, 1, now, outbox) == 1 ? message : null;
             case GossipMessage.Heads said:

@@ -1,34 +1,46 @@
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
-/// Estimates how far a peer's wall clock is from this node's, for people. Both sides send their
-/// time in the hello, and again in a ping and its pong when either clock is set. The estimate is
-/// too low by the time that the message took.
+/// Estimates how far a peer's wall clock is from this node's. Both sides send their time in the
+/// hello, and again in a ping and its pong when either clock is set or may have drifted. The
+/// estimate is too low by the time that the message took.
 /// </summary>
 internal sealed class PeerClock
 {
     /// <summary>A smaller step is within the error of the estimate.</summary>
     private const long StepMillisecondsMin = 1000;
 
-    /// <summary>The wall clock minus the monotonic clock, when the time was last sent.</summary>
-    private long _sentBase;
+    /// <summary>A clock drifts by far less than a second in this time.</summary>
+    private static readonly TimeSpan SampleLifetime = TimeSpan.FromMinutes(10);
+
+    /// <summary>A sample is also wrong if its message waited while this node was paused.</summary>
+    private static readonly TimeSpan DisagreeingSampleLifetime = TimeSpan.FromSeconds(5);
+
+    /// <summary>The origin of the wall clock when the time was last sent.</summary>
+    private long _sentOrigin;
 
     /// <summary>The token of the last ping with a time, until its pong arrives.</summary>
     private ulong? _unanswered;
 
-    /// <summary>Milliseconds by which the peer is ahead; null if it has sent no time.</summary>
-    public long? Offset { get; private set; }
+    /// <summary>Null if the peer has sent no time.</summary>
+    public ClockSample? Sample { get; private set; }
 
     /// <summary>Returns the time for a message to the peer.</summary>
     public long Send(ClockReading now)
     {
-        _sentBase = BaseOf(now);
+        _sentOrigin = ClockJudge.OriginOf(now);
         return now.UnixMilliseconds;
     }
 
     /// <summary>Takes the time in a message of the peer; 0 if it has none.</summary>
-    public void Receive(long time, ClockReading now) =>
-        Offset = time > 0 ? time - now.UnixMilliseconds : Offset;
+    public void Receive(long time, ClockReading now)
+    {
+        if (time > 0)
+        {
+            var offset = time - now.UnixMilliseconds;
+            Sample = new(offset, ClockJudge.OriginOf(now) + offset, now.Elapsed);
+        }
+    }
 
     /// <summary>Takes a pong. Only that of the last ping shows that no time is delayed.</summary>
     public void Receive(GossipMessage.Pong pong, ClockReading now)
@@ -38,11 +50,13 @@ internal sealed class PeerClock
     }
 
     /// <summary>
-    /// Whether a ping should carry the time: this node's clock was set, or the last such ping is
-    /// still waiting behind other data, which makes its time too old.
+    /// Whether a ping should carry the time: this node's clock was set, the sample is old, or the
+    /// last such ping is still waiting behind other data, which makes its time too old.
     /// </summary>
     public bool IsOutdated(ClockReading now) => _unanswered is not null
-        || (Offset is not null && Math.Abs(BaseOf(now) - _sentBase) >= StepMillisecondsMin);
+        || (Sample is { } sample
+            && (Math.Abs(ClockJudge.OriginOf(now) - _sentOrigin) >= StepMillisecondsMin
+                || now.Elapsed - sample.At >= LifetimeOf(sample)));
 
     public GossipMessage.Ping Ping(ulong token, ClockReading now)
     {
@@ -50,6 +64,6 @@ internal sealed class PeerClock
         return new(token) { Time = Send(now) };
     }
 
-    private static long BaseOf(ClockReading now) =>
-        now.UnixMilliseconds - (long)now.Elapsed.TotalMilliseconds;
+    private static TimeSpan LifetimeOf(ClockSample sample) =>
+        ClockJudge.Agree(sample.Offset, 0) ? SampleLifetime : DisagreeingSampleLifetime;
 }

@@ -179,6 +179,7 @@ public sealed class PeerSession(
                 or GossipMessage.PullRequest or GossipMessage.PullResponse
                 or GossipMessage.Heads or GossipMessage.AntiEntropy or GossipMessage.MeshControl
                 or GossipMessage.ErasureRequest or GossipMessage.ErasureResponse
+                or GossipMessage.LogGuard
                 or GossipMessage.PeersRequest or GossipMessage.PeersResponse):
                 // The receiver of this signal returns the credit.
                 outbox.Tell(new Signal.Received(link, established.Peer.Did, message, bytes)
@@ -190,7 +191,8 @@ public sealed class PeerSession(
                 outbox.Tell(new Signal.Received(link, proven, offer, bytes));
                 return;
             case (State.Established, GossipMessage.PolicyOffer offer)
-                when !_topics.Carries(offer.Topic) && options.JoinOffersFrom.Contains(proven):
+                when !_topics.Carries(offer.Topic) && (options.JoinOffersFrom.Contains(proven)
+                    || OfferedTopic.IsFoundedBy(self.Did, offer)):
                 outbox.Add(new Effect.JoinOffered(link, proven, offer, bytes));
                 return;
             case (State.Established, GossipMessage.GroupReport report)
@@ -304,7 +306,7 @@ public sealed class PeerSession(
             ExchangesPeers = hello.ExchangesPeers && _guest is null,
             HasFinalRevocations = hello.HasFinalRevocations,
             Region = hello.Region,
-            ClockOffset = _clock.Offset,
+            Clock = _clock.Sample,
             Name = hello.Name,
             IsMember = isMember,
             RemovesPeers = isMember && hello.RemovesPeers,
@@ -322,6 +324,7 @@ public sealed class PeerSession(
         _topics.ReadsPartialStatuses = hello.ReadsPartialStatuses;
         _topics.AsksForHeads = hello.AsksForHeads;
         _topics.ReportsDelivery = hello.ReportsDelivery;
+        _topics.GuardingInstance = hello.GuardsLogs ? hello.Instance : null;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);
         PingBeforeOffers(established.Names, outbox);
@@ -515,9 +518,9 @@ public sealed class PeerSession(
             Say(_clock.Ping(++_pings, now), outbox);
         }
 
-        if (established.Peer.ClockOffset != _clock.Offset)
+        if (established.Peer.Clock != _clock.Sample)
         {
-            var peer = established.Peer with { ClockOffset = _clock.Offset };
+            var peer = established.Peer with { Clock = _clock.Sample };
             _state = established with { Peer = peer };
             outbox.Tell(new Signal.PeerUp(link, peer));
         }

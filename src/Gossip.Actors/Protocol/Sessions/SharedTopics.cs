@@ -49,6 +49,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="GossipMessage.Hello.ReportsDelivery"/>
     public bool ReportsDelivery { get; set; }
 
+    /// <inheritdoc cref="Signal.Subscribed.GuardingInstance"/>
+    public ulong? GuardingInstance { get; set; }
+
     /// <summary>Whether the peer reads rounds with a key.</summary>
     public bool TakesKeyedRounds { get; set; }
 
@@ -285,6 +288,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
         GossipMessage.MeshControl(var topic) when !names.Knows(topic) => null,
         GossipMessage.EntryReport(var topic, _, _) when !names.Knows(topic) => null,
         GossipMessage.GroupReport report when !names.Knows(report.Topic) => null,
+        GossipMessage.LogGuard guard when !names.Knows(guard.Topic) => null,
         GossipMessage.AntiEntropy step when !step.Topics.All(t => names.Knows(t.Topic)) =>
             step with { Topics = [.. step.Topics.Where(t => names.Knows(t.Topic))] },
         _ => message,
@@ -391,6 +395,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             IgnoresPageLimit = IgnoresPageLimit,
             AsksForHeads = AsksForHeads,
             ReportsDelivery = ReportsDelivery,
+            GuardingInstance = GuardingInstance,
             TakesPartInGroups = TakesPartInGroups(topic, peer),
             ReadsPartialStatuses = ReadsPartialStatuses,
             IsOutbound = isOutbound,

@@ -161,6 +161,9 @@ public sealed record TopicCommit
     /// </summary>
     internal string? NewSubscription { get; init; }
 
+    /// <summary>Positions to skip, because a peer has revealed lost commits.</summary>
+    internal SeqRange? PositionGap { get; init; }
+
     /// <summary>The incarnation this node writes under from now on; null: no change.</summary>
     public ulong? OwnIncarnation { get; init; }
 }

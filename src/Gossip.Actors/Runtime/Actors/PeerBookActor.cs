@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
@@ -18,6 +19,10 @@ internal sealed class PeerBookActor(
     private readonly ActorSystem _system = Context.System;
     private readonly IActorRef _supervisor = Context.Parent;
 
+    /// <summary>A bootstrap address that led to this node is dialed again, but reported once.
+    /// </summary>
+    private readonly ConcurrentDictionary<string, bool> _ownAddresses = new();
+
     protected override IEnumerable<Signal> InitialSignals =>
         facts.Restrictions is { } restrictions ? [restrictions] : [];
 
@@ -26,9 +31,9 @@ internal sealed class PeerBookActor(
 
     protected override void Perform(Effect effect)
     {
-        if (effect is Effect.Dial(var address))
+        if (effect is Effect.Dial dial)
         {
-            _ = DialAsync(address);
+            _ = DialAsync(dial.Address, dial.WantsNewPeer);
         }
         else
         {
@@ -36,11 +41,16 @@ internal sealed class PeerBookActor(
         }
     }
 
-    private async Task DialAsync(string address)
+    private async Task DialAsync(string address, bool wantsNewPeer)
     {
         try
         {
             var dialed = await dialer.DialAsync(address, Node.Stopping).ConfigureAwait(false);
+            if (wantsNewPeer && !dialed.IsOpen)
+            {
+                return;
+            }
+
             var remote = dialed.RemoteAddress;
             var acceptor = ActorPaths.AcceptorAt(
                 _system, remote.WithProtocol($"akka.{remote.Protocol}"));
@@ -50,7 +60,7 @@ internal sealed class PeerBookActor(
         {
             // Whatever it was: who waits for the result would else wait for ever.
             var isSelf = e is TransportException { IsSelf: true };
-            if (isSelf)
+            if (isSelf && _ownAddresses.TryAdd(address, true))
             {
                 Effects.Reports.Refuse(RefusalCode.SelfDialed, e.Message);
             }

@@ -1,3 +1,4 @@
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
@@ -68,6 +69,12 @@ internal sealed class RetentionActor(
         {
             var expected = follow.UnixMilliseconds - (long)followed.Leap.TotalMilliseconds;
             ages.NoteFollowed(reading, ClockLeap.Between(expected, follow.UnixMilliseconds, 0));
+            var leap = (long)followed.Leap.TotalMilliseconds;
+            if (follow.Expected is null && leap < -ClockJudge.Tolerance)
+            {
+                Node.Logger.ClockIsBehindStore(ClockOffsets.Show(leap));
+            }
+
             Answer(followed);
         }
     }

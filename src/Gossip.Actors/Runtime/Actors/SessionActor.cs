@@ -104,7 +104,8 @@ internal sealed class SessionActor : MachineActor
         if (!_isOver)
         {
             // The session failed, or the node stops without closing it.
-            Effects.Router.Tell(new Signal.PeerDown(_link.Id, "an error occurred on this node"));
+            var down = new Signal.PeerDown(_link.Id, "an error occurred on this node");
+            Effects.TryPerform(new Effect.Tell(down));
         }
 
         _link.Close(_isEndedByPeer);

@@ -14,7 +14,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class TopicReplicaActor(
     SupervisedMachine machine, NodeContext node, EffectRunner effects, TopicRef topic,
     IEntryStore store, ISigner signer, NodeFacts facts, TopicFaults faults, RetentionHolds holds,
-    DeliveryWatermarks watermarks, ConnectionTable connections)
+    DeliveryWatermarks watermarks, ConnectionTable connections, RollbackWatch rollbacks)
     : RestartingActor(machine, node, effects)
 {
     private volatile bool _hasStored;
@@ -49,6 +49,7 @@ internal sealed class TopicReplicaActor(
         return new TopicReplica(record, Node.Self, signer, Node.Options, RandomSource.NextNumber)
         {
             IsNew = () => facts.FirstCopies.ContainsKey(topic.Id),
+            RollbackRisk = rollbacks.RiskOf(topic.Id),
         };
     }
 
@@ -89,6 +90,20 @@ internal sealed class TopicReplicaActor(
             case Effect.ServePull serve:
                 Run(ServeAsync(serve));
                 break;
+            case Effect.ReportRollback(var name):
+                if (rollbacks.Report(name))
+                {
+                    Effects.Router.Tell(new Signal.RolledBack());
+                }
+
+                break;
+            case Effect.RepublishReturned returned:
+                // Their holder sends them again if there is no room.
+                facts.ReturnedEntries.Writer.TryWrite(returned);
+                break;
+            case Effect.ReportLongRevocation(var name, var author, var logs):
+                Node.Logger.RevocationIsLong(author, logs, name, PolicyChange.Revocation.LogsMax);
+                break;
             case Effect.ReportRestored(_, var name, var entries):
                 foreach (var entry in entries)
                 {
@@ -107,6 +122,11 @@ internal sealed class TopicReplicaActor(
     {
         await faults.NoteAsync(commit.Topic, CommitAsync()).ConfigureAwait(false);
         _hasStored = true;
+        if (commit.PositionGap is { } gap)
+        {
+            watermarks.AddGap(commit.Topic, gap);
+        }
+
         Answer(new Signal.Stored(commit.Topic, commit.Number));
 
         async Task CommitAsync()

@@ -10,7 +10,7 @@ namespace Gossip.Actors.Runtime;
 /// <summary>Joins and creates topics, and changes their policies.</summary>
 internal sealed class TopicAdministration(
     NodeContext node, NodeJobs jobs, StoreAccess storage, CarriedTopics topics,
-    TopicConditions conditions, Publisher publisher, ISigner signer,
+    TopicConditions conditions, Publisher publisher, ISigner signer, ForgottenTopics forgotten,
     Func<TopicRef, TopicOrigin, Task> startTopic)
 {
     private const int TopicsAtOnce = 256;
@@ -40,10 +40,17 @@ internal sealed class TopicAdministration(
 
     /// <summary>
     /// Joins a topic that a key in <c>join-offers-from</c> has offered, unless this node has left
-    /// it. Returns whether the node has the topic now. After a failure, it keeps trying.
+    /// it. Returns whether the offer should go to the topic. After a failure, it keeps trying.
     /// </summary>
     public async Task<bool> JoinOfferedAsync(Did sender, GossipMessage.PolicyOffer offer)
     {
+        // Any peer can offer a topic of this node's own key, and must not cause more than a check.
+        if (!node.Options.JoinOffersFrom.Contains(sender)
+            && (topics.Has(offer.Topic) || Verify(offer) is null))
+        {
+            return false;
+        }
+
         try
         {
             return await topics
@@ -61,12 +68,27 @@ internal sealed class TopicAdministration(
         }
     }
 
+    /// <summary>Lists a topic of this node's own key that a refused peer has shown.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task NoteOwnTopicAsync(Did holder, GossipMessage.PolicyOffer offer)
+    {
+        if (!topics.Has(offer.Topic) && OfferedTopic.IsFoundedBy(node.Self.Did, offer)
+            && Verify(offer) is { } offered
+            && !await HasLeftAsync(offered.Topic.Name).ConfigureAwait(false))
+        {
+            forgotten.Note(offered, holder);
+        }
+    }
+
     /// <summary>Joins a topic that no member has offered, so that no catch-up is awaited.</summary>
     /// <exception cref="GossipException">topics-too-many, store-…, stopped.</exception>
     public Task JoinAsNewAsync(TopicRef topic, CancellationToken stop) => topics.ChangeAsync(
         topic.Id, () => StoreAndCarryAsync(topic, null, TopicOrigin.Created, stop), stop);
 
-    /// <summary>Creates a topic that this node owns; its first entry names it.</summary>
+    /// <summary>
+    /// Creates a topic that this node owns; its first entry names it. If peers hold such a topic
+    /// from before this node was restored, it takes that one back instead.
+    /// </summary>
     public async Task<TopicRef> CreateAsync(
         string label, PolicyTerms terms, long entriesMax, CancellationToken stop)
     {
@@ -77,6 +99,12 @@ internal sealed class TopicAdministration(
         {
             throw new GossipException(
                 "topic-exists", $"This node already owns a topic '{label}'. Choose another label.");
+        }
+
+        if (forgotten.Find(name) is { } former)
+        {
+            await TakeBackAsync(former, terms, stop).ConfigureAwait(false);
+            return former.Topic;
         }
 
         var (topic, first) = TopicCreation.Of(
@@ -145,17 +173,61 @@ internal sealed class TopicAdministration(
             return true;
         }
 
-        if (OfferedTopic.Of(offer, node.Options, signer, node.Now.UnixMilliseconds)
-                is not var (topic, first)
-            || await HasLeftAsync(topic.Name).ConfigureAwait(false))
+        if (Verify(offer) is not { } offered
+            || await HasLeftAsync(offered.Topic.Name).ConfigureAwait(false))
         {
             return false;
         }
 
-        await StoreAndCarryAsync(topic, first, node.Stopping).ConfigureAwait(false);
+        if (ChooseName(sender, offered) is not { } topic)
+        {
+            forgotten.Note(offered, sender);
+            return false;
+        }
+
+        await StoreAndCarryAsync(topic, offered.First, node.Stopping).ConfigureAwait(false);
         node.Logger.OfferJoined(topic.Name, sender);
         _labels.Warn([topic]);
         return true;
+    }
+
+    private OfferedTopic? Verify(GossipMessage.PolicyOffer offer) =>
+        OfferedTopic.Of(offer, node.Options, signer, node.Now.UnixMilliseconds);
+
+    /// <summary>
+    /// Returns the name under which an offered topic is joined; null if an operator must decide.
+    /// Of two topics with one name, the first wins, once its founder has invited the sender again.
+    /// </summary>
+    private TopicRef? ChooseName(Did sender, OfferedTopic offered)
+    {
+        var (listed, founder) = (node.Options.JoinOffersFrom, offered.Topic.Name.Owner!);
+        if (topics.Find(offered.Topic.Name) is not { } second)
+        {
+            return listed.Contains(sender) && listed.Contains(founder) ? offered.Topic : null;
+        }
+
+        var report = topics.ReportOf(second.Id);
+        var isWanted = founder == node.Self.Did
+            ? report.Invited?.Allow(sender) == true
+            : sender == founder;
+        var isFirst = report.Policy
+            .Any(entry => entry.Header.IsFounding && entry.Header.Time > offered.FoundedAt);
+        return isWanted && isFirst && storage.Features.TopicRemoval is not null
+            && !node.Options.Topics.Any(configured => configured.Id == second.Id)
+                ? TopicAliases.ForReturned(offered.Topic, second)
+                : null;
+    }
+
+    private async Task TakeBackAsync(OfferedTopic former, PolicyTerms terms, CancellationToken stop)
+    {
+        await JoinAsync(former.Topic, former.First, stop).ConfigureAwait(false);
+        forgotten.Remove(former.Topic.Name);
+        node.Logger.TopicTakenBack(former.Topic.Name);
+        if (terms != former.Founding.Terms)
+        {
+            await GovernAsync(former.Topic.Name, new PolicyCommand.SetTerms(terms), stop)
+                .ConfigureAwait(false);
+        }
     }
 
     private async Task<bool> HasLeftAsync(TopicName topic) =>

@@ -20,6 +20,8 @@ internal sealed class NodeContext(
 
     public ClockReading Now => clock.Now;
 
+    public NodeClock Clock => clock;
+
     public ILogger Logger => logger;
 
     /// <summary>Is cancelled when the node stops, after its sessions have ended.</summary>

@@ -95,7 +95,7 @@ internal sealed class EffectRunner
         return null;
     }
 
-    /// <summary>Keeps the facts that state machines get when they start.</summary>
+    /// <summary>Keeps the facts that state machines get when they start, and jobs need.</summary>
     private void Keep(Signal signal)
     {
         if (signal is Signal.TopicCarried carried)
@@ -105,6 +105,10 @@ internal sealed class EffectRunner
         else if (signal is Signal.PeerRestrictions restrictions)
         {
             _facts.Restrictions = restrictions;
+        }
+        else if (signal is Signal.PeerUp or Signal.PeerDown)
+        {
+            _facts.Contact.Note(signal, _node.Now.Elapsed);
         }
     }
 }

@@ -150,7 +150,7 @@ internal sealed class CarriedTopics
         Labels.IsLabel(name) && _ids.ContainsKey(name) ? Labels.Warning(name) : null;
 
     /// <summary>Work that began before a topic was left may still ask about it.</summary>
-    private Signal.TopicCarried ReportOf(TopicId id) =>
+    public Signal.TopicCarried ReportOf(TopicId id) =>
         _topics.TryGetValue(id, out var report) || _stopped.TryGetValue(id, out report)
             ? report
             : _topics[id];

@@ -64,7 +64,7 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
 
     private IEnumerable<TopicName> Names => topics.Carried.Select(topic => topic.Name);
 
-    private bool IsSite => node.Options is { Preset: not GossipPreset.Hub, JoinOffersFrom: not [] };
+    private bool IsSite => node.Options.IsSite;
 
     /// <summary>
     /// Whether a topic belongs to this node's hub. A topic keeps its name when its owner's key is

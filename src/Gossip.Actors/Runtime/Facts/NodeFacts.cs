@@ -24,6 +24,8 @@ internal sealed class NodeFacts
     /// <summary>The nodes whose message ids count in public topics.</summary>
     public MemberHistory Members { get; } = new();
 
+    public ContactRecord Contact { get; } = new();
+
     /// <summary>
     /// Addresses at which peers are connected: the cluster's members there are not given up.
     /// </summary>
@@ -31,6 +33,9 @@ internal sealed class NodeFacts
 
     /// <summary>The peers that are connected, and the addresses that are dialed.</summary>
     public ImmutableArray<PeerView> Peers { get; private set; } = [];
+
+    /// <inheritdoc cref="StatusView.Peers.Connected"/>
+    public ImmutableArray<Peer> Connected { get; private set; } = [];
 
     /// <summary>How far this node is with its first catch-up, as it tells its peers.</summary>
     public CatchUpStage Stage { get; set; } = CatchUpStage.Searching;
@@ -47,6 +52,12 @@ internal sealed class NodeFacts
     /// </summary>
     public Channel<TopicId> OfferedSchedules { get; } =
         Channel.CreateBounded<TopicId>(WireLimits.TopicsMax);
+
+    /// <summary>
+    /// Pages of this node's withdrawn entries that peers have returned; at most a few megabytes.
+    /// </summary>
+    public Channel<Effect.RepublishReturned> ReturnedEntries { get; } =
+        Channel.CreateBounded<Effect.RepublishReturned>(16);
 
     /// <summary>Whether any topic has a message.</summary>
     public bool HasDeliveredAny => _deliveries.Any(topic => topic.Value.Position > 0);
@@ -79,8 +90,8 @@ internal sealed class NodeFacts
     {
         switch (view)
         {
-            case StatusView.Peers(var all):
-                Peers = all;
+            case StatusView.Peers(var all) peers:
+                (Peers, Connected) = (all, peers.Connected);
                 ConnectedAddresses =
                     [.. all.Where(p => p.State == "connected").Select(p => p.Address)];
                 break;

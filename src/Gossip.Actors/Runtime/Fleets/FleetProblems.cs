@@ -1,15 +1,20 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Finds the sites of a hub that are offline for too long, and the topics that the hub has not sent
-/// to this node.
+/// Finds the sites of a hub that are offline for too long, the topics that the hub has not sent to
+/// this node, and its refusal of this node.
 /// </summary>
-internal sealed class FleetProblems(NodeContext node, HubTopics hub, SiteRoster roster)
+internal sealed class FleetProblems(
+    NodeContext node, HubTopics hub, SiteRoster roster, NodeFacts facts, PeerProblems peerProblems)
 {
     private bool IsEnrolled => node.Options.Preset != GossipPreset.Site || hub.Sites.Any();
 
     public IEnumerable<NodeProblem> FindProblems() =>
-        (IsEnrolled ? FindAwaitedTopics().Concat(FindOverdueSites()) : FindMissingEnrolment())
+        (IsEnrolled
+            ? FindAwaitedTopics().Concat(FindOverdueSites()).Concat(FindRefusal())
+            : FindMissingEnrolment())
         .Select(problem => problem with { Area = ProblemArea.Topic });
 
     /// <summary>Until then, all consumers wait for the same reason.</summary>
@@ -23,6 +28,20 @@ internal sealed class FleetProblems(NodeContext node, HubTopics hub, SiteRoster 
                 hub.EnrolmentAdvice);
         }
     }
+
+    /// <summary>Messages arrive while any node of the hub is connected.</summary>
+    private IEnumerable<NodeProblem> FindRefusal() =>
+        !node.Options.IsSite || facts.Connected.Any(peer => node.Options.IsHubOfSite(peer.Did))
+            ? []
+            : peerProblems.Current(facts.Peers)
+                .Where(seen => node.Options.IsHubOfSite(seen.Peer)
+                    && seen is { IsRefusal: true, Kind: not PeerProblemKind.Stalled })
+                .Take(1)
+                .Select(seen => new NodeProblem(
+                    NodeProblemCodes.SiteRefused,
+                    $"This site's messages do not reach its hub, because the node {seen}",
+                    "Add the site on the hub again, if it was removed or the hub was restored: "
+                    + $"gossip fleet add NAME {node.Self.Did}"));
 
     private IEnumerable<NodeProblem> FindAwaitedTopics() =>
         from topic in hub.OverdueTopics

@@ -58,6 +58,11 @@ internal sealed partial class SiteEnrolment(
                     "member-unknown", $"{stranger} is not a node of the site '{site}'.");
             }
 
+            if (WarningForRemoval(site, nodes) is { } warning)
+            {
+                RemovedOffline(node.Logger, warning);
+            }
+
             // The site's topic comes last, because a repeated call finds the nodes there.
             var leaving = roster.FindKeysIn(topic, topic, named);
             foreach (var affected in hub.Common.Append(topic))
@@ -73,6 +78,16 @@ internal sealed partial class SiteEnrolment(
             Array.ForEach(leaving, did => NodeRemoved(node.Logger, did, site));
             return leaving.Length;
         });
+
+    /// <summary>Returns a warning if nodes that are to be removed may hold unsent messages.
+    /// </summary>
+    public string? WarningForRemoval(string site, string[]? nodes) =>
+        FindTopicOf(site) is { } topic && roster.FindAbsentNodes(topic)
+            .Any(did => nodes is null || nodes.Select(ParseNode).Contains(did))
+            ? $"The site '{site}' is removed although a node of it is offline. Messages that it "
+                + "has not sent are withdrawn. To recover them, add it again, and run gossip "
+                + "withdrawn republish there."
+            : null;
 
     /// <summary>Takes over the fleet's topics that are not yet this node's; returns their number.
     /// </summary>
@@ -119,6 +134,9 @@ internal sealed partial class SiteEnrolment(
 
     [LoggerMessage(991, LogLevel.Information, "Removed the node {did} from the site '{site}'.")]
     private static partial void NodeRemoved(ILogger logger, Did did, string site);
+
+    [LoggerMessage(1116, LogLevel.Warning, "{warning}")]
+    private static partial void RemovedOffline(ILogger logger, string warning);
 
     [LoggerMessage(994, LogLevel.Warning,
         "The node {did} was not invited to the topic '{topic}', because its key was rotated to "

@@ -5,7 +5,8 @@ namespace Gossip.Actors.Runtime;
 
 /// <summary>Adds the lag and the time of the last message to the status of each site.</summary>
 internal sealed class SiteFigures(
-    HubTopics hub, SiteRoster roster, CarriedTopics topics, NodeFacts facts, StoreAccess storage)
+    HubTopics hub, SiteRoster roster, CarriedTopics topics, NodeFacts facts, StoreAccess storage,
+    SharedKeys sharedKeys)
 {
     /// <summary>The dashboard asks every second, so the store is read only after a change.
     /// </summary>
@@ -15,6 +16,7 @@ internal sealed class SiteFigures(
     public async Task<List<SiteStatus>> ListAsync(CancellationToken stop)
     {
         var commonLags = hub.Common.SelectMany(LagsIn).ToLookup(lag => lag.Did, lag => lag.Behind);
+        var shared = sharedKeys.Find().Select(key => $"{key}").ToHashSet();
         var sites = new List<SiteStatus>();
         foreach (var site in roster.List())
         {
@@ -22,6 +24,7 @@ internal sealed class SiteFigures(
             sites.Add(site with
             {
                 LastMessage = await FindLastArrivalAsync(topic, stop).ConfigureAwait(false),
+                SharedKeys = [.. site.Nodes.Where(shared.Contains)],
                 Lag = LagsIn(topic).Where(lag => site.Nodes.Contains(lag.Did))
                     .Max(lag => (long?)lag.Behind + commonLags[lag.Did].Sum()),
             });

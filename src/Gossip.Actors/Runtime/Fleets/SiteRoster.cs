@@ -73,6 +73,13 @@ internal sealed class SiteRoster(
         return [.. keys.Union(successors).Except(staying).Intersect(members)];
     }
 
+    /// <summary>
+    /// Returns the nodes of a site that are not connected here. One that has never been may have
+    /// got its topic from the other node of the hub.
+    /// </summary>
+    public IEnumerable<Did> FindAbsentNodes(TopicName topic) =>
+        SiteNodesOf(topic).Except(connections.All.Select(link => link.Peer));
+
     /// <summary>Lists the sites by name, without the figures that need the store.</summary>
     public List<SiteStatus> List()
     {

@@ -188,7 +188,8 @@ internal sealed class LocalWorker(
         HashSet<long>? expired = null;
         foreach (var delivery in fetched)
         {
-            if (groups.Reader.Expiry.PassesOver(delivery.Entry.Payloads[delivery.Index]))
+            var message = delivery.Entry.Payloads[delivery.Index];
+            if (groups.Reader.Expiry.PassesOver(message, decidesForOthers: true))
             {
                 expired ??= [];
                 expired.Add(delivery.Token);

@@ -13,7 +13,6 @@ internal sealed class LatestCompactor(
     private const long SnapshotBytesMax = (long)SnapshotPart.BytesMax * SnapshotPart.CountMax;
 
     private readonly NodeContext _node = parts.Node;
-    private readonly ClockCheck _clock = new(parts.Node.Options.Retention.ClockGrace);
     private readonly Random _random = RandomSource.NewGenerator();
     private readonly SemaphoreSlim _writing = new(1);
     private ImmutableHashSet<SnapshotPlace> _marked = reader.Release.ReliedOn;
@@ -144,15 +143,8 @@ internal sealed class LatestCompactor(
         }
     }
 
-    /// <summary>The caller holds the reader's lock.</summary>
-    private DeletionHorizon ReadHorizon()
-    {
-        var now = _node.Now;
-        _clock.Read(now);
-        _clock.Follow();
-        var keep = Options.KeepDeletions ?? _node.Options.Retention.KeepDeletions;
-        return new(now.UnixMilliseconds, keep, _clock.IsBelieved);
-    }
+    private DeletionHorizon ReadHorizon() =>
+        new(_node.Clock.Judge(), Options.KeepDeletions ?? _node.Options.Retention.KeepDeletions);
 
     private void ThrowIfTooLarge(long bytes)
     {

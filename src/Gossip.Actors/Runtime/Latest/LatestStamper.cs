@@ -1,11 +1,12 @@
 using System.Globalization;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Checks this node's writes, and gives them their key and version. Thread-safe.</summary>
 internal sealed class LatestStamper(
-    TopicName topic, LatestReader reader, LatestCompactor compactor, TimeProvider time)
+    TopicName topic, LatestReader reader, LatestCompactor compactor, NodeClock clock)
 {
     private static readonly string[] StampHeaders =
         [LatestHeaders.Key, LatestHeaders.Version, LatestHeaders.Deleted, SnapshotPart.Header];
@@ -45,14 +46,14 @@ internal sealed class LatestStamper(
     public PublishOptions Stamp(string key, bool isDeletion, PublishOptions options)
     {
         Check(key, isDeletion);
-        var version = NextVersion(key, LatestWrite.VersionAt(time.GetUtcNow()));
+        var version = NextVersion(key, LatestWrite.VersionAt(clock.CorrectedTime));
         return options with { Headers = HeadersOf(key, version, isDeletion, options.Headers) };
     }
 
     /// <exception cref="GossipException">latest-….</exception>
     public List<OutgoingMessage> Stamp(IEnumerable<LatestWrite> writes)
     {
-        var now = LatestWrite.VersionAt(time.GetUtcNow());
+        var now = LatestWrite.VersionAt(clock.CorrectedTime);
         var messages = new List<OutgoingMessage>();
 
         // A write without a version must also win over the earlier ones of its batch. An equal

@@ -33,7 +33,7 @@ internal sealed class LatestTopic : IAsyncDisposable
         Follower = new(parts, topic.Id, _reader, _closing.Token);
         Compactor = new(parts, topic, _reader, Follower) { Options = options };
         View = new(node, _reader, Follower, _closing.Token);
-        Stamper = new(topic.Name, _reader, Compactor, node.Time);
+        Stamper = new(topic.Name, _reader, Compactor, node.Clock);
         var upkeep = Describe("update its state", UpdateAsync) with
         {
             NextChange = () => Task.WhenAny(parts.Watermarks.NextMove(topic.Id), _compactionDue),

@@ -10,7 +10,7 @@ internal sealed class LatestView(
 {
     private readonly LatestWatchers _watchers = new(reader.Table);
 
-    private long Now => node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long Now => node.Clock.Judge().ExpiredBy;
 
     /// <summary>Returns the winning write of a key, even a deletion or an expired one.</summary>
     public KeyedWrite? FindWinner(string key)

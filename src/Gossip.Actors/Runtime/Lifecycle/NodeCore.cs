@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Storage;
@@ -25,6 +26,10 @@ internal sealed class NodeCore : IAsyncDisposable
     private readonly KnownPeersFile _knownPeers;
     private readonly PeerHistoryUpkeep _peerHistory;
     private readonly FleetProblems _fleetProblems;
+    private readonly ForgottenTopics _forgotten;
+    private readonly DuplicateTopics _duplicates;
+    private readonly SharedKeys _sharedKeys;
+    private readonly UnsentMessages _unsent;
     private readonly DamagedEntries _damaged;
     private readonly ShutdownHandover _handover;
     private readonly ILogger _logger;
@@ -84,16 +89,20 @@ internal sealed class NodeCore : IAsyncDisposable
         Conditions = new(node, Topics, Outputs.Facts, _router, CreateObserver(), new(Store));
 
         // Publishing.
-        _keyRecovery = new(node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls);
+        Rollbacks = new(node, Outputs.Facts, Store);
+        _keyRecovery =
+            new(node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, Rollbacks);
         Publisher = new(
             _router, Outputs.Calls, Outputs.Status, _keyRecovery, options.Sizes.PublishesMax);
         MessageIds = new(node, Storage, Outputs.Watermarks, Outputs.Facts, Topics);
         PeerWait = new(node, Storage, Outputs.ReplicationAcks, Calls);
-        var writer = new BatchWriter(setup.Parts.Messages, options.Sizes, node.Time);
+        var writer = new BatchWriter(setup.Parts.Messages, options.Sizes, node.Clock);
         var repeats = new RepeatFinder(node, MessageIds, _keyRecovery, Publisher.ThrowIfClosed);
         Outgoing = new(writer, new HeaderReview(logger), repeats, Publisher, PeerWait);
+        _forgotten = new(node, Topics, Outputs.Facts);
         TopicAdministration = new(
-            node, Jobs, Storage, Topics, Conditions, Publisher, Signer, StartTopicAsync);
+            node, Jobs, Storage, Topics, Conditions, Publisher, Signer, _forgotten,
+            StartTopicAsync);
         Replacement = new(
             node, ground.PendingKey, Files, Topics, Publisher, Calls, effects.Reports,
             Outputs.Status);
@@ -117,6 +126,10 @@ internal sealed class NodeCore : IAsyncDisposable
             node, Jobs, Storage, Topics, Outputs.Facts, Outputs.Watermarks, Outputs.Holds.Latest,
             Conditions, Publisher, _router);
         Latest = new(latestParts, Actors.AreIn);
+        var withdrawalHost = new WithdrawalHost(
+            node, Outputs.Facts, MessageIds, Publisher, _router,
+            topic => Latest.Find(topic)?.Compactor.Options.KeepDeletions);
+        Withdrawals = new(node, Jobs, Storage, Topics, Outputs.Facts, withdrawalHost);
         EntityFaults = new(topic => Topics.Find(topic) is not null);
         Trust = new(
             node, Storage, Outputs.Events, Outputs.Facts, Outputs.Status, Outputs.Watermarks,
@@ -141,14 +154,21 @@ internal sealed class NodeCore : IAsyncDisposable
         HubTopics = new(node, Topics, Outputs.Facts);
         var roster = new SiteRoster(node, HubTopics, Outputs.PeerHistory, _connectionTable);
         SiteEnrolment = new(node, HubTopics, roster, TopicAdministration);
-        SiteFigures = new(HubTopics, roster, Topics, Outputs.Facts, Storage);
-        _fleetProblems = new(node, HubTopics, roster);
+        _sharedKeys = new(node, Outputs.Facts, Topics);
+        SiteFigures = new(HubTopics, roster, Topics, Outputs.Facts, Storage, _sharedKeys);
+        _fleetProblems = new(node, HubTopics, roster, Outputs.Facts, Outputs.PeerProblems);
+        Backlogs = new(Storage, Outputs.Watermarks, Outputs.Facts, node.Time);
+        _unsent = new(
+            node, Storage, Topics, HubTopics, roster, Outputs.Watermarks, Calls,
+            (topic, sent, stop) => Backlogs.MeasureAsync(topic, "hub", new(sent, 0), stop));
+        _connections.Evidence = options.HasGuests
+            ? new RefusalEvidence(node, Topics, _router, TopicAdministration)
+            : null;
 
         // Tracing and status.
         Inquiry = new(
             node, new(Storage, Topics, Outputs.Status), tracer, Topics, Outputs.Status, Calls,
             PeerAdministration, Actors, Outputs.PeerProblems);
-        Backlogs = new(Storage, Outputs.Watermarks, Outputs.Facts, node.Time);
         Limits = new(
             options, Outputs.Events, Outputs.Status, _connectionTable, _connections, Publisher,
             _router, ground.Listener);
@@ -157,12 +177,15 @@ internal sealed class NodeCore : IAsyncDisposable
         TopicStatus = new(Storage, Outputs.Status, Outputs.Watermarks, Topics, Conditions);
         Status = new(
             node, Store, Outputs.Foreign, Outputs.PeerProblems, Problems, Outputs.Status, Topics,
-            Readiness, ground.Listener, () => _system.IsMember, CountersOfParts, Actors);
+            Readiness, ground.Listener, () => _system.IsMember, CountersOfParts, Actors, _unsent);
 
         _handover = new(node, Topics, Calls, tracer, copies);
         Removal = new(
             node, Storage, Outputs, Topics, _router, Machines, TopicAdministration, Publisher,
             Actors, Groups, copies, Latest);
+        _duplicates = new(
+            node, Storage, Topics, Outputs.Facts, TopicAdministration, Removal.Leaving, Latest,
+            new(node, Storage, Outputs.Watermarks, withdrawalHost));
 
         var parts = new ActorParts
         {
@@ -180,6 +203,7 @@ internal sealed class NodeCore : IAsyncDisposable
             Trust = Trust,
             Damaged = _damaged,
             Groups = Groups,
+            Rollbacks = Rollbacks,
             Discovered = () => PeerAdministration.Discovered,
             JoinOffered = TopicAdministration.JoinOfferedAsync,
             BeforeTrim = Actors.SaveAsync,
@@ -222,6 +246,8 @@ internal sealed class NodeCore : IAsyncDisposable
 
     public TopicConditions Conditions { get; }
 
+    public RollbackWatch Rollbacks { get; }
+
     public Publisher Publisher { get; }
 
     public MessageIdIndex MessageIds { get; }
@@ -241,6 +267,8 @@ internal sealed class NodeCore : IAsyncDisposable
     public TopicActors Actors { get; }
 
     public LatestTopics Latest { get; }
+
+    public NodeWithdrawals Withdrawals { get; }
 
     public EntityFaults EntityFaults { get; }
 
@@ -356,6 +384,12 @@ internal sealed class NodeCore : IAsyncDisposable
         AccessLog.Report(_logger, Options, _connections.IsSecretNew);
         FleetSetupLog.ReportOptions(_logger, Options);
         PostgresLog.ReportTls(_logger, Options);
+        if (Storage.Features.Database is SqliteStore && Options.DataDirectory is { } directory
+            && NetworkFileSystem.WarningFor(directory) is { } warning)
+        {
+            _logger.OnNetworkFileSystem(warning);
+        }
+
         PassiveConnections.ReportIfOff(System, _connections, _logger);
         Storage.Features.Database?.Damaged = _damaged.Add;
         Storage.Features.Reopen?.Invoke();
@@ -385,7 +419,15 @@ internal sealed class NodeCore : IAsyncDisposable
         // After all actors, so that none misses a peer, and it is known which are barred.
         _connections.Accept();
         Conditions.Start(Jobs);
-        PeerAdministration.FindPeers(_setup.Parts.PeerSources, Jobs);
+        Withdrawals.Start();
+        Jobs.Start(_duplicates.Job);
+        if (Options.IsSite)
+        {
+            Jobs.Start(_unsent.Job);
+        }
+
+        var names = _setup.Parts.Transport is null ? BootstrapNames.WantedBy(Context) : [];
+        PeerAdministration.FindPeers(_setup.Parts.PeerSources.Concat(names), Jobs);
         WatchProblems();
         Supervisor.Tell(new NodeSupervisor.NodeStarted());
         LogStart();
@@ -399,7 +441,15 @@ internal sealed class NodeCore : IAsyncDisposable
         Problems.AddSource(Groups.Directory.FindProblems);
         Problems.AddSource(Latest.FindProblems);
         Problems.AddSource(EntityFaults.FindProblems);
+        Problems.AddSource(Withdrawals.FindProblems);
+        Problems.AddSource(() => ClockProblems.Of(Context.Clock.Judge()));
+        Jobs.Start(Job.Every(
+            MemberContact.BeatInterval, "pause-watch", "The node cannot notice pauses",
+            () => Outputs.Facts.Contact.Read(Context.Now)));
         Problems.AddSource(_fleetProblems.FindProblems);
+        Problems.AddSource(_forgotten.FindProblems);
+        Problems.AddSource(_duplicates.FindProblems);
+        Problems.AddSource(_sharedKeys.FindProblems);
         Jobs.Start(Job.Every(
             NodeProblems.ReadInterval, "problem-log", "The node cannot log its problems",
             () => Problems.Read()));
@@ -423,7 +473,9 @@ internal sealed class NodeCore : IAsyncDisposable
 
     private async Task StartTopicsAsync(CancellationToken stop)
     {
+        await _duplicates.RenameStoredAsync(stop).ConfigureAwait(false);
         var remembered = await Store.TopicsAsync(stop).ConfigureAwait(false);
+        Rollbacks.AddStored(IsStandalone ? [] : remembered);
         await _keyRecovery.BeginAsync(_ground.HasNewKey, remembered.IsEmpty, Context.Stopping)
             .ConfigureAwait(false);
         await Removal.Leaving.BeginAsync(stop).ConfigureAwait(false);
@@ -483,6 +535,10 @@ internal sealed class NodeCore : IAsyncDisposable
         await HandOverAsync(handoverDeadline.Token).WaitAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await writes.ConfigureAwait(false);
+
+        // A member that has just connected gets the progress of the groups before the goodbye.
+        await Task.WhenAny(FlushGroupsAsync(handoverDeadline.Token), _actors.Ended)
+            .ConfigureAwait(false);
         _router.TellSessions(new Signal.Stopping());
         await _connectionTable.DrainAsync().WaitAsync(deadline.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -519,6 +575,16 @@ internal sealed class NodeCore : IAsyncDisposable
         Task EndAsync(Task end) => hasEnded
             ? end
             : Task.WhenAny(end, Task.Delay(_stopTimeout / 4, Time));
+    }
+
+    private async Task FlushGroupsAsync(CancellationToken deadline)
+    {
+        var groups = new MachineId.Groups();
+        var actor = _router.ActorOf(groups);
+        var (call, answer) = Outputs.Calls.Begin<bool>(groups);
+        actor.Tell(new MachineActor.Awaited(new Signal.Stopping(), call), ActorRefs.NoSender);
+        await ((Task)answer).WaitAsync(deadline)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task FinishWritesAsync(CancellationToken deadline)

@@ -35,6 +35,30 @@ internal sealed class TopicLeaving(
         return await LeaveInTurnAsync([topic, .. companions], force, stop).ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// Gives joined topics other names. Readers and peers see that as if the topics were left and
+    /// joined again, but their entries stay.
+    /// </summary>
+    /// <param name="renamed">The new names, in an order in which no name is used twice.</param>
+    /// <param name="stop">Cancels the wait for other changes of the first topic.</param>
+    /// <exception cref="GossipException">topic-in-use, store-…, stopped.</exception>
+    public Task RenameAsync(TopicRef[] renamed, CancellationToken stop) => topics.ChangeAsync(
+        renamed[0].Id,
+        async () =>
+        {
+            var before = Array.ConvertAll(renamed, t => new TopicRef(t.Id, topics.NameOf(t.Id)));
+            Array.ForEach(before, checks.ThrowIfInUse);
+            foreach (var topic in before)
+            {
+                await groups.Directory.StopPatternWorkersAsync(topic.Id).ConfigureAwait(false);
+                await StopActorAsync(topic).ConfigureAwait(false);
+            }
+
+            await RenameStoppedAsync(before, renamed).ConfigureAwait(false);
+            return true;
+        },
+        stop);
+
     /// <summary>Restores the labels of the owned topics that earlier runs have left.</summary>
     public async Task BeginAsync(CancellationToken stop)
     {
@@ -123,6 +147,31 @@ internal sealed class TopicLeaving(
         await TryDeleteLeftAsync().ConfigureAwait(false);
         holds.Forget(topic.Id);
         return new(topic.Name.Value, held.Payloads, held.Bytes);
+    }
+
+    /// <summary>After a failure, only the store knows which names the topics have.</summary>
+    private async Task RenameStoppedAsync(TopicRef[] before, TopicRef[] renamed)
+    {
+        try
+        {
+            await storage
+                .DoAsync(_ => storage.Features.TopicRemoval!.RenameAsync(renamed, node.Stopping))
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            var stored = await storage.AskAsync(store => store.TopicsAsync(node.Stopping))
+                .ConfigureAwait(false);
+            foreach (var topic in before)
+            {
+                await ForgetAsync(topic).ConfigureAwait(false);
+            }
+
+            foreach (var topic in stored.IntersectBy(before.Select(t => t.Id), t => t.Id))
+            {
+                await administration.CarryAsync(topic).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>Returns a generation that is newer than the actor's.</summary>

@@ -46,6 +46,8 @@ internal sealed class NodeReports(NodeContext node, NodeOutputs outputs, Carried
             case Effect.Show(StatusView.Peers peers):
                 outputs.PeerHistory.Update(peers.Connected, node.Now.UnixMilliseconds);
                 outputs.Show(peers);
+                node.Clock.SetWitnesses(
+                    ClockJudge.WitnessesAmong(peers.Connected, node.Self.Did, node.Options));
                 _peerLog.CheckClocks(peers.All);
                 return true;
             case Effect.Show(var view):

@@ -84,6 +84,10 @@ internal sealed class GossipMeter : IDisposable
         Gauge("peers.connected", "Peers that are connected.", status => status.PeersConnected);
         Gauge("partitions",
             "Peers that appear to be unreachable.", status => status.Partitions.Length);
+        Gauge("site.unsent.messages", "Messages of this site that its hub lacks.",
+            status => status.Unsent?.Messages ?? 0);
+        Gauge("site.unsent.age.seconds", "The age of the oldest message that the hub lacks.",
+            status => status.Unsent?.Seconds ?? 0);
         Gauge("twins", "Other processes with this node's key.", status => status.Twins.Length);
         Gauge("limit.used", "Current use of a limit by its heaviest user.", l => l.Use);
         Gauge("limit.max", "The value of a limit; 0 means unlimited.", l => l.Max);

@@ -9,7 +9,8 @@ internal sealed class NodeStatusReader(
     NodeContext node, IEntryStore store, DuplicateIdentityWrites foreignWrites,
     PeerProblems peerProblems, NodeProblems nodeProblems, NodeReadModel readModel,
     CarriedTopics topics, NodeReadiness readiness, IListener? listener, Func<bool> isClusterMember,
-    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors)
+    Func<IEnumerable<KeyValuePair<string, long>>> otherCounters, TopicActors actors,
+    UnsentMessages unsent)
 {
     /// <summary>Anyone can cause one, and people read the list.</summary>
     private const int PeerWarningsMax = 10;
@@ -48,6 +49,7 @@ internal sealed class NodeStatusReader(
                     .Take(PeerWarningsMax).Select(problem => $"{problem}"),
             ],
             Problems = problems,
+            Unsent = unsent.Current,
             TopicWarnings = [.. Describe(problems, ProblemArea.Topic)],
             NotListening = (listener as LateListener)?.Fault,
             ConsumerFault = consumerFault.Length > 0 ? consumerFault : null,

@@ -74,6 +74,22 @@ public sealed class MemoryStore
         },
         stop);
 
+    Task ITopicRemovalStore.RenameAsync(IReadOnlyList<TopicRef> topics, CancellationToken stop) =>
+        Do(
+            () =>
+            {
+                foreach (var (id, name) in topics)
+                {
+                    var topic = Topic(id, name);
+                    _names.Remove(topic.Name.Value);
+                    _names.Add(name.Value, id);
+                    topic.Name = name;
+                }
+
+                return true;
+            },
+            stop);
+
     Task<ImmutableArray<TopicName>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
         Do(() => _left.Names.ToImmutableArray(), stop);
 

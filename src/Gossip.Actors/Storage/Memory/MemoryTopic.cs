@@ -43,11 +43,13 @@ internal sealed class MemoryTopic(TopicId id, TopicName name, SegmentLength segm
     /// <summary>Sets the newest generation; commits of lower ones are refused.</summary>
     public void Advance(long newest) => _generation = newest >= _generation
         ? newest
-        : throw CommitValidator.Superseded(name, newest, _generation);
+        : throw CommitValidator.Superseded(Name, newest, _generation);
 
     public void ResetGeneration() => _generation = 0;
 
     public Entry? Find(EntryId entry) => _byId.GetValueOrDefault(entry);
+
+    public TopicName Name { get; set; } = name;
 
     public IEnumerable<StoredEntry> Locate(EntryId first, EntryId last) =>
         from entry in first == last
@@ -59,7 +61,7 @@ internal sealed class MemoryTopic(TopicId id, TopicName name, SegmentLength segm
     public TopicRecord Load() => new()
     {
         Topic = id,
-        Name = name,
+        Name = Name,
         SegmentLength = segmentLength,
         OwnIncarnation = _ownIncarnation,
         Position = _position,

@@ -263,6 +263,11 @@ internal sealed class SqlCommit(SqlSession session, SqlTopicCache topics)
                 "UPDATE topics SET position = ?2 WHERE number = ?1", topic.Number, topic.Position);
         }
 
+        if (commit.PositionGap is { } gap)
+        {
+            SqlPositionGaps.AddToTopic(session, topic.Number, gap);
+        }
+
         if (commit.Unconfirmed is { } keys)
         {
             SqlUnconfirmedKeys.Replace(session, topic.Number, keys);

@@ -50,6 +50,17 @@ internal static class SqlPositionGaps
             high);
     }
 
+    /// <summary>Adds a gap to a running topic, and to all topics that are joined later.</summary>
+    public static void AddToTopic(SqlSession session, long topic, SeqRange gap)
+    {
+        var high = Math.Max(gap.Last, LastHigh(session) ?? 0);
+        session.SetMeta(HighKey, high.ToString(CultureInfo.InvariantCulture));
+        session.Run(
+            "INSERT INTO position_gaps(topic, low, high) VALUES(?1, ?2, ?3) "
+            + "ON CONFLICT(topic, low) DO UPDATE SET high = excluded.high",
+            topic, gap.First - 1, gap.Last);
+    }
+
     /// <summary>Adds the gap of a new topic: the lost commits may have joined it too.</summary>
     public static void AddToNewTopic(SqlSession session, TopicId topic)
     {

@@ -77,6 +77,9 @@ public abstract class SqlStore
     Task ITopicRemovalStore.LeaveAsync(TopicRef topic, CancellationToken stop) =>
         new SqlTopicRemoval(this, _reads, _cache).LeaveAsync(topic, stop);
 
+    Task ITopicRemovalStore.RenameAsync(IReadOnlyList<TopicRef> topics, CancellationToken stop) =>
+        new SqlTopicRemoval(this, _reads, _cache).RenameAsync(topics, stop);
+
     Task<ImmutableArray<TopicName>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
         _reads.ReadBesideTailAsync(SqlLeftTopics.Names, stop);
 

@@ -23,6 +23,18 @@ internal sealed class SqlTopicRemoval(SqlStore store, SqlReaders reads, Delivere
         cache.Forget(topic.Id);
     }
 
+    public Task RenameAsync(IReadOnlyList<TopicRef> topics, CancellationToken stop) =>
+        store.Writer.WriteAsync(
+            (session, _) => session.Transact(() =>
+            {
+                foreach (var (id, name) in topics)
+                {
+                    session.Run(
+                        "UPDATE topics SET name = ?2 WHERE id = ?1", id.Hash.ToArray(), name.Value);
+                }
+            }),
+            stop);
+
     public async Task DeleteLeftAsync(CancellationToken stop)
     {
         var left = await reads.ReadBesideTailAsync(SqlLeftTopics.Undeleted, stop)

@@ -43,6 +43,10 @@ internal sealed class FleetRoutes(GossipNode node)
         var site = (string)context.Request.RouteValues["site"]!;
         var asked = await PolicyRoutes.ReadAsync(
             context, ApiJson.Shared.RemoveSiteShape, """{} or {"nodes":[DID]}""");
-        return new(site, await node.Fleet.RemoveAsync(site, asked.Nodes, CancellationToken.None));
+        var warning = node.Fleet.WarningForRemoval(site, asked.Nodes);
+        return new(site, await node.Fleet.RemoveAsync(site, asked.Nodes, CancellationToken.None))
+        {
+            Warning = warning,
+        };
     }
 }

@@ -70,6 +70,11 @@ internal static class StatusCommand
             + "one of them, or give it its own data directory";
     }
 
+    private static string Text(UnsentShape unsent) => unsent.Messages == 0
+        ? "none; the hub has all messages"
+        : $"{Plural.Of(unsent.Messages, "message")} that the hub lacks, the oldest from "
+            + $"{TimeSpan.FromSeconds(unsent.AgeSeconds):c} ago";
+
     /// <summary>A node older than 0.4.0 has no list, but describes some of its problems.</summary>
     private static IEnumerable<string> DescribeProblems(StatusShape status) =>
         status.Problems is { } problems
@@ -93,6 +98,7 @@ internal static class StatusCommand
             $"uptime   {TimeSpan.FromMilliseconds(status.UptimeMilliseconds):c}",
             $"peers    {status.PeersConnected} connected",
             $"cluster  {status.Cluster}",
+            .. status.Unsent is { } unsent ? [$"unsent   {Text(unsent)}"] : Array.Empty<string>(),
             .. status.Partitions.Select(apart =>
                 $"peer     {apart.Did}{(apart.Name is null ? "" : $" ({apart.Name})")} "
                 + $"unreachable since {Terminal.Time(apart.SilentSince)}"

@@ -71,7 +71,8 @@ internal static class FleetCommand
         var nodes = Nodes("Revoke only these nodes, for example one that was replaced.");
         return new Command("remove", CommandHelp.Of(
             "Revokes a site's nodes, and keeps its messages.",
-            "Messages that these nodes have not yet sent to the hub are withdrawn.",
+            "Messages that these nodes have not yet sent to the hub are withdrawn, so it warns if "
+            + "one of them is offline.",
             "gossip fleet remove oslo"))
         {
             name, nodes,
@@ -81,20 +82,30 @@ internal static class FleetCommand
                 Content = ApiJson.Content(
                     new RemoveSiteShape(result.GetValue(nodes) is [_, ..] some ? some : null)),
             },
-            site => $"revoked {Plural.Of(site.Revoked, "node")} of site '{site.Name}'");
+            (site, call) =>
+            {
+                if (site.Warning is { } warning)
+                {
+                    call.Terminal.Warn(warning);
+                }
+
+                call.Terminal.Print(
+                    $"revoked {Plural.Of(site.Revoked, "node")} of site '{site.Name}'");
+            });
     }
 
     private static Command List() => new Command("list", CommandHelp.Of(
         "Lists the sites, as this node of the hub sees them.",
         "LAG counts the entries that a connected site has not received. BACKLOG counts the "
-        + "messages of its topic that wait for the hub's slowest consumer.",
+        + "messages of its topic that wait for the hub's slowest consumer. A site is connected "
+        + "twice if two running processes use the key of one of its nodes.",
         "gossip fleet list"))
         .Asks<SitesShape>(
             _ => new(HttpMethod.Get, "/fleet/sites"),
             (fleet, call) => call.Terminal.Table(
                 fleet.Sites,
                 ("SITE", site => site.Name),
-                ("STATE", site => site.State),
+                ("STATE", site => site.SharedKeys is null ? site.State : "connected twice"),
                 ("LAST CONNECTED",
                     site => site.Nodes.Length > 0 ? Terminal.Time(site.LastConnected) : "-"),
                 ("LAST MESSAGE", site => Terminal.Time(site.LastMessage)),

@@ -44,7 +44,7 @@ internal sealed class SimulatedLatest(Cluster cluster, SimulatedNode node, Topic
 
     private long Now => cluster.Epoch + (long)(cluster.Time.Now + ClockError).TotalMilliseconds;
 
-    private DeletionHorizon Horizon => new(Now, KeepDeletions, IsClockTrusted: true);
+    private DeletionHorizon Horizon => new(new(new(TimeSpan.MaxValue, Now)), KeepDeletions);
 
     public static IEnumerable<KeyedWrite> WritesIn(Entry entry) => entry.Payloads
         .Select((payload, index) => KeyedWrite.Read(payload, entry.Dot, index, []))

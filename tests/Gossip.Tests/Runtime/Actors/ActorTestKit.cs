@@ -49,8 +49,9 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         var effects = new EffectRunner(Node, Store, Outputs, Topics, connections);
         Machines = new(effects.Router);
         Calls = new(effects.Router, Outputs.Calls, Storage);
+        var rollbacks = new RollbackWatch(Node, Outputs.Facts, Store);
         var keys = new PublishKeyRecovery(
-            Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls);
+            Node, Storage, Outputs.Watermarks, Outputs.Facts, Topics, Calls, rollbacks);
         Publisher = new(effects.Router, Outputs.Calls, Outputs.Status, keys, callsMax: 16);
         var outside = new Outside(TestActor);
         var observer = new TopicObserver(
@@ -72,6 +73,7 @@ public abstract class ActorTestKit : Akka.TestKit.Xunit2.TestKit
         {
             Node = Node,
             Jobs = jobs,
+            Rollbacks = rollbacks,
             Effects = effects,
             Outputs = Outputs,
             Topics = Topics,

@@ -48,6 +48,9 @@ internal sealed class DeliveryWatermarks
     public void SetGaps(TopicId topic, IntervalSet gaps) =>
         _marks.GetOrAdd(topic, _ => new()).Start(gaps);
 
+    /// <summary>Records further positions that a running topic skips.</summary>
+    public void AddGap(TopicId topic, SeqRange gap) => SetGaps(topic, GapsOf(topic).Add(gap));
+
     /// <summary>
     /// If a position comes from a history that the store has lost, returns the last position before
     /// the loss; otherwise null. The last position of a gap was never given out, and a reader may

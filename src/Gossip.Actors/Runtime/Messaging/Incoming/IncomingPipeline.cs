@@ -13,7 +13,7 @@ internal sealed class IncomingPipeline(
     NodeContext node, StoreAccess storage, CarriedTopics topics, DeliveryWatermarks watermarks,
     NodeFacts facts, MessageIdIndex ids, ReaderWatch watch, Func<TopicRef, ICursorCatchUp> catchUp)
 {
-    public ExpiryCheck Expiry { get; } = new(node.Time);
+    public ExpiryCheck Expiry { get; } = new(node.Clock);
 
     /// <summary>The last position of a topic that can be read.</summary>
     public long NewestOf(TopicName topic) => watermarks.Of(topics.IdOf(topic));

@@ -119,6 +119,23 @@ internal sealed class MessageIdIndex(
             topic, log, slots, (time, copy) => Counts(name, time, copy), stop));
     }
 
+    /// <summary>Finds the original of a copy; null if there is none on this node.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<WithdrawnOriginal?> FindOriginalAsync(
+        TopicId topic, Payload message, CancellationToken stop)
+    {
+        if (WithdrawnCopy.OriginalIdOf(message, topic) is not var (entry, index)
+            || await storage.AskAsync(_ => LocateAsync(entry, stop)).ConfigureAwait(false)
+                is not { Dot: var (log, seq) })
+        {
+            return null;
+        }
+
+        var delivery = facts.DeliveryOf(topic);
+        var isUnique = delivery?.EndOf(log) <= seq && delivery.ForkOf(log) is null;
+        return new(LogKey.Of(log), new(seq, index), isUnique);
+    }
+
     /// <summary>Whether an entry may have a message id that counts.</summary>
     public bool MayHaveIds(TopicId topic, Entry entry) => Store is not null
         && IdentifiedMessage.MayBeIn(entry)
@@ -156,7 +173,7 @@ internal sealed class MessageIdIndex(
         && Counts(topic, other.Receipt.Dot.Log.Author, other.Time);
 
     /// <summary>In a topic with an owner, only the entries of writers are stored.</summary>
-    private bool Counts(TopicName topic, Did author, long time) => !topic.IsPublic
+    public bool Counts(TopicName topic, Did author, long time) => !topic.IsPublic
         || author == node.Self.Did || facts.Members.Includes(author, time)
         || node.Options.Members.Contains(author);
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
@@ -9,14 +10,14 @@ namespace Gossip.Actors.Runtime;
 /// with their headers and ids, and validates them. It waits for nothing and stores nothing, so a
 /// call with an invalid message publishes none.
 /// </summary>
-internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, TimeProvider time)
+internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, NodeClock clock)
 {
     /// <summary>Writes messages that share their options.</summary>
     /// <exception cref="GossipException">A message or an option is invalid.</exception>
     public OutgoingBatch Write<T>(TopicName topic, ReadOnlySpan<T> messages, PublishOptions options)
         where T : notnull
     {
-        var now = time.GetUtcNow();
+        var now = TimeFor(options);
         var serialized = new OutgoingPayload[messages.Length];
         for (var i = 0; i < serialized.Length; i++)
         {
@@ -36,7 +37,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
         TopicName topic, IEnumerable<OutgoingMessage> messages, PublishOptions options,
         HandlerMessageIds? handler)
     {
-        var now = time.GetUtcNow();
+        var now = clock.CorrectedTime;
         var serialized = messages.Select(message =>
         {
             ArgumentNullException.ThrowIfNull(message);
@@ -52,7 +53,7 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
     public OutgoingBatch WriteEntry(
         TopicName topic, ImmutableArray<Payload> payloads, PublishOptions options)
     {
-        var now = time.GetUtcNow();
+        var now = TimeFor(options);
         var labelled = ImmutableArray.CreateRange(
             payloads, payload => OutgoingHeaders.Add(payload, options, now));
         return Complete(topic, OutgoingBatch.Of(labelled, options), isOneEntry: true);
@@ -85,6 +86,10 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
             && options.Headers?.Keys.Any(ContentTypes.IsHeader) == true;
         return OutgoingHeaders.Add(isRelabelled ? new(payload.Data) : payload, options, now);
     }
+
+    /// <summary>Most messages have no deadline, and should not pay for judging the clock.</summary>
+    private DateTimeOffset TimeFor(PublishOptions options) =>
+        options is { HasDelay: false, TimeToLive: null } ? default : clock.CorrectedTime;
 
     private OutgoingPayload Serialize(
         object message, Type declared, PublishOptions options, DateTimeOffset now)

@@ -13,7 +13,7 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class PublishKeyRecovery(
     NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, NodeFacts facts,
-    CarriedTopics topics, MachineCalls calls)
+    CarriedTopics topics, MachineCalls calls, RollbackWatch rollbacks)
 {
     /// <summary>
     /// Arriving entries extend the wait to at most this many timeouts (ten minutes by default), so
@@ -31,7 +31,7 @@ internal sealed class PublishKeyRecovery(
 
     private readonly ConcurrentDictionary<TopicId, Lazy<Task>> _waits = new();
     private readonly TimeSpan _timeout = node.Options.Times.KeyRecoveryTimeout;
-    private bool _mayLackEntries;
+    private volatile bool _mayLackEntries;
 
     /// <summary>The time at which all waits end silently; null: there is no such time.</summary>
     private TimeSpan? _endsAt;
@@ -45,13 +45,15 @@ internal sealed class PublishKeyRecovery(
     /// <param name="stopping">Cancelled when the node stops.</param>
     public async Task BeginAsync(bool hasNewKey, bool isEmpty, CancellationToken stopping)
     {
+        rollbacks.Revealed += () => BeginAgain(stopping);
         if (hasNewKey)
         {
             return;
         }
 
         var isRestored = storage.Features.Database is { } store
-            && await IsRestoredAsync(store, stopping).ConfigureAwait(false);
+            && await IsRestoredAsync(store, store.ShowsLoss, stopping).ConfigureAwait(false);
+        rollbacks.IsRecovering = isRestored;
 
         var isInDoubt = !isRestored && storage.Features.Database is { MovedReason: not null };
 
@@ -88,13 +90,27 @@ internal sealed class PublishKeyRecovery(
         _waits.GetOrAdd(topic, id => new(() => CatchUpAsync(id, throwIfClosed))).Value
             .WaitAsync(stop);
 
+    /// <summary>Handles a loss that a peer has revealed like one that the store has found.
+    /// </summary>
+    private void BeginAgain(CancellationToken stopping)
+    {
+        (_endsAt, _peersExpectedUntil) = (null, node.Now.Elapsed + _timeout);
+        _waits.Clear();
+        _mayLackEntries = true;
+        if (storage.Features.Database is { } store)
+        {
+            _ = IsRestoredAsync(store, hasFoundLoss: true, stopping);
+        }
+    }
+
     /// <summary>
     /// A store reports a restore only when it is first opened. A mark keeps that knowledge through
     /// restarts, until the node has run for as long as a topic can wait.
     /// </summary>
-    private async Task<bool> IsRestoredAsync(SqlStore store, CancellationToken stopping)
+    private async Task<bool> IsRestoredAsync(
+        SqlStore store, bool hasFoundLoss, CancellationToken stopping)
     {
-        if (store.ShowsLoss)
+        if (hasFoundLoss)
         {
             // A node on a full disk must still start.
             await store.SetRecoveringKeysAsync(true)

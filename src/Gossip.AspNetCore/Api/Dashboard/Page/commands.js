@@ -2,6 +2,7 @@
 import { post } from './feed.js';
 import { $, el, keyed, say } from './dom.js';
 import { deadLetters } from './letters.js';
+import { discard, download, republish } from './withdrawn.js';
 import { plural } from './words.js';
 
 const judge = (peer, what, body) => post(`peers/${encodeURIComponent(peer.did)}/${what}`, body);
@@ -9,7 +10,7 @@ const resume = ({ topic, name }, query = '') => post(
   `topics/${encodeURIComponent(topic)}/actors/${encodeURIComponent(name)}/resume${query}`);
 
 /** These change nothing, so everybody gets them. */
-const VIEWS = ['letters'];
+const VIEWS = ['letters', 'export'];
 
 const commands = {
   letters: ['Show dead letters', async (group, name, model) => {
@@ -44,6 +45,13 @@ const commands = {
   skip: ['Skip the entry', async (actor) => {
     await resume(actor, '?skip=true');
     return `${actor.name} continues past the failure at position ${actor.parkedAt}.`;
+  }],
+  republish: ['Publish again', republish],
+  export: ['Export', download],
+  discard: ['Discard…', discard],
+  clock: ['This clock is right', async () => {
+    await post('clock/confirm');
+    return 'The node trusts its clock again.';
   }],
 };
 

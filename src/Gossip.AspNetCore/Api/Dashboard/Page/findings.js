@@ -8,15 +8,29 @@ const LONG = 10 * 60_000;
 const MANY = 20;
 const GROUPS_MAX = 5;
 
+const UNSENT_SECONDS_MIN = 5;
+
 /** A node that is down comes before the problems of consumers, which it may have caused. */
 export function findings(model) {
   const rank = ({ key, level }) => (key === 'silent' ? 0 : level === 'needs' ? 1 : 2);
   const others = [
     ...unfit(model), ...problems(model),
     ...twins(model), ...firstGroups(model), ...judged(model),
-    ...apart(model), ...behind(model), ...blocked(model), ...clock(model),
+    ...apart(model), ...behind(model), ...blocked(model), ...clock(model), ...unsent(model),
   ];
   return [...unready(model), ...others.sort((a, b) => rank(a) - rank(b))];
+}
+
+/** Messages are briefly unsent while they travel, also on a connected site. */
+function unsent({ node }) {
+  const { messages, ageSeconds } = node.unsent ?? {};
+  return !(ageSeconds >= UNSENT_SECONDS_MIN) ? [] : [{
+    level: 'recovering',
+    key: 'unsent',
+    title: `The hub lacks ${plural(messages, 'message')} of this site.`,
+    detail: `The oldest is ${span(ageSeconds * 1000)} old. They are sent when the hub is `
+      + 'reachable. Until then, only this site has them.',
+  }];
 }
 
 /** A first catch-up ends by itself. */

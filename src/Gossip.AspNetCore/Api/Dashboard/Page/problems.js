@@ -22,6 +22,11 @@ const adaptations = new Map(Object.entries({
   'site-not-added': (_, text) => ({
     title: 'This node has not fully joined its fleet.', detail: text,
   }),
+  'messages-withdrawn': ({ topic, subject }, _, model) => !model.isLimited && {
+    commands: ['republish', 'export', 'discard'],
+    target: { topic, author: subject.split('/')[0] },
+  },
+  'clock-in-doubt': () => ({ commands: ['clock'] }),
   'actor-parked': ({ topic, subject }, _, model) => {
     const actor = model.values.get(`actors/${topic}/${subject}`);
     return actor?.state === 'parked' && {

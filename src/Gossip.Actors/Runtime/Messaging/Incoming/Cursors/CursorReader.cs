@@ -72,6 +72,11 @@ internal sealed class CursorReader
     /// </summary>
     public bool HasSeen(LogKey log, MessageSlot slot) => _covered?.Contains(log, slot) == true;
 
+    /// <summary>Whether the reader had gone past a message before it was withdrawn.</summary>
+    public bool HasPassed(WithdrawnOriginal original) =>
+        _trail.Seen.Contains(original.Log, original.Slot)
+        && (original.IsUnique || !HasSeen(original.Log, original.Slot));
+
     /// <summary>The index of the first message to deliver of an entry.</summary>
     public int FirstIndexOf(DeliveredEntry entry) => _covered is null
         ? Start.FirstIndexAt(entry.Position)

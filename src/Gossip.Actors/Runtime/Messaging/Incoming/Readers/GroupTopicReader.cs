@@ -31,6 +31,7 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
                 IsLate = delivered.IsLate,
                 Removals = removals,
                 Copies = selected.Copies,
+                Originals = selected.Originals,
             });
         }
 

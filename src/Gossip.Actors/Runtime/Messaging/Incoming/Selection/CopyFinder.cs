@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Storage;
 
@@ -23,6 +24,22 @@ internal sealed class CopyFinder(
     public ValueTask<ILookup<int, MessageCopy>?> FindAsync(
         DeliveredEntry entry, CancellationToken stop) =>
         index.MayHaveIds(topic, entry.Entry) ? LookUpAsync(entry, stop) : default;
+
+    /// <summary>Returns the withdrawn originals of the messages of an entry, by their index.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<WithdrawnOriginal?[]> FindOriginalsAsync(
+        ImmutableArray<Payload> messages, CancellationToken stop)
+    {
+        var originals = new WithdrawnOriginal?[messages.Length];
+        for (var i = 0; i < originals.Length; i++)
+        {
+            originals[i] =
+                await index.FindOriginalAsync(topic, messages[i], stop).ConfigureAwait(false);
+        }
+
+        return originals;
+    }
 
     private async ValueTask<ILookup<int, MessageCopy>?> LookUpAsync(
         DeliveredEntry entry, CancellationToken stop)

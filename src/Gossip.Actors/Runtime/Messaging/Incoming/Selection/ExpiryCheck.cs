@@ -1,10 +1,11 @@
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Threading;
 
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Recognizes expired messages by the node's clock, and counts them. Thread-safe.
 /// </summary>
-internal sealed class ExpiryCheck(TimeProvider time)
+internal sealed class ExpiryCheck(NodeClock clock)
 {
     private long _passed;
 
@@ -12,11 +13,19 @@ internal sealed class ExpiryCheck(TimeProvider time)
     public long Passed => Interlocked.Read(ref _passed);
 
     /// <summary>Call it once, just before the reader would get the message.</summary>
-    public bool PassesOver(Payload payload)
+    /// <param name="payload">The message.</param>
+    /// <param name="decidesForOthers">Whether other nodes then skip the message too.</param>
+    public bool PassesOver(Payload payload, bool decidesForOthers = false)
     {
         // Most messages never expire, and should not pay for reading the clock.
-        if (payload.HeaderOf(MessageExpiry.Header) is null
-            || !MessageExpiry.IsExpired(payload, time.GetUtcNow()))
+        if (MessageExpiry.Of(payload) is not { } expiry)
+        {
+            return false;
+        }
+
+        var verdict = clock.Judge();
+        if (expiry.ToUnixTimeMilliseconds() > verdict.ExpiredBy
+            || (decidesForOthers && verdict.IsInDoubt))
         {
             return false;
         }

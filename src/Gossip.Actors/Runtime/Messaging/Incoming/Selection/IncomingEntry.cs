@@ -19,6 +19,10 @@ internal sealed record IncomingEntry(
     /// <summary>The copies of each message, by its index; null if none was found.</summary>
     public ILookup<int, MessageCopy>? Copies { get; init; }
 
+    /// <summary>The withdrawn original of each message, by its index; null if none is a copy.
+    /// </summary>
+    public IReadOnlyList<WithdrawnOriginal?>? Originals { get; init; }
+
     /// <summary>Whether the reader's policy selects a message.</summary>
     public bool Includes(int index) => Selection.Includes(this, index);
 }

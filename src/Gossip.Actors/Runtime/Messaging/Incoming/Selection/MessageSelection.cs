@@ -39,6 +39,13 @@ internal sealed class MessageSelection(
             await cursor!.RefreshAsync(entry, stop).ConfigureAwait(false);
         }
 
+        if (policy.FindsCopies && WithdrawnCopy.MayBeIn(entry.Entry))
+        {
+            var originals =
+                await finder!.FindOriginalsAsync(selected.Payloads, stop).ConfigureAwait(false);
+            selected = selected with { Originals = originals };
+        }
+
         return policy.FindsCopies
             && await finder!.FindAsync(entry, stop).ConfigureAwait(false) is { } copies
             ? selected with { Copies = copies }
@@ -66,6 +73,7 @@ internal sealed class MessageSelection(
             && !(policy.HidesGroupRetries
                 && payload.IsRepublishedIn(entry.Delivered.Entry.SignedHeader.Topic))
             && (entry.Copies is null || !HasSeenCopyOf(entry, index))
+            && !(entry.Originals?[index] is { } original && cursor?.HasPassed(original) == true)
             && !(policy.HidesExpired && expiry!.PassesOver(payload));
     }
 

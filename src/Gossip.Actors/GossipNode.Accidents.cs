@@ -1,0 +1,27 @@
+namespace Gossip.Actors;
+
+/// <summary>What an operator does after a restore, a revocation or a wrong clock.</summary>
+public sealed partial class GossipNode
+{
+    /// <summary>Lists withdrawn messages, publishes them again, or discards them.</summary>
+    public WithdrawnMessages Withdrawn => new(this, _node.Withdrawals);
+
+    /// <summary>Whether this node doubts its system clock, and how it corrects it.</summary>
+    public ClockStatus Clock
+    {
+        get
+        {
+            var verdict = _node.Context.Clock.Judge();
+            return new(
+                verdict.IsInDoubt, TimeSpan.FromMilliseconds(verdict.Correction ?? 0),
+                TimeSpan.FromMilliseconds(verdict.Uncertainty));
+        }
+    }
+
+    /// <summary>
+    /// Declares that this node's clock is right, although it has jumped or its peers disagree. The
+    /// node then trusts it until it jumps again, or until the node restarts.
+    /// </summary>
+    /// <returns>Whether the node had doubted its clock.</returns>
+    public bool ConfirmClock() => _node.Context.Clock.Confirm();
+}

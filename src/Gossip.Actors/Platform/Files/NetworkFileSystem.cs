@@ -1,0 +1,29 @@
+namespace Gossip.Actors.Platform;
+
+/// <summary>Recognizes the file systems on which SQLite's write-ahead log is not safe.</summary>
+internal static class NetworkFileSystem
+{
+    /// <summary>The write-ahead log needs memory that all processes share.</summary>
+    private static readonly string[] Formats =
+        ["nfs", "nfs4", "cifs", "smb2", "smb3", "9p", "fuse.sshfs", "ceph", "afs"];
+
+    /// <summary>Returns a warning for the format of a drive; null if it is a local one.</summary>
+    public static string? WarningForFormat(string format) => Formats.Contains(format)
+        ? $"The data directory is on a network file system ({format}), where SQLite can corrupt "
+            + "its data. Use a local disk."
+        : null;
+
+    /// <summary>Returns null also if the system does not tell the format.</summary>
+    public static string? WarningFor(string directory)
+    {
+        try
+        {
+            return WarningForFormat(new DriveInfo(Path.GetFullPath(directory)).DriveFormat);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException
+            or ArgumentException)
+        {
+            return null;
+        }
+    }
+}

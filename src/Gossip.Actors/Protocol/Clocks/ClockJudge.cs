@@ -1,0 +1,186 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// The one rule for wall clocks. A node doubts its clock unless more than half of its witnesses,
+/// counting itself, agree with it. A node without witnesses doubts it only after a jump.
+/// </summary>
+internal sealed class ClockJudge
+{
+    /// <summary>In milliseconds. Well above the error of an estimate over a slow network.</summary>
+    public const long Tolerance = 30_000;
+
+    /// <summary>
+    /// How long a clock must run evenly after a jump. It is also how long the last witnesses still
+    /// count after they have left, so that restarting one does not let a wrong clock act.
+    /// </summary>
+    public static readonly TimeSpan SettlingTime = TimeSpan.FromMinutes(10);
+
+    /// <summary>The start of 1980. A device without a battery begins to count in 1970.</summary>
+    private const long SetClockMin = 315_532_800_000;
+
+    private ImmutableArray<ClockWitness> _witnesses = [];
+
+    /// <summary>When the witnesses left; null while they are connected.</summary>
+    private TimeSpan? _aloneSince;
+
+    private long? _origin;
+    private long? _originBeforeJump;
+
+    /// <summary>The last origin with which a majority has agreed.</summary>
+    private long? _agreedOrigin;
+
+    private TimeSpan _jumpedAt;
+    private bool _isConfirmed;
+    private bool _isOutvoted;
+
+    public static long OriginOf(ClockReading now) =>
+        now.UnixMilliseconds - (long)now.Elapsed.TotalMilliseconds;
+
+    public static bool WasNeverSet(long unixMilliseconds) => unixMilliseconds < SetClockMin;
+
+    public static bool Agree(long one, long? other) =>
+        other is { } known && Math.Abs(one - known) <= Tolerance;
+
+    /// <summary>Returns the peers whose clocks count: a stranger or a site is no witness.</summary>
+    public static ImmutableArray<ClockWitness> WitnessesAmong(
+        IEnumerable<Peer> connected, Did self, GossipOptions options) =>
+    [
+        .. connected
+            .Select(peer => (Peer: peer, IsHub: options.IsHubOfSite(peer.Did) && !peer.IsMember))
+            .Where(link => link.Peer.Clock is not null && link.Peer.Did != self
+                && (link.Peer.IsMember || link.IsHub))
+            .Reverse().DistinctBy(link => link.Peer.Did)
+            .Select(link => new ClockWitness(
+                link.Peer.Did, link.Peer.Name, link.Peer.Clock!.Value, link.IsHub)),
+    ];
+
+    public void SetWitnesses(ImmutableArray<ClockWitness> connected, ClockReading now)
+    {
+        Judge(now);
+        if (!connected.IsEmpty)
+        {
+            (_witnesses, _aloneSince) = (connected, null);
+        }
+        else if (_aloneSince is null)
+        {
+            // The machine may have slept, which stops the monotonic clock and spoils old samples.
+            _witnesses = _witnesses.RemoveAll(witness => witness.Sample.At < _jumpedAt);
+            _aloneSince = now.Elapsed;
+        }
+    }
+
+    /// <summary>Trusts the clock until it jumps. Returns whether it was in doubt.</summary>
+    public bool Confirm(ClockReading now)
+    {
+        var wasInDoubt = Judge(now).IsInDoubt;
+        _isConfirmed |= wasInDoubt;
+        _originBeforeJump = null;
+        return wasInDoubt;
+    }
+
+    public ClockVerdict Judge(ClockReading now)
+    {
+        var origin = OriginOf(now);
+        FollowJumps(origin, now.Elapsed);
+        if (!_isOutvoted && now.Elapsed - _aloneSince >= SettlingTime)
+        {
+            _witnesses = [];
+        }
+
+        var verdict = _witnesses.IsEmpty ? JudgeAlone(now, origin) : JudgeByVote(now, origin);
+        _isOutvoted = verdict.Correction is not null;
+        return verdict;
+    }
+
+    private void FollowJumps(long origin, TimeSpan elapsed)
+    {
+        if (_origin is { } last && !Agree(origin, last))
+        {
+            _originBeforeJump ??= last;
+            (_jumpedAt, _isConfirmed) = (elapsed, false);
+            if (_aloneSince is not null)
+            {
+                _witnesses = _witnesses.RemoveAll(witness => !Agree(origin, witness.Sample.Origin));
+            }
+        }
+
+        _origin = origin;
+        if (Agree(origin, _originBeforeJump) || elapsed - _jumpedAt >= SettlingTime)
+        {
+            _originBeforeJump = null;
+        }
+    }
+
+    private ClockVerdict JudgeAlone(ClockReading now, long origin) =>
+        _originBeforeJump is not { } before ? new(now) : new(now)
+        {
+            IsInDoubt = true,
+            Jump = origin - before,
+            Uncertainty = Math.Max(0, origin - before),
+            OwnCorrection = Math.Min(0, before - origin),
+        };
+
+    private ClockVerdict JudgeByVote(ClockReading now, long origin)
+    {
+        var supporters = CountAgreeingWith(origin);
+        ImmutableArray<(ClockWitness Witness, long Offset)> dissenters =
+            supporters == _witnesses.Length ? [] :
+            [
+                .. from witness in _witnesses
+                   where !Agree(origin, witness.Sample.Origin)
+                   select (witness, witness.Sample.Origin - origin),
+            ];
+        if (IsMajority(supporters + 1) || _isConfirmed)
+        {
+            (_agreedOrigin, _originBeforeJump) = (origin, null);
+            var isVouchedFor = !WasNeverSet(now.UnixMilliseconds);
+            return new(now) { IsVouchedFor = isVouchedFor, Dissenters = dissenters };
+        }
+
+        var former = _agreedOrigin ?? _originBeforeJump;
+        var elected = FindMajority(origin, former);
+        var correction = (elected ?? FindHub(origin))?.Sample.Origin - origin;
+        var ownCorrection = Math.Min(0, Math.Min(correction ?? 0, (former - origin) ?? 0));
+        return new(now)
+        {
+            IsInDoubt = true,
+            IsVouchedFor = elected is not null,
+            Correction = correction,
+            Uncertainty = correction is null ? -Math.Min(0, dissenters.Min(d => d.Offset)) : 0,
+            OwnCorrection = elected is null ? ownCorrection : correction!.Value,
+            Jump = (origin - _originBeforeJump) ?? 0,
+            Dissenters = dissenters,
+        };
+    }
+
+    /// <summary>
+    /// Finds a witness of the time that most nodes have. This node votes with the time that it had
+    /// before its clock moved, or with any time if its clock was never set.
+    /// </summary>
+    private ClockWitness? FindMajority(long origin, long? former) => _witnesses
+        .Where(witness => !WasNeverSet(witness.Sample.Origin))
+        .Where(witness => !Agree(origin, witness.Sample.Origin))
+        .FirstOrDefault(witness => IsMajority(CountAgreeingWith(witness.Sample.Origin)
+            + (Agree(witness.Sample.Origin, former) || WasNeverSet(origin) ? 1 : 0)));
+
+    /// <summary>A site follows its hub, unless it has seen the hub's clock move away.</summary>
+    private ClockWitness? FindHub(long origin) => Agree(origin, _agreedOrigin)
+        ? null
+        : _witnesses.FirstOrDefault(witness => witness.IsHub
+            && !WasNeverSet(witness.Sample.Origin) && !Agree(origin, witness.Sample.Origin));
+
+    private int CountAgreeingWith(long origin)
+    {
+        var count = 0;
+        foreach (var witness in _witnesses)
+        {
+            count += Agree(origin, witness.Sample.Origin) ? 1 : 0;
+        }
+
+        return count;
+    }
+
+    private bool IsMajority(int votes) => 2 * votes > _witnesses.Length + 1;
+}

@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// What a node believes of the time. Times are in Unix milliseconds. An origin is the time at which
+/// the monotonic clock began, according to one wall clock.
+/// </summary>
+/// <param name="Reading">The node's own clocks.</param>
+internal readonly record struct ClockVerdict(ClockReading Reading)
+{
+    /// <summary>While this is true, the node takes no irreversible step for others.</summary>
+    public bool IsInDoubt { get; init; }
+
+    /// <summary>Whether other nodes agree with the clock, or have given a correction.</summary>
+    public bool IsVouchedFor { get; init; }
+
+    /// <summary>What must be added to the wall clock; null if that is unknown or needless.
+    /// </summary>
+    public long? Correction { get; init; }
+
+    /// <summary>By how much the time may be earlier than <see cref="Now"/>.</summary>
+    public long Uncertainty { get; init; }
+
+    /// <summary>
+    /// What must be added to the wall clock to judge this node's own deadlines. A single peer with
+    /// another time must neither end nor delay them.
+    /// </summary>
+    public long OwnCorrection { get; init; }
+
+    /// <summary>The jump that has caused the doubt; 0 if there was none.</summary>
+    public long Jump { get; init; }
+
+    /// <summary>The witnesses that disagree, each with the milliseconds by which it is ahead.
+    /// </summary>
+    public ImmutableArray<(ClockWitness Witness, long Offset)> Dissenters { get; init; } = [];
+
+    /// <summary>The time from which deadlines and versions are computed.</summary>
+    public long Now => Reading.UnixMilliseconds + (Correction ?? 0);
+
+    /// <summary>The time by which something has certainly expired.</summary>
+    public long ExpiredBy => Now - Uncertainty;
+
+    public long Origin => ClockJudge.OriginOf(Reading) + (Correction ?? 0);
+
+    public long OwnOrigin => ClockJudge.OriginOf(Reading) + OwnCorrection;
+
+    /// <summary>Whether the node doubts its clock, and does not know the right time.</summary>
+    public bool IsTimeUnknown => IsInDoubt && Correction is null;
+}

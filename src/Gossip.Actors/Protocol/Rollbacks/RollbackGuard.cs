@@ -1,0 +1,140 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Protects a topic against nodes that were started from an old or copied disk: it has this node's
+/// logs confirmed, confirms those of peers, and returns withdrawn entries to their author.
+/// </summary>
+internal sealed class RollbackGuard(
+    TopicState topic, Did self, LocalLogs own, Delivery delivery, EntryValidator rules)
+{
+    private readonly GuardingPeers _peers = new(topic);
+    private LogConfirmations? _confirmations;
+    private LogContinuation? _continuation;
+    private bool _hasSkipped;
+
+    public RollbackRisk? Risk { get; set; }
+
+    private LogConfirmations Confirmations => _confirmations ??= new(topic, self, _peers);
+
+    /// <summary>Call this method when the node has resumed the incarnation in its store.</summary>
+    public void Start(Outbox outbox)
+    {
+        if (Risk is not null)
+        {
+            _continuation = new(topic, self, own, _peers, Risk.IsDialing);
+            _continuation.Begin(outbox);
+        }
+    }
+
+    /// <summary>Handles the signals that concern it, and ignores the others.</summary>
+    public void Handle(Signal signal, Outbox outbox)
+    {
+        switch (signal)
+        {
+            case Signal.Subscribed { IsSubscribed: true, GuardingInstance: not null } peer:
+                _peers.Add(peer);
+                _confirmations?.AnswerIfAsked(peer.Link, outbox);
+                _continuation?.Ask(peer, outbox);
+                break;
+            case Signal.Subscribed { IsSubscribed: false } peer:
+                Forget(peer.Link, hasStopped: false);
+                break;
+            case Signal.PeerDown down:
+                Forget(down.Link, down.IsLeaving);
+                break;
+            case Signal.Received(var link, _, GossipMessage.LogGuard message, var bytes):
+                Receive(link, message, outbox);
+                outbox.Add(new Effect.Credit(link, bytes));
+                break;
+            case Signal.ReturnEntries(_, var entries):
+                ReturnToAuthor(entries, outbox);
+                break;
+            case Signal.RolledBack:
+                SkipPositions();
+                break;
+        }
+
+        if (own.TakeLoss())
+        {
+            ReportRollback(outbox);
+        }
+    }
+
+    /// <summary>Whether a publish may be written now; otherwise it waits briefly.</summary>
+    public bool AllowsPublish(ClockReading now, Outbox outbox) =>
+        _continuation?.TryDecide(now, outbox) != false;
+
+    /// <summary>Prepares a write that cannot wait, such as a revocation with its last slots.
+    /// </summary>
+    public void PrepareWrite(Outbox outbox) => _continuation?.Decide(outbox);
+
+    private void Receive(Link link, GossipMessage.LogGuard message, Outbox outbox)
+    {
+        switch (message)
+        {
+            case GossipMessage.LogClaim claim:
+                Confirmations.Receive(link, claim, outbox);
+                break;
+            case GossipMessage.LogVerdict(_, var answer):
+                if (_continuation?.Receive(link, answer, outbox) == true
+                    && answer == ClaimAnswer.Outdated)
+                {
+                    ReportRollback(outbox);
+                }
+
+                break;
+            case GossipMessage.ReturnedEntries(_, var entries):
+                if (_peers.Find(link) is { } peer && _peers.IsTrusted(peer)
+                    && entries.Where(IsOwnForkedEntry).ToImmutableArray() is [_, ..] returned)
+                {
+                    outbox.Add(new Effect.RepublishReturned(topic.Id, returned));
+                }
+
+                break;
+        }
+    }
+
+    private bool IsOwnForkedEntry(Entry entry) => entry.Header.Log.Author == self
+        && topic.Logs.GetValueOrDefault(entry.Header.Log) is { } state
+        && entry.Header.Seq >= state.Closure?.Slot
+        && entry.Header.Seq < topic.Permissions.RulingOn(state.Log).End
+        && rules.RefusalOf(entry) is null && rules.IsSigned(entry);
+
+    private void ReturnToAuthor(ImmutableArray<Entry> entries, Outbox outbox)
+    {
+        foreach (var peer in _peers.All.Where(peer => peer.Did == entries[0].Header.Log.Author))
+        {
+            outbox.Send(peer.Link, new GossipMessage.ReturnedEntries(topic.Id, entries));
+        }
+    }
+
+    private void Forget(Link link, bool hasStopped)
+    {
+        _confirmations?.Forget(link, hasStopped);
+        _continuation?.Forget(link);
+        _peers.Remove(link);
+    }
+
+    /// <summary>This topic skips at once, before it places the entries that come back.</summary>
+    private void ReportRollback(Outbox outbox)
+    {
+        if (Risk?.IsLossKnown() == false)
+        {
+            SkipPositions();
+            outbox.Add(new Effect.ReportRollback(topic.Name));
+        }
+    }
+
+    /// <summary>Readers may hold positions that the lost commits gave to other entries.</summary>
+    private void SkipPositions()
+    {
+        if (!_hasSkipped && Risk?.FindGapEnd is { } findEnd)
+        {
+            _hasSkipped = true;
+            delivery.SkippedTo = findEnd(Math.Max(delivery.Position, delivery.SkippedTo));
+            topic.Next.PositionGap = new(delivery.Position + 1, delivery.SkippedTo);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+namespace Gossip.Actors.Protocol;
+
+/// <summary>
+/// Says what a topic must guard against when its state was read from a disk that can be an image or
+/// a snapshot. A topic has none if no other node can hold its entries.
+/// </summary>
+internal sealed record RollbackRisk
+{
+    /// <summary>Whether a first dial is under way, for which a publish may wait briefly.</summary>
+    public required Func<bool> IsDialing { get; init; }
+
+    /// <summary>Whether the node already knows that its store may lack its own entries.</summary>
+    public required Func<bool> IsLossKnown { get; init; }
+
+    /// <summary>
+    /// Returns the last position to skip above a used one; null if the store cannot skip any.
+    /// </summary>
+    public Func<long, long>? FindGapEnd { get; init; }
+}

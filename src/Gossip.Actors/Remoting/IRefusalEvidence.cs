@@ -1,0 +1,19 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Remoting;
+
+/// <summary>
+/// The signed policy entries that a hub and a site exchange when the hub refuses the site. They
+/// tell a removed site of its revocation, and a restored hub of a topic that it has forgotten.
+/// </summary>
+internal interface IRefusalEvidence
+{
+    /// <summary>Returns the entries for a peer; each of them is about that peer.</summary>
+    /// <param name="peer">The key that the connection has proven.</param>
+    /// <param name="isRefusedHere">Whether this node refuses the peer, or the peer this node.
+    /// </param>
+    IEnumerable<Entry> FindFor(Did peer, bool isRefusedHere);
+
+    /// <summary>Receives a peer's entries, whose signatures have not been checked.</summary>
+    Task ReceiveAsync(Did peer, IReadOnlyList<Entry> entries, bool isRefusedHere);
+}

@@ -1,0 +1,73 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Knows whether the node's store may lack commits, and which topics must therefore have their logs
+/// confirmed by a peer. Thread-safe.
+/// </summary>
+internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, IEntryStore store)
+{
+    /// <summary>The time in which a new session names its topics.</summary>
+    private const long NamingMilliseconds = 2000;
+
+    private readonly ConcurrentDictionary<TopicId, bool> _storedTopics = new();
+    private int _isRevealed;
+
+    /// <summary>Is raised once, when a peer reveals a loss that the store has not noticed.
+    /// </summary>
+    public event Action? Revealed;
+
+    /// <summary>Whether the store was restored, by its own evidence or by that of a peer.</summary>
+    public bool IsRestored => Volatile.Read(ref _isRevealed) == 1 || Database?.ShowsLoss == true;
+
+    /// <summary>Whether an earlier run has found a loss, and not finished its recovery.</summary>
+    public bool IsRecovering { get; set; }
+
+    private SqlStore? Database => StoreFeatures.Of(store).Database;
+
+    /// <summary>Names the topics that an earlier run has stored and that peers can hold.</summary>
+    public void AddStored(IEnumerable<TopicRef> topics)
+    {
+        foreach (var topic in topics)
+        {
+            _storedTopics[topic.Id] = true;
+        }
+    }
+
+    public RollbackRisk? RiskOf(TopicId topic) => !_storedTopics.ContainsKey(topic) ? null : new()
+    {
+        IsDialing = IsDialing,
+        IsLossKnown = () => Volatile.Read(ref _isRevealed) == 1 || IsRecovering
+            || Database?.MovedReason is not null || facts.FirstCopies.ContainsKey(topic),
+        FindGapEnd = Database is null
+            ? null
+            : used => SqlPositionGaps.HighAfter(used, node.Time.GetUtcNow()),
+    };
+
+    /// <summary>Returns true at the first report.</summary>
+    public bool Report(TopicName topic)
+    {
+        if (Interlocked.Exchange(ref _isRevealed, 1) == 1)
+        {
+            return false;
+        }
+
+        LogRollback(node.Logger, topic);
+        Revealed?.Invoke();
+        return true;
+    }
+
+    [LoggerMessage(1110, LogLevel.Warning,
+        "A peer holds messages of this node in topic '{topic}' that its store lacks. The node was "
+        + "started from a disk image or a snapshot, or another process uses its key. It fetches "
+        + "these messages, and continues in new logs and at higher positions.")]
+    private static partial void LogRollback(ILogger logger, TopicName topic);
+
+    private bool IsDialing() => facts.Peers.Any(peer => peer is { IsDialed: true, Attempts: 0 }
+        && (peer.Successes == 0 || Math.Abs(node.Now.UnixMilliseconds - peer.LastSeen)
+            < NamingMilliseconds));
+}

@@ -1,0 +1,48 @@
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Remoting;
+
+namespace Gossip.Actors.Runtime;
+
+/// <inheritdoc cref="IRefusalEvidence"/>
+internal sealed class RefusalEvidence(
+    NodeContext node, CarriedTopics topics, SignalRouter router, TopicAdministration administration)
+    : IRefusalEvidence
+{
+    /// <summary>Site topics come first, because only so many entries fit.</summary>
+    public IEnumerable<Entry> FindFor(Did peer, bool isRefusedHere) =>
+        from found in topics.Carried
+            .Select(topic => (topic.Name, Entries: EntriesOf(topic, peer, isRefusedHere)))
+            .Where(found => found.Entries.Any())
+        orderby FleetTopics.SiteOf(found.Name.Value) is null
+        from entry in found.Entries
+        select entry;
+
+    public async Task ReceiveAsync(Did peer, IReadOnlyList<Entry> entries, bool isRefusedHere)
+    {
+        foreach (var topic in entries.GroupBy(entry => entry.SignedHeader.Topic))
+        {
+            var offer = new GossipMessage.PolicyOffer([.. topic]);
+            if (isRefusedHere)
+            {
+                await administration.NoteOwnTopicAsync(peer, offer).ConfigureAwait(false);
+            }
+            else if (node.Options.JoinOffersFrom.Contains(peer) && topics.Has(topic.Key)
+                && !topics.NameOf(topic.Key).IsPublic)
+            {
+                router.Tell(new Signal.Received(default, peer, offer, 0));
+            }
+        }
+    }
+
+    private IEnumerable<Entry> EntriesOf(Signal.TopicCarried topic, Did peer, bool isRefusedHere) =>
+        isRefusedHere ? NoticeOf(topic, peer)
+        : node.Options.JoinOffersFrom.Contains(peer)
+            ? topic.Policy.Where(e => e.Header.IsFounding && e.Header.Log.Author == peer)
+        : [];
+
+    private static IEnumerable<Entry> NoticeOf(Signal.TopicCarried topic, Did peer) =>
+        topic is { Scope: TopicScope.Global, Notices: { } notices }
+        && notices.TryGetValue(peer, out var notice)
+            ? notice
+            : [];
+}

@@ -1,0 +1,202 @@
+using System.Collections.Concurrent;
+using Gossip.Actors.Diagnostics;
+using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Merges a topic that a restored owner has founded twice. The first one, which peers still hold,
+/// gets the members of the second and then its name. The second is kept under another name, and its
+/// messages are copied. Each step follows from the names in the store, so a restart continues it.
+/// </summary>
+internal sealed class DuplicateTopics(
+    NodeContext node, StoreAccess storage, CarriedTopics topics, NodeFacts facts,
+    TopicAdministration administration, TopicLeaving leaving, LatestTopics latest,
+    MessageForwarder forwarder)
+{
+    /// <summary>Marks a first topic that may get its name at the next start.</summary>
+    private const string ReadyMark = "\treturned";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The second topics that cannot give up their name while the node runs.</summary>
+    private readonly ConcurrentDictionary<TopicId, bool> _inUse = new();
+
+    public Job Job => new Job(
+        "duplicate-topics", "The node cannot merge two topics with one name", RunAsync)
+    {
+        Area = ProblemArea.Topic,
+    };
+
+    /// <summary>Renames the topics that were in use. Call it before any topic is started.</summary>
+    /// <exception cref="StoreException">The store cannot be used.</exception>
+    public async Task RenameStoredAsync(CancellationToken stop)
+    {
+        var stored = await storage.Store.TopicsAsync(stop).ConfigureAwait(false);
+        foreach (var first in stored.Where(topic => TopicAliases.IsReturned(topic.Name)))
+        {
+            if (TopicAliases.FindPartner(first, stored) is { } second
+                && await storage.Store.FindReaderAsync(first.Id, ReadyMark, stop)
+                    .ConfigureAwait(false) is not null)
+            {
+                await storage.Features.TopicRemoval!.RenameAsync(NamesAfter(first, second), stop)
+                    .ConfigureAwait(false);
+                LogReplaced(first, second);
+            }
+        }
+    }
+
+    public IEnumerable<NodeProblem> FindProblems() =>
+        from topic in topics.Joined
+        where TopicAliases.IsReturned(topic.Name)
+        let second = TopicAliases.FindPartner(new(topic.Id, topic.Name), topics.All)
+        where second is not null
+        select new NodeProblem(
+            NodeProblemCodes.TopicDuplicated,
+            $"Topic '{second.Value.Name}' was founded twice. This node is merging the two, and "
+            + "until then exchanges no messages with the nodes that have the first one.",
+            _inUse.ContainsKey(second.Value.Id)
+                ? "Restart this node, because a consumer is using the topic."
+                : "Keep those nodes and the topic's owner connected.")
+        {
+            Topic = second.Value.Name.Value,
+            Subject = "merge",
+            Area = ProblemArea.Topic,
+        };
+
+    private static TopicRef[] NamesAfter(TopicRef first, TopicRef second) =>
+        [TopicAliases.ForReplaced(second, first), new(first.Id, second.Name)];
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            var joined = topics.NextJoin;
+            var aliases = topics.Joined.Select(topic => new TopicRef(topic.Id, topic.Name))
+                .Where(t => TopicAliases.IsReturned(t.Name) || TopicAliases.IsReplaced(t.Name))
+                .ToList();
+            foreach (var alias in aliases)
+            {
+                if (TopicAliases.FindPartner(alias, topics.All) is { } partner)
+                {
+                    var step = TopicAliases.IsReturned(alias.Name)
+                        ? RestoreNameAsync(alias, partner, stop)
+                        : ForwardAsync(alias, partner, stop);
+                    await step.ConfigureAwait(false);
+                }
+            }
+
+            await (aliases.Count == 0 ? joined.WaitAsync(stop) : Task.CompletedTask)
+                .ConfigureAwait(false);
+            await Task.Delay(Interval, node.Time, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// A member of only the first topic may have been removed after the backup, so it must not get
+    /// new messages. It is revoked after the catch-up, so that its earlier messages stay.
+    /// </summary>
+    private async Task RestoreNameAsync(TopicRef first, TopicRef second, CancellationToken stop)
+    {
+        await AddMembersAsync(first, second, stop).ConfigureAwait(false);
+        if (facts.HoldingsOf(first.Id)?.Copies.Any(copy => copy.FetchedAsOf is not null) != true
+            || !await TryRevokeOthersAsync(first, second, stop).ConfigureAwait(false)
+            || _inUse.ContainsKey(second.Id))
+        {
+            return;
+        }
+
+        await storage.DoAsync(store => store.WriteReaderAsync(first.Id, new(ReadyMark, 0), stop))
+            .ConfigureAwait(false);
+        if (latest.Find(second.Id) is not null || !await TryRenameAsync().ConfigureAwait(false))
+        {
+            _inUse[second.Id] = true;
+        }
+
+        async Task<bool> TryRenameAsync()
+        {
+            try
+            {
+                await leaving.RenameAsync(NamesAfter(first, second), stop).ConfigureAwait(false);
+                LogReplaced(first, second);
+                return true;
+            }
+            catch (GossipException e) when (e.Code == GossipErrorCodes.TopicInUse)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>A node that is removed from the first topic must lose the second too.</summary>
+    private async Task ForwardAsync(TopicRef second, TopicRef first, CancellationToken stop)
+    {
+        await TryRevokeOthersAsync(second, first, stop).ConfigureAwait(false);
+        if (facts.Policies.Of(first.Id) is { MayWrite: true })
+        {
+            await forwarder.ForwardAsync(second, first, stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task AddMembersAsync(TopicRef first, TopicRef second, CancellationToken stop)
+    {
+        var present = MembersOf(first);
+        var mayGovern = facts.Policies.Of(first.Id)?.MayGovern == true;
+        foreach (var member in mayGovern ? MembersOf(second) : [])
+        {
+            PolicyCommand? command = present.Find(other => Includes(other, member)) switch
+            {
+                { IsUnconfirmed: true } => new PolicyCommand.Confirm(member.Did),
+                not null => null,
+                null when member.Right is "successor" =>
+                    new PolicyCommand.Appoint(member.Did, PolicyRole.Successor),
+                null when member.Right is "delegate" =>
+                    new PolicyCommand.Appoint(member.Did, PolicyRole.Delegate),
+                null => new PolicyCommand.Invite(
+                    member.Did, member.Right != "reader", member.EntriesMax, member.Address),
+            };
+            if (command is not null)
+            {
+                await administration.GovernAsync(first.Name, command, stop).ConfigureAwait(false);
+            }
+        }
+
+        static bool Includes(MemberView held, MemberView wanted) => held.Did == wanted.Did
+            && (held.Right == wanted.Right || !(IsAppointed(held) || IsAppointed(wanted)));
+
+        static bool IsAppointed(MemberView member) =>
+            member.Right is "successor" or "delegate" or "owner-by-succession";
+    }
+
+    /// <summary>Returns whether the topic has no members that the other lacks.</summary>
+    private async Task<bool> TryRevokeOthersAsync(
+        TopicRef topic, TopicRef other, CancellationToken stop)
+    {
+        if (facts.Policies.Of(other.Id)?.Owner is not { } owner)
+        {
+            return false;
+        }
+
+        var others = MembersOf(topic).Select(member => member.Did)
+            .Except(MembersOf(other).Select(member => member.Did).Append(owner)).ToList();
+        if (facts.Policies.Of(topic.Id)?.Owner != node.Self.Did)
+        {
+            return others.Count == 0;
+        }
+
+        foreach (var did in others)
+        {
+            await administration.GovernAsync(topic.Name, new PolicyCommand.Revoke(did), stop)
+                .ConfigureAwait(false);
+        }
+
+        return true;
+    }
+
+    private List<MemberView> MembersOf(TopicRef topic) =>
+        [.. facts.Policies.Of(topic.Id)?.Members ?? []];
+
+    private void LogReplaced(TopicRef first, TopicRef second) =>
+        node.Logger.TopicReplaced(second.Name, TopicAliases.ForReplaced(second, first).Name);
+}

@@ -1,0 +1,44 @@
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Copies the messages of a topic that was founded for the second time into the first one. They are
+/// published like withdrawn messages, so that several nodes can do this, and repeat it.
+/// </summary>
+internal sealed class MessageForwarder(
+    NodeContext node, StoreAccess storage, DeliveryWatermarks watermarks, IWithdrawalHost host)
+{
+    /// <summary>A hidden subscription that has the last position that was copied.</summary>
+    private const string Mark = "\tforwarded";
+
+    private const int PageEntries = 256;
+    private const int PageBytes = 1024 * 1024;
+
+    /// <exception cref="GossipException">store-…, stopped, or an error of a publish.</exception>
+    public Task ForwardAsync(TopicRef source, TopicRef target, CancellationToken stop) =>
+        storage.DoAsync(async store =>
+        {
+            var window = node.Options.Retention.MessageIdWindow;
+            var copies = new WithdrawnEntries(store, target, host, window);
+            var mark = await store.FindReaderAsync(source.Id, Mark, stop).ConfigureAwait(false);
+            for (var after = mark?.Position ?? 0; after < watermarks.Of(source.Id);)
+            {
+                var page = await store
+                    .ReadDeliveredAsync(source.Id, after, PageEntries, PageBytes, stop)
+                    .ConfigureAwait(false);
+                if (page.IsEmpty)
+                {
+                    return;
+                }
+
+                var found = await copies.FindUncopiedAsync(page.Select(read => read.Entry), stop)
+                    .ConfigureAwait(false);
+                await copies.PublishAsync(found.SelectMany(entry => entry.Messages), stop)
+                    .ConfigureAwait(false);
+                after = page[^1].Position;
+                await store.WriteReaderAsync(source.Id, new(Mark, after), stop)
+                    .ConfigureAwait(false);
+            }
+        });
+}

@@ -1,0 +1,71 @@
+using Microsoft.EntityFrameworkCore;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>
+/// The time of the outbox and the inbox. All instances share their tables, so they follow the
+/// database's clock if their own differs from it. A database without a clock of its own, such as
+/// SQLite, leaves the decision to the node. Times are in Unix milliseconds, which every provider
+/// can compare. Thread-safe.
+/// </summary>
+internal sealed class OutboxClock(Outbox outbox)
+{
+    /// <summary>In milliseconds; the same tolerance as between nodes.</summary>
+    private const long Tolerance = 30_000;
+
+    private const long SampleLifetimeMilliseconds = 60_000;
+
+    private readonly long _start = outbox.Time.GetTimestamp();
+    private volatile Sample? _sample;
+
+    /// <summary>The time for new rows.</summary>
+    public long Now => LocalNow + (_sample is null
+        ? (long)outbox.Node.Clock.Correction.TotalMilliseconds
+        : DatabaseOffset ?? 0);
+
+    /// <summary>The time by which a row is certainly due.</summary>
+    public long DueBy =>
+        _sample is null ? Now - (long)outbox.Node.Clock.Uncertainty.TotalMilliseconds : Now;
+
+    /// <summary>Whether nothing may be deleted because of its age.</summary>
+    public bool IsInDoubt =>
+        _sample is null ? outbox.Node.Clock.IsInDoubt : DatabaseOffset is not null;
+
+    /// <summary>By how much the database's clock is ahead; null unless they disagree.</summary>
+    public long? DatabaseOffset =>
+        _sample?.Origin + Elapsed - LocalNow is { } offset && Math.Abs(offset) > Tolerance
+            ? offset
+            : null;
+
+    private long LocalNow => outbox.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private long Elapsed => (long)outbox.Time.GetElapsedTime(_start).TotalMilliseconds;
+
+    /// <summary>Reads the database's clock, unless the last reading still agrees.</summary>
+    public async Task CompareAsync(DbContext db, CancellationToken stop)
+    {
+        var isRecent = Elapsed - _sample?.At < SampleLifetimeMilliseconds;
+        if ((isRecent && DatabaseOffset is null) || QueryFor(db) is not { } query)
+        {
+            return;
+        }
+
+        var times =
+            await db.Database.SqlQueryRaw<long>(query).ToListAsync(stop).ConfigureAwait(false);
+        var elapsed = Elapsed;
+        _sample = new(times[0] - elapsed, elapsed);
+    }
+
+    private static string? QueryFor(DbContext db) => db.Database.ProviderName switch
+    {
+        "Npgsql.EntityFrameworkCore.PostgreSQL" =>
+            "SELECT CAST(extract(epoch FROM clock_timestamp()) * 1000 AS bigint) AS \"Value\"",
+        "Microsoft.EntityFrameworkCore.SqlServer" =>
+            "SELECT DATEDIFF_BIG(millisecond, '1970-01-01', SYSUTCDATETIME()) AS [Value]",
+        _ => null,
+    };
+
+    /// <summary>What the database's clock showed when this one was created, as read at a time.
+    /// </summary>
+    private sealed record Sample(long Origin, long At);
+}
