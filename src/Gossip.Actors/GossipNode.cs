@@ -38,8 +38,8 @@ public sealed partial class GossipNode : IAsyncDisposable
         Checkpoints = new(this);
         var facts = node.Outputs.Facts;
         DelayedMessages = new(
-            new(this, node.Context, facts, node.Rollbacks, new(node.Topics, facts)), node.Topics,
-            node.TopicAdministration, node.MessageIds, node.Outgoing);
+            this, node.Context, facts, node.Rollbacks, node.Topics, node.TopicAdministration,
+            node.MessageIds, node.Outgoing);
         node.Outgoing.Schedules = DelayedMessages;
     }
 

@@ -26,6 +26,9 @@ public sealed record ClusterShape
     /// <summary>Nodes have a machine that says what may be forgotten.</summary>
     public bool Forgets { get; init; }
 
+    /// <summary>Whether wall clocks are right until the scenario sets them.</summary>
+    public bool HasRightClocks { get; init; }
+
     /// <summary>Nodes ask each other whom they know, and dial them, too.</summary>
     public bool Discovers { get; init; }
 

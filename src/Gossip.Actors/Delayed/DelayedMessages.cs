@@ -20,14 +20,15 @@ internal sealed class DelayedMessages : IScheduleStore
     private readonly ScheduleTopics _topics;
 
     public DelayedMessages(
-        ScheduleParts parts, CarriedTopics topics, TopicAdministration administration,
-        MessageIdIndex published, OutgoingPipeline outgoing)
+        GossipNode node, NodeContext context, NodeFacts facts, RollbackWatch rollbacks,
+        CarriedTopics topics, TopicAdministration administration, MessageIdIndex published,
+        OutgoingPipeline outgoing)
     {
-        _node = parts.Node;
-        _parts = parts;
+        _node = node;
+        _parts = new(node, context, facts, rollbacks, new(topics, facts));
         _published = published;
         _outgoing = outgoing;
-        _topics = new(_node, topics, administration, parts);
+        _topics = new(_node, topics, administration, _parts);
     }
 
     /// <inheritdoc cref="ScheduleTopics.StartAll"/>

@@ -153,9 +153,10 @@ public sealed class SimulatedDisk(Cluster cluster, int node)
     public ImmutableArray<TopicCommit> Backup() => [.. _committed];
 
     /// <summary>The store is what it was at the backup; it may notice that it was copied.</summary>
-    public void Restore(ImmutableArray<TopicCommit> backup, bool isNoticed)
+    public void Restore(
+        ImmutableArray<TopicCommit> backup, bool isNoticed, IEnumerable<TopicRef>? topics = null)
     {
-        var topics = Store.TopicsAsync(default).GetAwaiter().GetResult();
+        topics ??= Store.TopicsAsync(default).GetAwaiter().GetResult();
         Store = new(cluster.Shape.SegmentLength);
         _committed.Clear();
         cluster.Watch.Forget(node);

@@ -26,6 +26,9 @@ public class Mutation
             ["silent-missing"] = new SilentStall(StallCause.MessagesMissing),
             ["silent-conditions"] = new SilentConditions(),
             ["unfit-workers"] = new UnfitWorkers(),
+            ["unconfirmed-logs"] = new UnconfirmedLogs(),
+            ["unwitnessed-clock"] = new UnwitnessedClock(),
+            ["unnoticed-pause"] = new UnnoticedPause(),
         };
 
     /// <summary>The scenario that must find it.</summary>

@@ -27,6 +27,19 @@ public sealed partial class SimulatedNode
         return true;
     }
 
+    /// <summary>Copies the key and the disk as a block copy does, which leaves no trace.</summary>
+    internal DiskImage TakeImage() => new(_signer, [.. Topics], Disk.Backup());
+
+    /// <summary>Ends the process, and replaces its key and its disk.</summary>
+    internal void Restore(DiskImage image, bool isNoticed)
+    {
+        Crash();
+        _signer = image.Key;
+        _carried.Clear();
+        Disk.Restore(image.Commits, isNoticed, image.Topics);
+        _cluster.Watch.Destroy(Number);
+    }
+
     private void SwitchTo(Machine next)
     {
         Crash();

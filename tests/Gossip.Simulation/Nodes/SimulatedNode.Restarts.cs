@@ -162,10 +162,11 @@ public sealed partial class SimulatedNode
             record = _uncertain.Contains(id.Id) ? record with { OwnIncarnation = null } : record;
             _inboxes.Tell(
                 new Signal.TopicCarried(topic.Id, topic.Name) { Readers = ReadAccess.Nobody });
-            Begin(
-                id,
-                new TopicReplica(record, _self!, _signer, Options, DrawIncarnation),
-                Disk.GenerationOf(id.Id));
+            var replica = new TopicReplica(record, _self!, _signer, Options, DrawIncarnation)
+            {
+                RollbackRisk = RiskOf(topic.Id),
+            };
+            Begin(id, replica, Disk.GenerationOf(id.Id));
         }
         catch (StoreException)
         {

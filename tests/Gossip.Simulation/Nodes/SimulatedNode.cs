@@ -50,6 +50,11 @@ public sealed partial class SimulatedNode
 
     public bool IsUp { get; private set; }
 
+    public bool IsFrozen => _frozenUntil > _cluster.Time.Now;
+
+    /// <summary>Returns what a stored topic guards against when its machine starts.</summary>
+    internal Func<TopicId, RollbackRisk?> RiskOf { get; set; } = _ => null;
+
     /// <summary>Its frames go nowhere; its links stay up.</summary>
     public bool IsSilent { get; set; }
 
@@ -86,7 +91,11 @@ public sealed partial class SimulatedNode
         _uncertain.Clear();
         _backoffs.Clear();
         (_restrictions, Holds) = (null, new());
-        Clock.Skew();
+        if (!_cluster.Shape.HasRightClocks)
+        {
+            Clock.Skew();
+        }
+
         _cluster.Watch.Began(this);
         foreach (var id in Fixtures.Where(id => id is not MachineId.Topic))
         {

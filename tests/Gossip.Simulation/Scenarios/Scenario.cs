@@ -83,6 +83,7 @@ public abstract class Scenario
             ["faults-health"] = new DeliveryHealth(),
             ["two-faced"] = new TwoFaced(),
             ["stale-restore"] = new StaleRestore(),
+            ["accidents"] = new AccidentScenario(),
             ["faults"] = new FaultMix(Storm.Everything),
             ["lossy"] = new FaultMix(Storm.Lossy),
             ["links"] = new FaultMix(Storm.Links),

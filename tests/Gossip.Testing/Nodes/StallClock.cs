@@ -9,6 +9,9 @@ internal sealed class StallClock : TimeProvider
 
     public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _skipped);
 
+    public override DateTimeOffset GetUtcNow() =>
+        base.GetUtcNow().AddSeconds(Interlocked.Read(ref _skipped) / (double)TimestampFrequency);
+
     public void Skip() => Interlocked.Add(
         ref _skipped, (long)ReaderProgress.DefaultStuckAfter.TotalSeconds * TimestampFrequency);
 

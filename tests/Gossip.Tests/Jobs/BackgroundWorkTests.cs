@@ -33,7 +33,7 @@ public sealed partial class BackgroundWorkTests
         ]),
         ("It only brings forward what a timer or the next use does in any case.",
         [
-            ("Messaging/Outgoing/PeerWait.cs", 1), ("Messaging/Outgoing/PublishKeyRecovery.cs", 2),
+            ("Messaging/Outgoing/PeerWait.cs", 1), ("Messaging/Outgoing/PublishKeyRecovery.cs", 3),
             ("Groups/GroupDirectory.cs", 1), ("Groups/GroupDeadLetters.cs", 1),
         ]),
         ("It is a single write of a hint, which handles a failure of the store itself.",

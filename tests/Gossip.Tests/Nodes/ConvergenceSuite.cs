@@ -92,9 +92,14 @@ public abstract class ConvergenceSuite
         var before = await Cluster.PublishAsync(b, "before");
         await Cluster.ConvergeAsync(1, a, b);
         await cluster.StopAsync(b);
+        await cluster.StopAsync(a);
+
+        // Only a member can confirm a log, and not every transport proves a cluster secret.
+        a = await cluster.StartAsync("a", o => o with { Members = [b.Did] });
         await Cluster.PublishAsync(a, "meanwhile");
 
-        b = await cluster.StartAsync("b", null, a);
+        b = await cluster.StartAsync("b", o => o with { Members = [a.Did] }, a);
+        await Cluster.ConvergeAsync(2, a, b);
         var after = await Cluster.PublishAsync(b, "after");
         await Cluster.ConvergeAsync(3, a, b);
         Assert.Equal(before[0].Dot.Log, after[0].Dot.Log);

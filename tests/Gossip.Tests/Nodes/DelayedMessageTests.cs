@@ -5,8 +5,7 @@ using Gossip.Tests.Protocol;
 
 namespace Gossip.Tests.Nodes;
 
-/// <summary>Checks delays and expiry on real nodes, whose wall clock the tests set forward.
-/// </summary>
+/// <summary>Checks delays and expiry on real nodes, for which the tests skip time.</summary>
 [Row("G31")]
 public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
 {
@@ -48,11 +47,11 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         Assert.Null(receipts[^1].DueAt);
         Assert.Equal(["now"], await Cluster.ReadAllAsync(node));
 
-        _clock.Shift += Hour;
+        _clock.Skip(Hour);
         await WaitForSchedulesAsync(node, 1);
         Assert.Equal(["now", "5", "4", "3", "2", "1"], await Cluster.ReadAllAsync(node));
 
-        _clock.Shift += 2 * Hour;
+        _clock.Skip(2 * Hour);
         var last = await node.SubscribeAsync<string>(Topic).Skip(6).FirstAsync(_stop.Token);
         Assert.Equal(("last", "s", receipts[0].Id), (last.Value, last.Subject, last.MessageId));
         Assert.Equal(receipts[0].DueAt + Hour, last.ExpiresAt);
@@ -63,14 +62,14 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
     {
         var node = await StartAsync("a");
         var first = await node.PublishAsync(Topic, "a", Reminder);
-        _clock.Shift += Hour / 2;
+        _clock.Skip(Hour / 2);
 
         Assert.Equal(first.DueAt, (await node.PublishAsync(Topic, "a", Reminder)).DueAt);
         await AssertFailsAsync("message-id-conflict", node.PublishAsync(Topic, "b", Reminder));
         await AssertFailsAsync(
             "delay-invalid", node.PublishAsync(Topic, "b", Later with { Key = new("k") }));
 
-        _clock.Shift += Hour / 2;
+        _clock.Skip(Hour / 2);
         var message = await ReadFirstAsync(node);
         var retry = await node.PublishAsync(Topic, "a", Reminder);
         Assert.Equal((message.Id, null), (retry.Id, retry.DueAt));
@@ -88,7 +87,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         Assert.NotNull((await node.PublishBatchAsync(Topic, [OutgoingMessage.Of(row)]))[0].DueAt);
         await _cluster.StopAsync(node);
 
-        _clock.Shift += Hour;
+        _clock.Skip(Hour);
         node = await StartAsync("a");
 
         Assert.Equal("kept", (await ReadFirstAsync(node)).Value);
@@ -107,7 +106,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await c.WaitForCatchUpAsync(_stop.Token);
         await _cluster.KillAsync(b);
 
-        _clock.Shift += 2 * Hour;
+        _clock.Skip(2 * Hour);
 
         Assert.Equal($"{c.Did}", (await ReadFirstAsync(c)).Author);
     }
@@ -122,7 +121,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await _cluster.StopAsync(a);
         Assert.True(await b.CancelDelayedAsync(Topic, "reminder"));
 
-        _clock.Shift += 2 * Hour;
+        _clock.Skip(2 * Hour);
         a = await StartAsync("a", b);
         await a.PublishAsync(Topic, "end", Later with { Delay = TimeSpan.FromMilliseconds(1) });
 
@@ -138,13 +137,13 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await a.PublishAsync(Topic, "outdated", Reminder);
         await b.CancelDelayedAsync(Topic, "reminder");
         await b.PublishAsync(Topic, "replacement", Reminder with { Delay = 72 * Hour });
-        _clock.Shift += 2 * Hour;
+        _clock.Skip(2 * Hour);
         await WaitForSchedulesAsync(a, 0);
 
         a.Discover(b.Address!);
 
         await WaitForSchedulesAsync(a, 1);
-        _clock.Shift += 72 * Hour;
+        _clock.Skip(72 * Hour);
         var second = await a.SubscribeAsync<string>(Topic).Skip(1).FirstAsync(_stop.Token);
         Assert.Equal("replacement", second.Value);
     }
@@ -192,7 +191,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await owner.Policies.RevokeAsync(new(topic), writer.Did);
         await owner.PublishAsync(topic, "allowed", Later with { Delay = 2 * Hour });
 
-        _clock.Shift += 2 * Hour;
+        _clock.Skip(2 * Hour);
 
         Assert.Equal("allowed", (await ReadFirstAsync(owner, topic)).Value);
         await WaitForWarningAsync(owner, "may no longer write");
@@ -217,7 +216,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await values.WriteAsync([write], PublishOptions.ForSchedules);
 
         await WaitForWarningAsync(node, "cannot have the header 'checkpoint'");
-        _clock.Shift += 2 * Hour;
+        _clock.Skip(2 * Hour);
         Assert.Equal("allowed", (await ReadFirstAsync(node, topic.Name.Value)).Value);
     }
 
@@ -239,10 +238,10 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
             [LatestWrite.Put("reminder", winner) with { Version = loser.Version }],
             PublishOptions.ForSchedules);
 
-        _clock.Shift += 3 * Hour;
+        _clock.Skip(3 * Hour);
         Assert.Equal("second", (await ReadFirstAsync(node)).Value);
 
-        _clock.Shift += 3 * Hour;
+        _clock.Skip(3 * Hour);
         await WaitForSchedulesAsync(node, 0);
     }
 
@@ -255,7 +254,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await node.RotateKeyAsync();
         await _cluster.StopAsync(node);
 
-        _clock.Shift += 2 * Hour;
+        _clock.Skip(2 * Hour);
         var rotated = await StartAsync("a");
 
         Assert.NotEqual($"{node.Did}", (await ReadFirstAsync(rotated, topic)).Author);
@@ -268,7 +267,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await node.PublishManyAsync(Topic, ["refused", "second"], Reminder);
         await node.PublishAsync(Topic, "took the id", Reminder with { Delay = null });
 
-        _clock.Shift += Hour;
+        _clock.Skip(Hour);
 
         await WaitForSchedulesAsync(node, 1);
         Assert.Equal(["took the id", "second"], await Cluster.ReadAllAsync(node));
@@ -292,7 +291,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
 
         Assert.Null(node.Find(schedules));
         await node.PublishAsync("spare", "new", Later);
-        _clock.Shift += Hour;
+        _clock.Skip(Hour);
         Assert.Equal("new", (await ReadFirstAsync(node, "spare")).Value);
     }
 
@@ -304,7 +303,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         var first = await node.PublishAsync(Topic, "offer", options);
         Assert.Equal("offer", (await ReadFirstAsync(node)).Value);
 
-        _clock.Shift += Hour;
+        _clock.Skip(Hour);
 
         Assert.Equal(first.Id, (await node.PublishAsync(Topic, "offer", options)).Id);
         await node.PublishAsync(Topic, "b", new PublishOptions { TimeToLive = TimeSpan.MaxValue });
@@ -328,7 +327,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
 
         Assert.Null((await ReadFirstAsync(node, letters)).ExpiresAt);
         await WaitForSchedulesAsync(node, 1, "reminders");
-        _clock.Shift += Hour;
+        _clock.Skip(Hour);
         Assert.Equal("once", (await ReadFirstAsync(node, "reminders")).Value);
     }
 

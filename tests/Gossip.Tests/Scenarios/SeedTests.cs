@@ -35,6 +35,12 @@ public sealed class SeedTests(ITestOutputHelper output)
         AssertHeld(scenario, nodes, Run(scenario, nodes, first, last));
 
     [Fact]
+    [Row("G34")]
+    [Row("G35")]
+    public void Accidents_destroy_no_acknowledged_message() =>
+        AssertHeld("accidents", 5, Run("accidents", 5, 1, 24));
+
+    [Fact]
     [Row("A8")]
     [Row("G2")]
     public void Hundreds_of_seeds_of_the_fault_mix_hold_and_meet_every_rarity()

@@ -208,7 +208,8 @@ internal sealed record PolicyEntry(Entry Entry, PolicyChange? Change)
     public bool Cuts(PolicyEntry other) => other.Seq >= EndOf(other.Log);
 
     /// <summary>Whether it is a revocation that names the last slot of this log.</summary>
-    public bool Lists(LogId log) => Revoked.Contains(log.Invitation) && _lastSlots!.ContainsKey(log);
+    public bool Lists(LogId log) =>
+        Revoked.Contains(log.Invitation) && _lastSlots!.ContainsKey(log);
 
     public static PolicyEntry Of(Entry entry)
     {

@@ -8,10 +8,13 @@ namespace Gossip.Actors.Protocol;
 /// them, and otherwise begins new ones.
 /// </summary>
 internal sealed class LogContinuation(
-    TopicState topic, Did self, LocalLogs own, GuardingPeers peers, Func<bool> isDialing)
+    TopicState topic, Did self, LocalLogs own, GuardingPeers peers, RollbackRisk risk)
 {
     /// <summary>With more invited keys than this, it is unlikely that all are connected.</summary>
     private const int OtherKeysMax = 8;
+
+    /// <summary>The time in which a new session names its topics.</summary>
+    private const long NamingMilliseconds = 2000;
 
     /// <summary>Long enough for a new process to dial a peer that is running.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(2);
@@ -91,7 +94,7 @@ internal sealed class LogContinuation(
         }
 
         _waitsSince ??= now.Elapsed;
-        var expectsAnswer = _asked.ContainsValue(false) || (!_isConfirmed && isDialing());
+        var expectsAnswer = _asked.ContainsValue(false) || (!_isConfirmed && IsDialing(now));
         if (!expectsAnswer || now.Elapsed - _waitsSince >= WaitMax)
         {
             Decide(outbox);
@@ -117,6 +120,13 @@ internal sealed class LogContinuation(
 
         _heads = [];
     }
+
+    /// <summary>Whether a first dial is under way, or has just led to a new session.</summary>
+    private bool IsDialing(ClockReading now) => risk.ReadPeers()
+        .Where(dial => dial is { IsDialed: true, Attempts: 0 })
+        .Where(dial => peers.All.All(peer => $"{peer.Did}" != dial.Did))
+        .Any(dial => dial.Successes == 0
+            || Math.Abs(now.UnixMilliseconds - dial.LastSeen) < NamingMilliseconds);
 
     /// <summary>Whether the peer is expected to hold all entries, so that its word is enough.
     /// </summary>

@@ -23,7 +23,7 @@ internal sealed class RollbackGuard(
     {
         if (Risk is not null)
         {
-            _continuation = new(topic, self, own, _peers, Risk.IsDialing);
+            _continuation = new(topic, self, own, _peers, Risk);
             _continuation.Begin(outbox);
         }
     }

@@ -6,8 +6,8 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal sealed record RollbackRisk
 {
-    /// <summary>Whether a first dial is under way, for which a publish may wait briefly.</summary>
-    public required Func<bool> IsDialing { get; init; }
+    /// <summary>Returns the peers and addresses that the node dials.</summary>
+    public required Func<IEnumerable<PeerView>> ReadPeers { get; init; }
 
     /// <summary>Whether the node already knows that its store may lack its own entries.</summary>
     public required Func<bool> IsLossKnown { get; init; }

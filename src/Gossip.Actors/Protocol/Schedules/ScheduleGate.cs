@@ -27,6 +27,9 @@ internal sealed class ScheduleGate(Did self, TimeSpan patience)
     /// </summary>
     private readonly HashSet<Did> _holders = [];
 
+    /// <summary>When the clock of each member was last seen to differ from this node's.</summary>
+    private readonly Dictionary<Did, TimeSpan> _dissentedAt = [];
+
     private TimeSpan? _waitsSince;
 
     /// <summary>
@@ -81,11 +84,16 @@ internal sealed class ScheduleGate(Did self, TimeSpan patience)
     }
 
     /// <summary>
-    /// A connected author that is long overdue cannot publish, for example on a full disk. If its
-    /// clock differs, it is not overdue by its own time, and will correct the schedule.
+    /// A connected author that is long overdue cannot publish, for example on a full disk. While
+    /// its clock differs, it is not overdue by its own time, and later it corrects the schedule.
     /// </summary>
     private bool MayTakeOver(ScheduleTurn turn, Situation situation)
     {
+        foreach (var (witness, _) in situation.Clock.Dissenters)
+        {
+            _dissentedAt[witness.Did] = situation.Now;
+        }
+
         if (situation.Clock.IsInDoubt)
         {
             return false;
@@ -96,11 +104,12 @@ internal sealed class ScheduleGate(Did self, TimeSpan patience)
             return true;
         }
 
-        var dueSince = Later(
-            Later(TimeSpan.FromMilliseconds(Math.Max(0, turn.At)), turn.KnownSince),
-            Later(since, situation.Contact.ResumedAt));
-        return situation.Now - dueSince >= patience * TakeOverTimeouts
-            && !situation.Clock.Dissenters.Any(dissenter => dissenter.Witness.Did == author);
+        TimeSpan[] starts =
+        [
+            TimeSpan.FromMilliseconds(Math.Max(0, turn.At)), turn.KnownSince, since,
+            situation.Contact.ResumedAt, _dissentedAt.GetValueOrDefault(author),
+        ];
+        return situation.Now - starts.Max() >= patience * TakeOverTimeouts;
     }
 
     /// <summary>What the node knows at one moment.</summary>

@@ -14,7 +14,7 @@ internal sealed class PeerClock
     private static readonly TimeSpan SampleLifetime = TimeSpan.FromMinutes(10);
 
     /// <summary>A sample is also wrong if its message waited while this node was paused.</summary>
-    private static readonly TimeSpan DisagreeingSampleLifetime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SuspectSampleLifetime = TimeSpan.FromSeconds(5);
 
     /// <summary>The origin of the wall clock when the time was last sent.</summary>
     private long _sentOrigin;
@@ -22,8 +22,14 @@ internal sealed class PeerClock
     /// <summary>The token of the last ping with a time, until its pong arrives.</summary>
     private ulong? _unanswered;
 
+    /// <summary>Whether the sample disagrees with this node, and no other has confirmed it.
+    /// </summary>
+    private bool _isSuspect;
+
     /// <summary>Null if the peer has sent no time.</summary>
     public ClockSample? Sample { get; private set; }
+
+    private TimeSpan Lifetime => _isSuspect ? SuspectSampleLifetime : SampleLifetime;
 
     /// <summary>Returns the time for a message to the peer.</summary>
     public long Send(ClockReading now)
@@ -38,7 +44,10 @@ internal sealed class PeerClock
         if (time > 0)
         {
             var offset = time - now.UnixMilliseconds;
-            Sample = new(offset, ClockJudge.OriginOf(now) + offset, now.Elapsed);
+            var origin = ClockJudge.OriginOf(now) + offset;
+            var isConfirmed = Math.Abs(origin - (Sample?.Origin ?? 0)) < StepMillisecondsMin;
+            _isSuspect = !isConfirmed && !ClockJudge.Agree(offset, 0);
+            Sample = new(offset, origin, now.Elapsed);
         }
     }
 
@@ -56,14 +65,11 @@ internal sealed class PeerClock
     public bool IsOutdated(ClockReading now) => _unanswered is not null
         || (Sample is { } sample
             && (Math.Abs(ClockJudge.OriginOf(now) - _sentOrigin) >= StepMillisecondsMin
-                || now.Elapsed - sample.At >= LifetimeOf(sample)));
+                || now.Elapsed - sample.At >= Lifetime));
 
     public GossipMessage.Ping Ping(ulong token, ClockReading now)
     {
         _unanswered = token;
         return new(token) { Time = Send(now) };
     }
-
-    private static TimeSpan LifetimeOf(ClockSample sample) =>
-        ClockJudge.Agree(sample.Offset, 0) ? SampleLifetime : DisagreeingSampleLifetime;
 }

@@ -11,9 +11,6 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, IEntryStore store)
 {
-    /// <summary>The time in which a new session names its topics.</summary>
-    private const long NamingMilliseconds = 2000;
-
     private readonly ConcurrentDictionary<TopicId, bool> _storedTopics = new();
     private int _isRevealed;
 
@@ -40,7 +37,7 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
 
     public RollbackRisk? RiskOf(TopicId topic) => !_storedTopics.ContainsKey(topic) ? null : new()
     {
-        IsDialing = IsDialing,
+        ReadPeers = () => facts.Peers,
         IsLossKnown = () => Volatile.Read(ref _isRevealed) == 1 || IsRecovering
             || Database?.MovedReason is not null || facts.FirstCopies.ContainsKey(topic),
         FindGapEnd = Database is null
@@ -66,8 +63,4 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
         + "started from a disk image or a snapshot, or another process uses its key. It fetches "
         + "these messages, and continues in new logs and at higher positions.")]
     private static partial void LogRollback(ILogger logger, TopicName topic);
-
-    private bool IsDialing() => facts.Peers.Any(peer => peer is { IsDialed: true, Attempts: 0 }
-        && (peer.Successes == 0 || Math.Abs(node.Now.UnixMilliseconds - peer.LastSeen)
-            < NamingMilliseconds));
 }
