@@ -129,14 +129,17 @@ public sealed class InboxTests(PostgresServer server) : DatabaseTests(server)
     public async Task Only_old_records_are_deleted(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
-        var clock = new ShiftedClock { Shift = TimeSpan.FromDays(-31) };
-        var app = shop.Add(services: clock.AddTo);
+        var app = shop.Add();
         await using var db = app.Open();
-        await db.HandleOnceAsync("old", Placed, () => db.Add(new Letter()));
-        clock.Shift = TimeSpan.FromDays(-29);
-        await db.HandleOnceAsync("recent", Placed, () => db.Add(new Letter()));
+        foreach (var (consumer, days) in new[] { ("old", 31), ("recent", 29) })
+        {
+            var age = (long)TimeSpan.FromDays(days).TotalMilliseconds;
+            await db.HandleOnceAsync(consumer, Placed, () => db.Add(new Letter()));
+            await db.Set<InboxRecord>().Where(record => record.Consumer == consumer)
+                .ExecuteUpdateAsync(
+                    row => row.SetProperty(r => r.HandledAt, r => r.HandledAt - age));
+        }
 
-        clock.Shift = TimeSpan.Zero;
         await app.StartAsync();
         await Cluster.UntilAsync(
             async () => await db.Set<InboxRecord>().CountAsync() < 2, () => "Both are left.");

@@ -58,9 +58,8 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
     public async Task A_delayed_row_waits_without_holding_up_its_key(Provider provider)
     {
         await using var shop = await CreateShopAsync(provider);
-        var clock = new ShiftedClock();
-        var app = await shop.StartAsync(FastPolling, clock.AddTo);
-        var start = clock.GetUtcNow().AddSeconds(-1);
+        var app = await shop.StartAsync(FastPolling);
+        var start = TimeProvider.System.GetUtcNow().AddSeconds(-1);
         var hour = TimeSpan.FromHours(1);
         await app.SaveAsync("later", SameKey with { Delay = 2 * hour, TimeToLive = hour });
         await app.SaveAsync("now", SameKey);
@@ -70,10 +69,33 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
                 == (1, 1)),
             () => "The metrics do not count both rows.");
 
-        clock.Shift = 2 * hour;
+        // A test cannot move the clock of a database server.
+        await using var db = app.Open();
+        await db.Set<OutboxMessage>().Where(row => row.NotBefore > 0)
+            .ExecuteUpdateAsync(row => row.SetProperty(r => r.NotBefore, 1));
         var message = (await app.ReadAsync<string>(3))[2];
         Assert.Equal("later", message.Value);
-        Assert.InRange(message.ExpiresAt!.Value, start + (3 * hour), clock.GetUtcNow() + hour);
+        Assert.InRange(message.ExpiresAt!.Value, start + (3 * hour), start + (4 * hour));
+    }
+
+    [Theory, On(Provider.Postgres)]
+    [Row("G34")]
+    public async Task An_instance_whose_clock_is_ahead_follows_the_database(Provider provider)
+    {
+        await using var shop = await CreateShopAsync(provider);
+        var right = shop.Add();
+        await using var db = right.Open();
+        await db.HandleOnceAsync("billing", new Message<string>("a") { Id = "1" }, () => { });
+        await right.SaveAsync("later", new() { Delay = TimeSpan.FromDays(30) });
+        await right.SaveAsync("now");
+        var clock = new ShiftedClock { Shift = TimeSpan.FromDays(400) };
+
+        var app = await shop.StartAsync(FastPolling, clock.AddTo);
+
+        await WaitForHealthAsync(app, "^Degraded.*ahead of that of its database");
+        await shop.WaitForRowsAsync(1);
+        await AssertPublishedAsync(app, "now");
+        Assert.Equal(1, await db.Set<InboxRecord>().CountAsync());
     }
 
     [Theory, On(Provider.Sqlite)]
@@ -186,7 +208,7 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         var app = await shop.StartAsync(NoPolling with { StuckAfter = hour }, clock.AddTo);
         await shop.WaitForRowsAsync(0);
 
-        clock.Shift = 2 * hour;
+        clock.Skip(2 * hour);
 
         await WaitForHealthAsync(app, "^Healthy");
     }

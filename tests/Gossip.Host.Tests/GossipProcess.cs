@@ -28,7 +28,8 @@ internal sealed class GossipProcess : IDisposable
         Start(AppContext.BaseDirectory, arguments);
 
     /// <summary>Starts the build in a folder, which may be that of an earlier release.</summary>
-    private static GossipProcess Start(string build, string[] arguments)
+    private static GossipProcess Start(
+        string build, string[] arguments, IEnumerable<string>? variables = null)
     {
         var start = new ProcessStartInfo(OperatingSystem.IsLinux() ? "env" : "dotnet")
         {
@@ -40,6 +41,7 @@ internal sealed class GossipProcess : IDisposable
         {
             // Whoever runs the tests in the background has them ignore these, and .NET goes by it.
             start.ArgumentList.Add("--default-signal=HUP,INT");
+            variables?.ToList().ForEach(start.ArgumentList.Add);
             start.ArgumentList.Add("dotnet");
         }
 
@@ -75,11 +77,12 @@ internal sealed class GossipProcess : IDisposable
     public static Task<GossipProcess> StartReadyAsync(TextWriter log, params string[] arguments) =>
         StartBuildAsync(AppContext.BaseDirectory, log, arguments);
 
-    /// <summary>As above, with the build in a folder.</summary>
+    /// <summary>As above, with the build in a folder, and on Linux with NAME=value variables.
+    /// </summary>
     public static async Task<GossipProcess> StartBuildAsync(
-        string build, TextWriter log, string[] arguments)
+        string build, TextWriter log, string[] arguments, IEnumerable<string>? variables = null)
     {
-        var node = Start(build, arguments);
+        var node = Start(build, arguments, variables);
         var errors = node.LogAsync(log);
         node._log = errors;
         var line = await node._process.StandardOutput.ReadLineAsync().WaitAsync(Deadline);

@@ -29,7 +29,7 @@ public sealed class ProblemDisplayTests(Browser browser) : IClassFixture<Browser
         await app.Node.PublishAsync("news", "refused", reminder);
         await app.Node.PublishAsync("news", "took the id", reminder with { Delay = null });
 
-        clock.Shift = TimeSpan.FromHours(2);
+        clock.Skip(TimeSpan.FromHours(2));
 
         await app.ExpectShownAsync(page, "gossip delayed cancel news late");
         await app.Node.CancelDelayedAsync("news", "late");

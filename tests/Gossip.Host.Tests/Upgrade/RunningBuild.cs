@@ -43,7 +43,8 @@ internal sealed class RunningBuild : IDisposable
 
     /// <summary>Starts a node that dials the given peer, or only listens.</summary>
     public static async Task<RunningBuild> StartAsync(
-        string build, string data, RunningBuild? dials = null, string hocon = "")
+        string build, string data, RunningBuild? dials = null, string hocon = "",
+        string listen = "127.0.0.1:0", IEnumerable<string>? variables = null)
     {
         var settings = $"{data}.conf";
         await File.WriteAllTextAsync(settings, $"{Settings}\n{hocon}");
@@ -51,11 +52,11 @@ internal sealed class RunningBuild : IDisposable
         string[] arguments =
         [
             "seed", "--json", "--config", settings, "--data", data, "--topic", PublicTopic,
-            "--listen", "127.0.0.1:0", "--api", "127.0.0.1:0",
+            "--listen", listen, "--api", "127.0.0.1:0",
             .. dials is null ? [] : new[] { "--bootstrap", dials.Listen },
         ];
-        return new(
-            await GossipProcess.StartBuildAsync(Builds.FolderOf(build), log, arguments), log);
+        var folder = Builds.FolderOf(build);
+        return new(await GossipProcess.StartBuildAsync(folder, log, arguments, variables), log);
     }
 
     public static string PathOf(string topic) => $"/topics/{Uri.EscapeDataString(topic)}";
@@ -64,6 +65,15 @@ internal sealed class RunningBuild : IDisposable
 
     public async Task<JsonNode> PostAsync(string path, JsonObject? body = null) => await ReadAsync(
         body is null ? _http.PostAsync(path, null) : _http.PostAsJsonAsync(path, body));
+
+    public async Task<JsonNode> SendAsync(HttpMethod method, string path, string body = "")
+    {
+        using var request = new HttpRequestMessage(method, path);
+        request.Content = new StringContent(body);
+        return await ReadAsync(_http.SendAsync(request));
+    }
+
+    public Task SignalAsync(string signal) => _process.SignalAsync(signal);
 
     /// <summary>Publishes a payload, and returns the id of its entry.</summary>
     public async Task<string> PublishAsync(string topic, string payload, string? key = null)

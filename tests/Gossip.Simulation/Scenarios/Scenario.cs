@@ -84,6 +84,7 @@ public abstract class Scenario
             ["two-faced"] = new TwoFaced(),
             ["stale-restore"] = new StaleRestore(),
             ["accidents"] = new AccidentScenario(),
+            ["many-logs"] = new ManyLogs(),
             ["faults"] = new FaultMix(Storm.Everything),
             ["lossy"] = new FaultMix(Storm.Lossy),
             ["links"] = new FaultMix(Storm.Links),

@@ -28,6 +28,10 @@ public enum Tale
 public sealed class Narrator
 {
     private readonly Cluster _cluster;
+
+    /// <summary>A session announces its peer again when it has read that peer's clock.</summary>
+    private readonly HashSet<(SimulatedNode Node, Link Link)> _met = [];
+
     private readonly Names _names;
     private readonly StringBuilder _text = new();
     private readonly SortedSet<Tale> _shown = [];
@@ -101,7 +105,7 @@ public sealed class Narrator
             case Effect.Delivered(_, var position) when position > 0:
                 Tell(Tale.Deliveries, node, $"delivers up to {position}");
                 break;
-            case Effect.Tell(Signal.PeerUp(_, var peer)):
+            case Effect.Tell(Signal.PeerUp(var link, var peer)) when _met.Add((node, link)):
                 Tell(Tale.Links, node, $"meets {NumberOf(peer)}");
                 break;
             case Effect.Tell(Signal.PeerDown(var link, var reason)):

@@ -55,6 +55,9 @@ internal sealed class Samples(int seed)
         new GossipMessage.GroupReport(
             Topic, new byte[] { 1, 2, 3 }, new byte[64], TimeSpan.FromMilliseconds(5)),
         new GossipMessage.PeerRemovals([new(7, "a:1", TimeSpan.FromMilliseconds(5))]),
+        new GossipMessage.LogClaim(Topic, [new(Log(), 7), new(Log(), Dot.SeqMax - 1)]),
+        new GossipMessage.LogVerdict(Topic, ClaimAnswer.Outdated),
+        new GossipMessage.ReturnedEntries(Topic, [Entry(), Entry()]),
     ];
 
     public Entry Entry() => Entry(_random.Next(1, 50), _random.Next(0, 200));

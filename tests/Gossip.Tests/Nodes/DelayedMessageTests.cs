@@ -12,6 +12,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
     private const string Topic = "news";
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+    private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(250);
     private static readonly PublishOptions Later = new() { Delay = Hour };
     private static readonly PublishOptions Reminder = Later with { MessageId = "reminder" };
 
@@ -101,7 +102,8 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         var receipt = await a.PublishAsync(Topic, "a", Later with { Acks = Acks.Peers(1) });
         Assert.Equal([$"{b.Did}"], receipt.Holders);
         await _cluster.KillAsync(a);
-        var c = await StartAsync("c", b);
+        var c = await _cluster.StartAsync(
+            "c", o => o with { Times = o.Times with { CatchUpTimeout = ShortWait } }, b);
         await WaitForSchedulesAsync(c, 1);
         await c.WaitForCatchUpAsync(_stop.Token);
         await _cluster.KillAsync(b);

@@ -36,9 +36,13 @@ public sealed class SeedTests(ITestOutputHelper output)
 
     [Fact]
     [Row("G34")]
-    [Row("G35")]
     public void Accidents_destroy_no_acknowledged_message() =>
         AssertHeld("accidents", 5, Run("accidents", 5, 1, 24));
+
+    [Fact]
+    [Row("G34")]
+    public void A_revocation_keeps_two_thousand_logs_of_one_author() =>
+        AssertHeld("many-logs", 3, Run("many-logs", 3, 1, 1));
 
     [Fact]
     [Row("A8")]

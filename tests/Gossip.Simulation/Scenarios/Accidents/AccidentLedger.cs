@@ -28,6 +28,9 @@ internal sealed class AccidentLedger(Cluster cluster)
 
     public int Acknowledged => _messages.Count;
 
+    /// <summary>The own messages that one of two members has published early.</summary>
+    public int EarlyInPair { get; private set; }
+
     public static string TextOf(ReadOnlyMemory<byte> data) => Encoding.UTF8.GetString(data.Span);
 
     public string NextName() => $"m{++_names}";
@@ -54,10 +57,18 @@ internal sealed class AccidentLedger(Cluster cluster)
         _canceled.Add(id);
     }
 
-    public void NotePublished(string id, SimulatedNode node)
+    /// <summary>Of two members that disagree, neither can know which is right.</summary>
+    public void NotePublished(ScheduleTerms terms, SimulatedNode node)
     {
+        var id = terms.Id;
         var early = _schedules[id].DueAt - cluster.Time.Now;
-        Broken.Unless(early <= Tolerance, $"node {node.Number} has published {id} {early} early");
+        if (early > Tolerance)
+        {
+            var isOwnInPair = node.Options.Members.Count == 2 && terms.Author == $"{node.Did}";
+            Broken.Unless(isOwnInPair, $"node {node.Number} has published {id} {early} early");
+            EarlyInPair++;
+        }
+
         Broken.Unless(
             !_canceled.Contains(id), $"node {node.Number} has published {id}, which was canceled");
     }

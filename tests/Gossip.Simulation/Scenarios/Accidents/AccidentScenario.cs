@@ -75,6 +75,7 @@ public sealed class AccidentScenario : Scenario
         trial.Figures["republished_by_author"] = copies.Distinct().Count();
         trial.Figures["needed_the_list"] = undelivered.Count;
         trial.Figures["delayed"] = world.Ledger.Schedules.Count();
+        trial.Figures["own_early_in_a_pair"] = world.Ledger.EarlyInPair;
     }
 
     /// <summary>Returns the surviving messages that a node of their topic does not deliver.

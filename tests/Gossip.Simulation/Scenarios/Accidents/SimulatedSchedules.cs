@@ -78,7 +78,7 @@ internal sealed class SimulatedSchedules(SimulatedProcess process, AccidentLedge
             turn => (skipsGate && turn.IsNew) || _gate.Allows(turn, situation), BatchMax);
         foreach (var terms in due.Select(turn => turn.Terms))
         {
-            ledger.NotePublished(terms.Id, Node);
+            ledger.NotePublished(terms, Node);
             var message = new Payload(Encoding.UTF8.GetBytes(terms.Id));
             process.Publish(AccidentWorld.Messages.Id, message);
             Write(terms.Id, terms.Version + 1, LatestHeaders.Deleted, "true");

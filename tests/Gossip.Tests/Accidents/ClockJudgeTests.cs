@@ -1,0 +1,98 @@
+using Gossip.Actors.Protocol;
+using Gossip.Tests.Protocol;
+
+namespace Gossip.Tests.Accidents;
+
+[Row("G34")]
+public sealed class ClockJudgeTests
+{
+    private const long Today = 1_800_000_000_000;
+    private const long Hour = 3_600_000;
+
+    private readonly ClockJudge _judge = new();
+
+    [Theory]
+    [InlineData(new long[] { 0 }, false, null)]
+    [InlineData(new long[] { 30_000 }, false, null)]
+    [InlineData(new long[] { 30_001 }, true, null)]
+    [InlineData(new long[] { 0, Hour }, false, null)]
+    [InlineData(new long[] { Hour, Hour }, true, Hour)]
+    [InlineData(new long[] { Hour, -Hour }, true, null)]
+    [InlineData(new long[] { 0, Hour, Hour }, true, null)]
+    public void A_clock_needs_a_majority(long[] offsets, bool isInDoubt, long? correction)
+    {
+        SetWitnesses(offsets);
+
+        var verdict = _judge.Judge(At(1));
+
+        Assert.Equal((isInDoubt, correction), (verdict.IsInDoubt, verdict.Correction));
+    }
+
+    [Fact]
+    public void A_lone_node_doubts_a_jump_for_ten_minutes()
+    {
+        Assert.False(_judge.Judge(At(0)).IsInDoubt);
+
+        var verdict = _judge.Judge(At(1, Hour));
+
+        Assert.Equal((true, Hour), (verdict.IsInDoubt, verdict.Jump));
+        Assert.Equal(At(1).UnixMilliseconds, verdict.ExpiredBy);
+        Assert.True(_judge.Judge(At(600, Hour)).IsInDoubt);
+        Assert.False(_judge.Judge(At(601, Hour)).IsInDoubt);
+    }
+
+    [Fact]
+    public void A_confirmation_lasts_until_the_next_jump()
+    {
+        SetWitnesses(Hour);
+
+        Assert.True(_judge.Confirm(At(1)));
+
+        Assert.False(_judge.Judge(At(5000)).IsInDoubt);
+        Assert.True(_judge.Judge(At(5001, -Hour)).IsInDoubt);
+    }
+
+    [Fact]
+    public void An_outvoted_node_does_not_trust_its_clock_because_the_others_have_left()
+    {
+        SetWitnesses(Hour, Hour);
+        _judge.SetWitnesses([], At(1));
+
+        Assert.Equal(Hour, _judge.Judge(At(100_000)).Correction);
+    }
+
+    [Fact]
+    public void Of_two_nodes_the_one_whose_clock_has_jumped_follows_the_other()
+    {
+        SetWitnesses(0);
+        _judge.Judge(At(1));
+
+        Assert.Equal(-Hour, _judge.Judge(At(2, Hour)).Correction);
+    }
+
+    [Fact]
+    public void A_value_returns_when_the_clock_that_had_expired_it_is_set_back()
+    {
+        var table = new LatestTable();
+        var changes = new List<bool>();
+        var content = new Payload(default, [new(MessageExpiry.Header, $"{Today}")]);
+        table.Offer(new("key", 1, default, 0, content));
+        table.Changed = (_, hadValue) => changes.Add(hadValue);
+
+        table.Expire(Today + Hour);
+        table.Expire(Today - Hour);
+
+        Assert.Equal([true, false], changes);
+        Assert.Equal(1, table.Values);
+    }
+
+    private static ClockReading At(int seconds, long error = 0) =>
+        new(TimeSpan.FromSeconds(seconds), Today + (seconds * 1000L) + error);
+
+    private void SetWitnesses(params long[] offsets) => _judge.SetWitnesses(
+        [
+            .. offsets.Select((offset, index) => new ClockWitness(
+                Some.Author(index), null, new(offset, Today + offset, default), IsHub: false)),
+        ],
+        At(0));
+}

@@ -1,0 +1,179 @@
+using Gossip.Actors;
+using Gossip.Tests.Nodes;
+using static Gossip.Tests.Nodes.HubAndSites;
+
+namespace Gossip.Tests.Accidents;
+
+/// <summary>Sites are removed while offline or cloned, and hubs are restored or replaced.</summary>
+[Row("G34")]
+public sealed class FleetAccidentTests : IAsyncLifetime
+{
+    private static readonly string Oslo = FleetTopics.Site("oslo");
+
+    private readonly ShiftedClock _clock = new();
+    private readonly Cluster _cluster;
+    private readonly string _hubAddress = Ports.FindAddress();
+
+    public FleetAccidentTests() => _cluster = new() { Time = _ => _clock };
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task A_site_counts_its_unsent_messages_through_a_restart()
+    {
+        var hub = await StartHubAsync();
+        var site = await _cluster.EnrolAsync("oslo", hub);
+        await site.PublishAsync(FleetTopics.OwnSite, "sent");
+        await UntilAsync(() => site.Status().Unsent?.Messages == 0, "nothing is unsent");
+        await hub.ReadTextsAsync(Oslo, 1);
+        await _cluster.StopAsync(hub);
+
+        await site.PublishManyAsync(FleetTopics.OwnSite, ["a", "b", "c"]);
+        await _cluster.StopAsync(site);
+        site = await _cluster.StartSiteAsync("oslo", hub);
+
+        // The hub may have stopped before it reported the first message.
+        await UntilAsync(() => site.Status().Unsent?.Messages is 3 or 4, "three are unsent");
+        await StartHubAsync();
+        await UntilAsync(() => site.Status().Unsent?.Messages == 0, "all are sent");
+    }
+
+    [Fact]
+    public async Task Revoked_messages_stay_listed_until_an_operator_discards_them()
+    {
+        var hub = await StartHubAsync();
+        var site = await _cluster.EnrolAsync("oslo", hub);
+        await _cluster.StopAsync(hub);
+        var sale = new PublishOptions { MessageId = "sale", Subject = "till" };
+        await site.PublishAsync(FleetTopics.OwnSite, "sale", sale);
+        await _cluster.StopAsync(site);
+        hub = await StartHubAsync();
+        await hub.Fleet.RemoveAsync("oslo");
+        await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);
+        site = await _cluster.StartSiteAsync("oslo", hub);
+        await UntilAsync(() => Has(site, NodeProblemCodes.MessagesWithdrawn), "it is degraded");
+        await _cluster.StopAsync(site);
+        site = await _cluster.StartSiteAsync("oslo", hub);
+
+        var listed = Assert.Single(await site.Withdrawn.ListAsync());
+        Assert.Equal(
+            ($"{site.Did}", WithdrawalCause.Revocation, 1L),
+            (listed.Author, listed.Cause, listed.Messages));
+        var message = await site.Withdrawn.ReadAsync(FleetTopics.OwnSite).SingleAsync();
+        Assert.Contains(message.Headers, header => header.Value == "till");
+        Assert.Equal(0, await site.Withdrawn.DiscardAsync(FleetTopics.OwnSite, $"{hub.Did}"));
+        Assert.Equal(1, await site.Withdrawn.DiscardAsync(FleetTopics.OwnSite));
+        await _cluster.StopAsync(site);
+        site = await _cluster.StartSiteAsync("oslo", hub);
+
+        Assert.Empty(await site.Withdrawn.ListAsync());
+        await site.PublishAsync(FleetTopics.OwnSite, "next");
+        Assert.Equal(["next"], await hub.ReadTextsAsync(Oslo, 1));
+    }
+
+    [Fact]
+    public async Task A_hub_reports_two_sites_with_one_key_and_keeps_the_messages_of_both()
+    {
+        var hub = await _cluster.StartHubAsync("hub", options => options with
+        {
+            Times = options.Times with
+            {
+                IdleTimeout = TimeSpan.FromSeconds(6),
+                PingInterval = TimeSpan.FromSeconds(1),
+            },
+        });
+        await _cluster.StopAsync(await _cluster.EnrolAsync("oslo", hub));
+        Copy("oslo", "clone");
+        var site = await _cluster.StartSiteAsync("oslo", hub);
+        var clone = await _cluster.StartSiteAsync("clone", hub);
+
+        await site.PublishAsync(FleetTopics.OwnSite, "a");
+        await clone.PublishAsync(FleetTopics.OwnSite, "b");
+
+        Assert.Equal(["a", "b"], (await hub.ReadTextsAsync(Oslo, 2)).Order());
+        await hub.WaitForSiteAsync("oslo", listed => listed.SharedKeys.Contains($"{site.Did}"));
+        await UntilAsync(() => Has(hub, NodeProblemCodes.KeyShared), "the hub is degraded");
+        await _cluster.StopAsync(clone);
+        await UntilAsync(() => hub.Status().Problems.IsEmpty, "the hub is healthy");
+    }
+
+    [Fact]
+    public async Task A_topic_that_a_restored_hub_has_founded_again_is_merged_into_the_first()
+    {
+        await _cluster.StopAsync(await StartHubAsync());
+        Copy("hub", "restored");
+        var hub = await StartHubAsync();
+        var site = await _cluster.EnrolAsync("oslo", hub);
+        await site.PublishAsync(FleetTopics.OwnSite, "sale");
+        await hub.ReadTextsAsync(Oslo, 1);
+        await _cluster.StopAsync(site);
+        await _cluster.StopAsync(hub);
+        hub = await StartHubAsync("restored");
+        await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);
+        await hub.PublishAsync(Oslo, "command");
+        await hub.PublishAsync(FleetTopics.Common, "prices");
+
+        site = await _cluster.StartSiteAsync("oslo", hub);
+
+        Assert.Equal(["command", "sale"], (await site.ReadTextsAsync(Oslo, 2)).Order());
+        Assert.Equal(["prices"], await site.ReadTextsAsync(FleetTopics.Common, 1));
+        await site.PublishAsync(FleetTopics.OwnSite, "then");
+        var texts = await hub.ReadTextsAsync(FleetTopics.AllSites, 3);
+        Assert.Equal(["command", "sale", "then"], texts.Order());
+        await UntilAsync(
+            () => hub.Status().Problems.IsEmpty && site.Status().Problems.IsEmpty,
+            "no node has a problem");
+    }
+
+    [Fact]
+    public async Task The_delayed_messages_of_a_lost_hub_node_are_published_after_a_take_over()
+    {
+        var first = await _cluster.StartHubAsync();
+        await _cluster.StopAsync(first);
+        var second = await _cluster.StartHubAsync("second", options => options with
+        {
+            JoinOffersFrom = [first.Did],
+            Members = [first.Did],
+        });
+        first = await _cluster.StartHubAsync("hub", options => options with
+        {
+            Bootstrap = [second.Address!],
+            Members = [second.Did],
+            Fleet = new() { SecondHub = second.Did },
+        });
+        await first.Fleet.AddAsync("oslo", [FleetNodes.NewDid()]);
+        await second.WaitForCatchUpAsync(Oslo);
+        await first.PublishAsync(Oslo, "now", new() { Acks = Acks.Peers(1) });
+        await first.PublishAsync(
+            Oslo, "later", new() { Delay = TimeSpan.FromHours(1), Acks = Acks.Peers(1) });
+        await _cluster.StopAsync(first);
+        await second.Fleet.TakeOverAsync();
+        await _cluster.StopAsync(second);
+
+        _clock.Skip(TimeSpan.FromHours(2));
+        second = await _cluster.StartHubAsync("second", options => options with
+        {
+            JoinOffersFrom = [first.Did],
+            Times = options.Times with { CatchUpTimeout = TimeSpan.FromMilliseconds(100) },
+        });
+
+        Assert.Equal(["now", "later"], await second.ReadTextsAsync(Oslo, 2));
+    }
+
+    private static bool Has(GossipNode node, string code) =>
+        node.Status().Problems.Any(problem => problem.Code == code);
+
+    private Task<GossipNode> StartHubAsync(string name = "hub") =>
+        _cluster.StartHubAsync(name, options => options with { Listen = _hubAddress });
+
+    private void Copy(string source, string target)
+    {
+        var folder = Directory.CreateDirectory(_cluster.DirectoryOf(target)).FullName;
+        foreach (var file in Directory.GetFiles(_cluster.DirectoryOf(source)))
+        {
+            File.Copy(file, Path.Combine(folder, Path.GetFileName(file)));
+        }
+    }
+}
