@@ -43,6 +43,9 @@ public sealed record DbOutboxOptions
     /// </summary>
     public TimeSpan InboxRetention { get; init; } = TimeSpan.FromDays(30);
 
+    /// <summary>Lets a test treat its own time provider like a wrong system clock.</summary>
+    internal bool ComparesAnyClock { get; init; }
+
     internal void Validate()
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(PollInterval, TimeSpan.FromMilliseconds(1));

@@ -27,9 +27,8 @@ internal sealed class OutboxClock(Outbox outbox)
     public long DueBy =>
         _sample is null ? Now - (long)outbox.Node.Clock.Uncertainty.TotalMilliseconds : Now;
 
-    /// <summary>Whether nothing may be deleted because of its age.</summary>
-    public bool IsInDoubt =>
-        _sample is null ? outbox.Node.Clock.IsInDoubt : DatabaseOffset is not null;
+    /// <summary>The earliest time that any clock shows, by which old records are deleted.</summary>
+    public long Earliest => Math.Min(DueBy, LocalNow);
 
     /// <summary>By how much the database's clock is ahead; null unless they disagree.</summary>
     public long? DatabaseOffset =>
@@ -42,10 +41,12 @@ internal sealed class OutboxClock(Outbox outbox)
     private long Elapsed => (long)outbox.Time.GetElapsedTime(_start).TotalMilliseconds;
 
     /// <summary>Reads the database's clock, unless the last reading still agrees.</summary>
+    /// <remarks>An application that supplies its own time, as in a test, decides alone.</remarks>
     public async Task CompareAsync(DbContext db, CancellationToken stop)
     {
         var isRecent = Elapsed - _sample?.At < SampleLifetimeMilliseconds;
-        if ((isRecent && DatabaseOffset is null) || QueryFor(db) is not { } query)
+        var isReal = outbox.Time == TimeProvider.System || outbox.Options.ComparesAnyClock;
+        if (!isReal || (isRecent && DatabaseOffset is null) || QueryFor(db) is not { } query)
         {
             return;
         }

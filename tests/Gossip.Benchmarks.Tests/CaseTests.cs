@@ -65,7 +65,8 @@ public sealed class CaseTests
     public async Task An_aged_cluster_has_a_log_for_each_replacement_and_its_cursors_lose_nothing()
     {
         var (code, output, error) = await BenchmarkProcess.RunAsync(
-            "ageing", "--count", "20", "--seconds", "0.3", "--warm-up", "0", "--json");
+            "ageing", "--count", "20", "--sites", "2", "--seconds", "0.3", "--warm-up", "0",
+            "--json");
 
         Assert.True(code == 0, error);
         var figures = BenchmarkProcess.Figures(output)
@@ -75,6 +76,7 @@ public sealed class CaseTests
         Assert.Equal(0, Value("cursor_refused", "aged"));
         Assert.Equal(0, Value("cursor_lost", "aged"));
         Assert.True(Value("stored_bytes", "added_per_replacement") > 0);
+        Assert.True(Value("fleet_heap_bytes", "aged") > Value("fleet_heap_bytes", "young"));
         Assert.All(
             ["publish_wire_bytes", "group_wire_bytes", "connection_wire_bytes", "memory_bytes"],
             figure => Assert.True(Value(figure, "ratio") > 0));

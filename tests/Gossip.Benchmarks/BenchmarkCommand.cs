@@ -108,6 +108,12 @@ internal static class BenchmarkCommand
             + "compare has rows for 1, 32 and 8,192.",
     };
 
+    private static readonly Option<int> Sites = new("--sites")
+    {
+        Description = "ageing: the sites of the restarting fleet; 0 leaves the fleet out.",
+        DefaultValueFactory = _ => 500,
+    };
+
     private static readonly Option<int?> Clients = new("--clients")
     {
         Description = "mqtt: 1,000 subscribers, and a tenth as many publishers. mqtt-sessions: "
@@ -184,7 +190,7 @@ internal static class BenchmarkCommand
         {
             Case, Nodes, Seconds, WarmUp, Repetitions, Size, Rate, Count, Concurrency, OneByOne,
             Publishers, Profile, Against, Data, PictureFile, Json, Kilobits, RoundTrip, Topics,
-            Histories, WritesPerKey, Grace, Clients, Builds,
+            Histories, WritesPerKey, Grace, Clients, Sites, Builds,
         };
         root.Validators.Add(result =>
         {
@@ -268,6 +274,7 @@ internal static class BenchmarkCommand
         Count = result.GetValue(Count),
         Concurrency = result.GetValue(Concurrency),
         Clients = result.GetValue(Clients),
+        Sites = result.GetValue(Sites),
         ComparesHistories = result.GetValue(Histories),
         WritesPerKey = result.GetValue(WritesPerKey),
         Grace = TimeSpan.FromSeconds(result.GetValue(Grace)),

@@ -41,6 +41,9 @@ internal sealed record Settings
     /// <summary>The number of MQTT clients; null leaves it to the case.</summary>
     public int? Clients { get; init; }
 
+    /// <summary>The number of sites of the fleet that ages.</summary>
+    public int Sites { get; init; }
+
     /// <summary>The folders of other builds of the gossip program.</summary>
     public string[] Builds { get; init; } = [];
 

@@ -90,7 +90,7 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         await right.SaveAsync("now");
         var clock = new ShiftedClock { Shift = TimeSpan.FromDays(400) };
 
-        var app = await shop.StartAsync(FastPolling, clock.AddTo);
+        var app = await shop.StartAsync(FastPolling with { ComparesAnyClock = true }, clock.AddTo);
 
         await WaitForHealthAsync(app, "^Degraded.*ahead of that of its database");
         await shop.WaitForRowsAsync(1);

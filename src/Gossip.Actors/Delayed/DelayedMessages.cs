@@ -56,10 +56,11 @@ internal sealed class DelayedMessages : IScheduleStore
             }
 
             writes[index] = Schedule.CreateWrite(payload, index);
-            if (messages[index].Options.HasDelay
+            if (messages[index].Options is { HasDelay: true, Delay: { } delay }
                 && MessageExpiry.Parse(payload.HeaderOf(Payload.DueHeader)) is { } dueAt)
             {
-                _topics.QueueOf(topic.Id).BeginDelay(id, dueAt.ToUnixTimeMilliseconds(), clock);
+                _topics.QueueOf(topic.Id).BeginDelay(
+                    id, dueAt.ToUnixTimeMilliseconds(), delay, clock);
             }
         }
 

@@ -29,6 +29,9 @@ internal sealed class ScheduleQueue(Did self)
     /// <summary>Completes when a schedule becomes the first one.</summary>
     public Task NextChange => _changes.Next;
 
+    /// <summary>Completes <see cref="NextChange"/>.</summary>
+    public void Wake() => _changes.Beat();
+
     /// <summary>When the first turn comes; null if there is none.</summary>
     public long? NextTurn
     {
@@ -41,13 +44,14 @@ internal sealed class ScheduleQueue(Did self)
         }
     }
 
-    /// <inheritdoc cref="ScheduleTimes.Begin"/>
-    public void BeginDelay(string id, long dueAt, ClockVerdict clock)
+    /// <summary>Notes a delay that begins now. Call it before the schedule is stored.</summary>
+    public void BeginDelay(string id, long dueAt, TimeSpan delay, ClockVerdict clock)
     {
         lock (_gate)
         {
             _clock ??= clock;
-            _times.Begin(id, dueAt, AreAlike(_clock.Value, clock) ? _clock.Value : clock);
+            var end = (long)(clock.Reading.Elapsed.TotalMilliseconds + delay.TotalMilliseconds);
+            _times.Begin(id, dueAt, end, AreAlike(_clock.Value, clock) ? _clock.Value : clock);
         }
     }
 

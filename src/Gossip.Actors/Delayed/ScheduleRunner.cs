@@ -144,6 +144,7 @@ internal sealed partial class ScheduleRunner(
         {
             RemembersMembers = facts.Members.All.Any(row => row.Value > 0 && row.Key != _node.Did),
             IsRestored = parts.Rollbacks.IsRestored || parts.Rollbacks.IsRecovering,
+            IsSite = parts.Context.Options.IsSite,
         };
     }
 
@@ -159,6 +160,7 @@ internal sealed partial class ScheduleRunner(
         {
             Task round = _node.SyncAsync(member, stop);
             await round.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            queue.Wake();
             await Task.Delay(SleepMax, _node.Time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

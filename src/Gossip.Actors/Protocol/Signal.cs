@@ -76,6 +76,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// <inheritdoc cref="PublishOptions.AllowsAnyContent"/>
         internal bool AllowsAnyContent { get; init; }
 
+        /// <summary>Whether it was sent after the node had learned of a rollback.</summary>
+        internal bool FollowsRecovery { get; init; }
+
         /// <summary>The hash that is stored with the key; the topic computes it.</summary>
         internal Hash? Content { get; init; }
 

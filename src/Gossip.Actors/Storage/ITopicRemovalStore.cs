@@ -28,8 +28,8 @@ internal interface ITopicRemovalStore
     /// </summary>
     Task RenameAsync(IReadOnlyList<TopicRef> topics, CancellationToken stop);
 
-    /// <summary>The names of the topics that were left and not joined again.</summary>
-    Task<ImmutableArray<TopicName>> LeftAsync(CancellationToken stop);
+    /// <summary>The topics that were left and not joined again.</summary>
+    Task<ImmutableArray<TopicRef>> LeftAsync(CancellationToken stop);
 
     /// <summary>Deletes the data of all topics that were left, also before a crash.</summary>
     Task DeleteLeftAsync(CancellationToken stop);

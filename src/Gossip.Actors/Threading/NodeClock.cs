@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Threading;
@@ -9,9 +10,15 @@ namespace Gossip.Actors.Threading;
 /// </summary>
 internal sealed class NodeClock(TimeProvider time)
 {
+    private static readonly TimeSpan VerdictLifetime = TimeSpan.FromMilliseconds(100);
+
     private readonly long _start = time.GetTimestamp();
     private readonly Lock _gate = new();
     private readonly ClockJudge _judge = new();
+
+    /// <summary>The last verdict without doubt, which readers in hot paths reuse for a moment.
+    /// </summary>
+    private volatile StrongBox<ClockVerdict>? _trusted;
 
     public TimeProvider Time => time;
 
@@ -24,9 +31,18 @@ internal sealed class NodeClock(TimeProvider time)
 
     public ClockVerdict Judge()
     {
+        var now = Now;
+        if (_trusted?.Value is { } last && now.Elapsed - last.Reading.Elapsed < VerdictLifetime
+            && Math.Abs(ClockJudge.OriginOf(now) - last.Origin) < VerdictLifetime.TotalMilliseconds)
+        {
+            return last with { Reading = now };
+        }
+
         lock (_gate)
         {
-            return _judge.Judge(ReadBothAtOnce());
+            var verdict = _judge.Judge(ReadBothAtOnce());
+            _trusted = verdict.IsInDoubt ? null : new(verdict);
+            return verdict;
         }
     }
 
@@ -34,6 +50,7 @@ internal sealed class NodeClock(TimeProvider time)
     {
         lock (_gate)
         {
+            _trusted = null;
             _judge.SetWitnesses(connected, ReadBothAtOnce());
         }
     }

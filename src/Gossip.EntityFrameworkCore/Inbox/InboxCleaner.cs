@@ -34,12 +34,7 @@ internal sealed class InboxCleaner(Outbox outbox)
     private async Task<bool> DeleteAsync(DbContext db, CancellationToken stop)
     {
         await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
-        if (outbox.Clock.IsInDoubt)
-        {
-            return false;
-        }
-
-        var limit = outbox.Clock.Now - (long)outbox.Options.InboxRetention.TotalMilliseconds;
+        var limit = outbox.Clock.Earliest - (long)outbox.Options.InboxRetention.TotalMilliseconds;
         var last = await db.Set<InboxRecord>().Where(record => record.HandledAt < limit)
             .OrderBy(record => record.HandledAt).Take(RecordsPerStatement)
             .MaxAsync(record => (long?)record.HandledAt, stop).ConfigureAwait(false);

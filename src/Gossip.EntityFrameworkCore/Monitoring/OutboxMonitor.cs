@@ -123,7 +123,7 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
                 OutboxProblemCodes.Clock,
                 $"has a clock that is {Math.Abs(offset) / 1000} seconds "
                 + $"{(offset > 0 ? "behind" : "ahead of")} that of its database. It follows the "
-                + "database's clock, and deletes no records of the inbox.",
+                + "database's clock.",
                 "Run a time service on both machines.");
         }
 

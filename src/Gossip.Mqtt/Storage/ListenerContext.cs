@@ -19,7 +19,14 @@ internal sealed record ListenerContext(
     public DateTimeOffset Now => Time.GetUtcNow() + Node.Clock.Correction;
 
     /// <summary>The time by which a session or a message has certainly expired.</summary>
-    public DateTimeOffset ExpiredBy => Now - Node.Clock.Uncertainty;
+    public DateTimeOffset ExpiredBy
+    {
+        get
+        {
+            var clock = Node.Clock;
+            return Time.GetUtcNow() + clock.Correction - clock.Uncertainty;
+        }
+    }
 
     /// <summary>Runs work again and again, with pauses, and reports its failures.</summary>
     public async Task RepeatAsync(

@@ -18,6 +18,7 @@ internal sealed class HubWorker : WorkerLoop
     private readonly Lock _gate = new();
     private GossipNode _node = null!;
     private Did[] _hubs = [];
+    private bool _hasGroup;
 
     protected override async Task<string> StartAsync(string[] others, JsonObject question)
     {
@@ -33,6 +34,11 @@ internal sealed class HubWorker : WorkerLoop
         };
         _node = await GossipNode.StartAsync(
             options, NullLoggerFactory.Instance, TimeProvider.System);
+        if (!_hasGroup)
+        {
+            return _node.Address!;
+        }
+
         await _node.Groups.JoinAsync<string>(FleetTopics.AllSites, "ledger", (message, _) =>
         {
             lock (_gate)
@@ -56,6 +62,7 @@ internal sealed class HubWorker : WorkerLoop
         {
             case "configure":
                 _hubs = [.. question["hubs"].Deserialize<string[]>()!.Select(Did.Parse)];
+                _hasGroup = (bool)question["group"]!;
                 return [];
             case "add":
                 await _node.Fleet.AddAsync(question["sites"].Deserialize<FleetSite[]>()!);

@@ -56,6 +56,8 @@ public sealed class ClockJudgeTests
     public void An_outvoted_node_does_not_trust_its_clock_because_the_others_have_left()
     {
         SetWitnesses(Hour, Hour);
+        _judge.Judge(At(0));
+        SetWitnesses(Hour);
         _judge.SetWitnesses([], At(1));
 
         Assert.Equal(Hour, _judge.Judge(At(100_000)).Correction);
@@ -67,7 +69,23 @@ public sealed class ClockJudgeTests
         SetWitnesses(0);
         _judge.Judge(At(1));
 
-        Assert.Equal(-Hour, _judge.Judge(At(2, Hour)).Correction);
+        // The machine may have been suspended, which only a new sample can tell.
+        Assert.Null(_judge.Judge(At(2, Hour)).Correction);
+        var sample = new ClockSample(-Hour, Today, TimeSpan.FromSeconds(3));
+        _judge.SetWitnesses([new(Some.Author(0), null, sample, IsHub: false)], At(3, Hour));
+
+        Assert.Equal(-Hour, _judge.Judge(At(3, Hour)).Correction);
+    }
+
+    [Fact]
+    public void Nothing_expires_on_a_site_because_its_hub_is_ahead()
+    {
+        var sample = new ClockSample(Hour, Today + Hour, default);
+        _judge.SetWitnesses([new(Some.Author(0), null, sample, IsHub: true)], At(0));
+
+        var verdict = _judge.Judge(At(0));
+
+        Assert.Equal((Today + Hour, Today), (verdict.Now, verdict.ExpiredBy));
     }
 
     [Fact]

@@ -144,7 +144,7 @@ public sealed class FleetAccidentTests : IAsyncLifetime
             Fleet = new() { SecondHub = second.Did },
         });
         await first.Fleet.AddAsync("oslo", [FleetNodes.NewDid()]);
-        await second.WaitForCatchUpAsync(Oslo);
+        await second.WaitForSiteAsync("oslo", _ => true);
         await first.PublishAsync(Oslo, "now", new() { Acks = Acks.Peers(1) });
         await first.PublishAsync(
             Oslo, "later", new() { Delay = TimeSpan.FromHours(1), Acks = Acks.Peers(1) });
@@ -160,6 +160,45 @@ public sealed class FleetAccidentTests : IAsyncLifetime
         });
 
         Assert.Equal(["now", "later"], await second.ReadTextsAsync(Oslo, 2));
+    }
+
+    [Fact]
+    public async Task New_terms_count_although_the_owner_has_begun_a_new_log()
+    {
+        var owner = await StartHubAsync();
+        var topic = (await owner.Policies.CreateAsync("orders", new())).Name;
+        await owner.Policies.SetTermsAsync(topic, new() { Keep = TimeSpan.FromMinutes(1) });
+        await _cluster.StopAsync(owner);
+        owner = await StartHubAsync();
+
+        await owner.Policies.SetTermsAsync(topic, new() { Keep = TimeSpan.FromHours(1) });
+
+        await _cluster.StopAsync(owner);
+        owner = await StartHubAsync();
+        var status = (await owner.TopicsAsync()).Single(joined => joined.Name == topic);
+        Assert.Equal(TimeSpan.FromHours(1), status.Policy!.Terms!.Keep);
+    }
+
+    [Fact]
+    public async Task A_topic_that_was_left_does_not_replace_a_new_one_with_its_name()
+    {
+        var owner = await _cluster.StartAsync("owner", null);
+        var member = await _cluster.StartAsync("member", null, owner);
+        var topic = await owner.CreateTopicAsync("orders", "old");
+        await owner.ShareAsync(topic, member);
+        await _cluster.StopAsync(member);
+        await owner.LeaveTopicAsync(topic, force: true);
+        await owner.CreateTopicAsync("orders", "new");
+        await owner.Policies.InviteAsync(new(topic), member.Did, new());
+        var created = owner.GetTopic(new(topic));
+
+        member = await _cluster.StartAsync("member", null, owner);
+        await Cluster.CompareAsync(member, 1);
+        await Task.Delay(TimeSpan.FromSeconds(5), TimeProvider.System);
+
+        Assert.Equal(created, owner.GetTopic(new(topic)));
+        Assert.DoesNotContain(await owner.TopicsAsync(), joined => joined.Name != created.Name
+            && !joined.Name.IsPublic);
     }
 
     private static bool Has(GossipNode node, string code) =>

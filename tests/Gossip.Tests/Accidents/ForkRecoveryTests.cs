@@ -14,7 +14,14 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
 
     private static readonly string[] All = ["before", "lost 1", "lost 2", "offline", "end"];
 
-    private readonly Cluster _cluster = new();
+    private readonly Cluster _cluster = new()
+    {
+        Tune = (_, options) => options with
+        {
+            Times = options.Times with { KeyRecoveryTimeout = TimeSpan.FromMilliseconds(100) },
+        },
+    };
+
     private readonly CancellationTokenSource _stop = new(TimeSpan.FromMinutes(2));
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -105,7 +112,7 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
         await _cluster.StopAsync(author);
 
         author = await _cluster.StartAsync(
-            "author", options => options with { Listen = null }, snapshot);
+            "author", options => options with { Listen = null, Members = [holder.Did] }, snapshot);
         await author.PublishAsync(Topic, "offline");
         author.Discover(holder.Address!);
         return author;

@@ -12,7 +12,6 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
     private const string Topic = "news";
 
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
-    private static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(250);
     private static readonly PublishOptions Later = new() { Delay = Hour };
     private static readonly PublishOptions Reminder = Later with { MessageId = "reminder" };
 
@@ -102,8 +101,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         var receipt = await a.PublishAsync(Topic, "a", Later with { Acks = Acks.Peers(1) });
         Assert.Equal([$"{b.Did}"], receipt.Holders);
         await _cluster.KillAsync(a);
-        var c = await _cluster.StartAsync(
-            "c", o => o with { Times = o.Times with { CatchUpTimeout = ShortWait } }, b);
+        var c = await _cluster.StartAsync("c", WaitBrieflyAlone, b);
         await WaitForSchedulesAsync(c, 1);
         await c.WaitForCatchUpAsync(_stop.Token);
         await _cluster.KillAsync(b);
@@ -185,7 +183,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task The_schedule_of_a_revoked_writer_is_reported_and_not_published()
     {
-        var owner = await StartAsync("owner");
+        var owner = await _cluster.StartAsync("owner", WaitBrieflyAlone);
         var writer = await StartAsync("writer", owner);
         var topic = await ShareTopicAsync(owner, writer, isWriter: true);
         await writer.PublishAsync(topic, "revoked", Reminder with { Acks = Acks.Peers(1) });
@@ -332,6 +330,11 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         _clock.Skip(Hour);
         Assert.Equal("once", (await ReadFirstAsync(node, "reminders")).Value);
     }
+
+    private static GossipOptions WaitBrieflyAlone(GossipOptions options) => options with
+    {
+        Times = options.Times with { CatchUpTimeout = TimeSpan.FromMilliseconds(250) },
+    };
 
     private static async Task<string> ShareTopicAsync(
         GossipNode owner, GossipNode peer, bool isWriter)

@@ -178,7 +178,7 @@ public sealed class MessageCodecTests
         Assert.Equal(
             [
                 "PullResponse", "Heads", "PeersResponse", "EntryQuery", "EntryReport",
-                "PolicyOffer", "ErasureResponse",
+                "PolicyOffer", "ErasureResponse", "LogClaim", "LogVerdict", "ReturnedEntries",
             ],
             classes[SendPriority.Relayed]);
         Assert.Equal(16, classes[SendPriority.Control].Count());

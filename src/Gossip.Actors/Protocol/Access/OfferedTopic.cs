@@ -19,6 +19,17 @@ internal sealed record OfferedTopic(TopicRef Topic, TopicCommit First)
     public PolicyChange.Founding Founding =>
         (PolicyChange.Founding)PolicyEntry.Of(First.Entries[0]).Change!;
 
+    /// <summary>
+    /// The founding entry alone. Invitations must come through an ordinary offer, after which a
+    /// peer that has shown its own invitation is unconfirmed, because it may have been revoked.
+    /// </summary>
+    public TopicCommit OnlyFounding => First with
+    {
+        Entries = [First.Entries[0]],
+        Policies = [First.Entries[0]],
+        Logs = [First.Logs[0] with { Head = 1, HeadId = First.Entries[0].Id }],
+    };
+
     public static bool IsFoundedBy(Did key, GossipMessage.PolicyOffer offer) =>
         offer.Entries.Any(entry => entry.Header.IsFounding && entry.Header.Log.Author == key);
 

@@ -79,6 +79,10 @@ internal sealed class Permissions
 
     public PolicyTerms? Terms { get; private set; }
 
+    /// <summary>The slot of the entry that has set the terms last; 0 if none has changed them.
+    /// </summary>
+    public long TermsSlot { get; private set; }
+
     public InvitationId OwnersAdmission => InvitationId.OfOwner(_topic.Id);
 
     /// <summary>Most entries in each of the owner's logs; 0: no limit.</summary>
@@ -448,7 +452,7 @@ internal sealed class Permissions
                         : invitation;
                     break;
                 case PolicyChange.NewTerms(var terms) when _delegations.IsInSuccession(delegation):
-                    Terms = terms;
+                    (Terms, TermsSlot) = (terms, entry.Seq);
                     break;
                 case null:
                     IsUnreadable = true;

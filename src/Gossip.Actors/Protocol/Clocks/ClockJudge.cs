@@ -32,6 +32,11 @@ internal sealed class ClockJudge
     private long? _agreedOrigin;
 
     private TimeSpan _jumpedAt;
+    private TimeSpan _judgedAt;
+
+    /// <summary>The last time before the clock jumped ahead, as it does after a suspend.</summary>
+    private TimeSpan _steadyUntil;
+
     private bool _isConfirmed;
     private bool _isOutvoted;
 
@@ -100,13 +105,14 @@ internal sealed class ClockJudge
         {
             _originBeforeJump ??= last;
             (_jumpedAt, _isConfirmed) = (elapsed, false);
+            _steadyUntil = origin > last ? _judgedAt : _steadyUntil;
             if (_aloneSince is not null)
             {
                 _witnesses = _witnesses.RemoveAll(witness => !Agree(origin, witness.Sample.Origin));
             }
         }
 
-        _origin = origin;
+        (_origin, _judgedAt) = (origin, elapsed);
         if (Agree(origin, _originBeforeJump) || elapsed - _jumpedAt >= SettlingTime)
         {
             _originBeforeJump = null;
@@ -142,13 +148,17 @@ internal sealed class ClockJudge
         var former = _agreedOrigin ?? _originBeforeJump;
         var elected = FindMajority(origin, former);
         var correction = (elected ?? FindHub(origin))?.Sample.Origin - origin;
+        var earliest = Math.Min(0, dissenters.Min(dissenter => dissenter.Offset));
+
+        // The result of a vote must outlast it, because its witnesses leave one at a time.
+        _agreedOrigin = elected?.Sample.Origin ?? _agreedOrigin;
         var ownCorrection = Math.Min(0, Math.Min(correction ?? 0, (former - origin) ?? 0));
         return new(now)
         {
             IsInDoubt = true,
             IsVouchedFor = elected is not null,
             Correction = correction,
-            Uncertainty = correction is null ? -Math.Min(0, dissenters.Min(d => d.Offset)) : 0,
+            Uncertainty = elected is null ? (correction ?? 0) - earliest : 0,
             OwnCorrection = elected is null ? ownCorrection : correction!.Value,
             Jump = (origin - _originBeforeJump) ?? 0,
             Dissenters = dissenters,
@@ -160,16 +170,18 @@ internal sealed class ClockJudge
     /// before its clock moved, or with any time if its clock was never set.
     /// </summary>
     private ClockWitness? FindMajority(long origin, long? former) => _witnesses
-        .Where(witness => !WasNeverSet(witness.Sample.Origin))
-        .Where(witness => !Agree(origin, witness.Sample.Origin))
+        .Where(witness => CanCorrect(witness, origin))
         .FirstOrDefault(witness => IsMajority(CountAgreeingWith(witness.Sample.Origin)
             + (Agree(witness.Sample.Origin, former) || WasNeverSet(origin) ? 1 : 0)));
 
     /// <summary>A site follows its hub, unless it has seen the hub's clock move away.</summary>
     private ClockWitness? FindHub(long origin) => Agree(origin, _agreedOrigin)
         ? null
-        : _witnesses.FirstOrDefault(witness => witness.IsHub
-            && !WasNeverSet(witness.Sample.Origin) && !Agree(origin, witness.Sample.Origin));
+        : _witnesses.FirstOrDefault(witness => witness.IsHub && CanCorrect(witness, origin));
+
+    /// <summary>A suspend stops the monotonic clock, so that earlier samples are too low.</summary>
+    private bool CanCorrect(ClockWitness witness, long origin) => witness.Sample.At >= _steadyUntil
+        && !WasNeverSet(witness.Sample.Origin) && !Agree(origin, witness.Sample.Origin);
 
     private int CountAgreeingWith(long origin)
     {

@@ -451,8 +451,10 @@ public sealed class PeerBook(
         }
         else if (target.State == TargetState.Dialing)
         {
+            target.IsSelf = false;
+
             // Nobody asked for a known peer, so nobody has to hear that it is gone.
-            if (target is { Record: null, IsSelf: false }
+            if (target.Record is null
                 && target.Failures.Count < FailuresMax && target.Failures.Add(reason))
             {
                 outbox.Add(new Effect.RaiseEvent(new NodeEvent.DialFailed(address, reason)));

@@ -154,9 +154,27 @@ internal sealed class LocalLogs(
             Follow(outbox);
         }
 
-        foreach (var change in changes)
+        foreach (var change in changes is [PolicyChange.NewTerms terms] ? Repeat(terms) : changes)
         {
             Policy.Enqueue(PublishOf(change, asked.Call, outbox));
+        }
+    }
+
+    /// <summary>Returns the publishes whose keys were looked up before a loss was known.</summary>
+    public void DeclineUnrecovered(Outbox outbox)
+    {
+        foreach (var publish in Content.TakeAll())
+        {
+            if (publish is { Key: not null, FollowsRecovery: false })
+            {
+                deduplication.Decline(
+                    publish, PublishDeduplication.RecoveryNeeded,
+                    "The node must first recover its publish keys.", outbox);
+            }
+            else
+            {
+                Content.Enqueue(publish);
+            }
         }
     }
 
@@ -242,6 +260,17 @@ internal sealed class LocalLogs(
 
         outbox.Add(new Effect.Acknowledge(end.Call, []));
         return true;
+    }
+
+    /// <summary>
+    /// Of the terms in all logs of an owner, those in the highest slot count. A new log must
+    /// therefore repeat them until it is longer than the one that has the present terms.
+    /// </summary>
+    private ImmutableArray<PolicyChange> Repeat(PolicyChange.NewTerms terms)
+    {
+        var head = topic.Logs.GetValueOrDefault(Policy.Log!)?.Holdings.Last ?? 0;
+        var missing = topic.Permissions.TermsSlot - head;
+        return [.. Enumerable.Repeat(terms, (int)Math.Max(0, missing) + 1)];
     }
 
     private Signal.Publish PublishOf(PolicyChange change, CallId call, Outbox outbox)

@@ -8,6 +8,9 @@ namespace Gossip.Actors.Protocol;
 /// <param name="secret">See <see cref="ISigner.DeriveSecret"/>.</param>
 internal sealed class PublishDeduplication(Hash secret)
 {
+    /// <summary>The code of a publish that must be repeated after the recovery of keys.</summary>
+    public const string RecoveryNeeded = "recovery-needed";
+
     /// <summary>Keys on their way, with the later calls that wait for the same receipts.</summary>
     private readonly Dictionary<PublishKey, List<Signal.Publish>> _followers = [];
 

@@ -369,6 +369,12 @@ public sealed class TopicReplica : IStateMachine
     /// </summary>
     private void Govern(Signal.Govern asked, ClockReading now, Outbox outbox)
     {
+        if (asked.Wish is PolicyCommand.SetTerms)
+        {
+            // The number of entries depends on the log.
+            _guard.PrepareWrite(outbox);
+        }
+
         if (_own.SignAsReplaced(asked, now, outbox) is not var (revocation, publishes))
         {
             _own.Govern(asked, outbox);

@@ -12,7 +12,7 @@ internal sealed class RollbackGuard(
     private readonly GuardingPeers _peers = new(topic);
     private LogConfirmations? _confirmations;
     private LogContinuation? _continuation;
-    private bool _hasSkipped;
+    private bool _isRolledBack;
 
     public RollbackRisk? Risk { get; set; }
 
@@ -63,8 +63,15 @@ internal sealed class RollbackGuard(
     }
 
     /// <summary>Whether a publish may be written now; otherwise it waits briefly.</summary>
-    public bool AllowsPublish(ClockReading now, Outbox outbox) =>
-        _continuation?.TryDecide(now, outbox) != false;
+    public bool AllowsPublish(ClockReading now, Outbox outbox)
+    {
+        if (_isRolledBack)
+        {
+            own.DeclineUnrecovered(outbox);
+        }
+
+        return _continuation?.TryDecide(now, outbox) != false;
+    }
 
     /// <summary>Prepares a write that cannot wait, such as a revocation with its last slots.
     /// </summary>
@@ -130,9 +137,10 @@ internal sealed class RollbackGuard(
     /// <summary>Readers may hold positions that the lost commits gave to other entries.</summary>
     private void SkipPositions()
     {
-        if (!_hasSkipped && Risk?.FindGapEnd is { } findEnd)
+        var hasSkipped = _isRolledBack;
+        _isRolledBack = true;
+        if (!hasSkipped && Risk?.FindGapEnd is { } findEnd)
         {
-            _hasSkipped = true;
             delivery.SkippedTo = findEnd(Math.Max(delivery.Position, delivery.SkippedTo));
             topic.Next.PositionGap = new(delivery.Position + 1, delivery.SkippedTo);
         }

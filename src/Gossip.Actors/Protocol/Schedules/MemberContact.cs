@@ -17,7 +17,8 @@ internal sealed record MemberContact
     public ImmutableDictionary<Link, (Did Member, TimeSpan Since)> Links { get; private init; } =
         [];
 
-    /// <summary>When the node started, or when its last pause ended.</summary>
+    /// <summary>When the node started, or when its last pause ended; see <see cref="Resume"/>.
+    /// </summary>
     public TimeSpan ResumedAt { get; private init; }
 
     /// <summary>When a member last vanished without announcing its end.</summary>
@@ -36,7 +37,7 @@ internal sealed record MemberContact
     {
         var wasPaused = LastBeat is not { } last || now.Elapsed - last.Elapsed > PauseMin
             || now.UnixMilliseconds - last.UnixMilliseconds > PauseMin.TotalMilliseconds;
-        return this with { LastBeat = now, ResumedAt = wasPaused ? now.Elapsed : ResumedAt };
+        return this with { LastBeat = now, ResumedAt = wasPaused ? Resume(now) : ResumedAt };
     }
 
     public MemberContact After(Signal signal, TimeSpan now) => signal switch
@@ -49,4 +50,20 @@ internal sealed record MemberContact
             this with { Links = Links.Remove(link), LostAt = now },
         _ => this,
     };
+
+    /// <summary>
+    /// A node that has had no contact since its last pause keeps the time that it has run since
+    /// then. Otherwise, frequent pauses would make it wait for ever.
+    /// </summary>
+    private TimeSpan Resume(ClockReading now)
+    {
+        if (LastBeat is not { } last || !Links.IsEmpty || LostAt > ResumedAt
+            || StoppedAt > ResumedAt)
+        {
+            return now.Elapsed;
+        }
+
+        var lost = now.Elapsed - last.Elapsed - PauseMin;
+        return lost > TimeSpan.Zero ? ResumedAt + lost : ResumedAt;
+    }
 }

@@ -60,10 +60,20 @@ internal sealed class ScheduleGate(Did self, TimeSpan patience)
     public bool Allows(ScheduleTurn turn, Situation situation)
     {
         var isOwn = turn.Terms.Author == _self;
-        return HasWaitedAlone(turn, isOwn, situation) && (isOwn || MayTakeOver(turn, situation));
+        return HasWaitedAlone(turn, isOwn, situation) && !AwaitsWitness(turn, situation)
+            && (isOwn || MayTakeOver(turn, situation));
     }
 
     private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    /// <summary>
+    /// A clock can be wrong since the start, which the hub or a further member is about to show.
+    /// Only a delay that began in this run does not depend on it.
+    /// </summary>
+    private bool AwaitsWitness(ScheduleTurn turn, Situation situation) =>
+        !turn.IsNew && !situation.Clock.IsVouchedFor
+        && (situation.IsSite || situation.Clock.Uncertainty > 0)
+        && situation.Now - situation.Contact.ResumedAt < patience;
 
     /// <summary>A member that has shut down cleanly holds nothing that this node lacks.</summary>
     private bool HasWaitedAlone(ScheduleTurn turn, bool isOwn, Situation situation)
@@ -124,6 +134,8 @@ internal sealed class ScheduleGate(Did self, TimeSpan patience)
 
         /// <summary>Whether the node knows that its store was restored.</summary>
         public bool IsRestored { get; init; }
+
+        public bool IsSite { get; init; }
 
         public TimeSpan Now => Clock.Reading.Elapsed;
 

@@ -15,9 +15,15 @@ internal sealed class ScheduleTimes(Did self)
     private readonly string _self = self.ToString();
     private readonly Dictionary<string, Anchor> _anchors = [];
 
-    /// <summary>Notes a delay that begins now. Call it before the schedule is stored.</summary>
-    public void Begin(string id, long dueAt, ClockVerdict clock) =>
-        _anchors[id] = new(dueAt, dueAt - clock.Origin, clock.IsVouchedFor, IsNew: true);
+    /// <summary>Notes a due time, and the end of its delay by the monotonic clock.</summary>
+    /// <remarks>The node may have learned the time since it computed the due time.</remarks>
+    public void Begin(string id, long dueAt, long end, ClockVerdict clock)
+    {
+        var isRight = ClockJudge.Agree(end + clock.Origin, dueAt);
+        _anchors[id] = isRight || dueAt >= ProtocolLimits.TimeMax
+            ? new(dueAt, dueAt - clock.Origin, clock.IsVouchedFor, IsNew: true)
+            : new(dueAt, end, IsVouchedFor: false, IsNew: true);
+    }
 
     /// <summary>Forgets a schedule, unless a new one has its id by now.</summary>
     public void Forget(ScheduleTerms terms)
@@ -54,7 +60,12 @@ internal sealed class ScheduleTimes(Did self)
     {
         if (FindAnchor(terms) is { } anchor)
         {
-            _anchors[terms.Id] = anchor with { DueAt = dueAt, FormerDueAt = terms.DueAt };
+            _anchors[terms.Id] = anchor with
+            {
+                DueAt = dueAt,
+                FormerDueAt = terms.DueAt,
+                IsVouchedFor = false,
+            };
         }
     }
 

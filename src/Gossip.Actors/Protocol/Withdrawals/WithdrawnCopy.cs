@@ -16,16 +16,14 @@ internal static class WithdrawnCopy
     /// <summary>Returns the copy of a message. A copy that was withdrawn stays as it is.</summary>
     public static Payload Of(Payload message, MessageReference id, TopicId topic)
     {
-        if (OriginalIdOf(message, topic) is not null)
+        var original = OriginalIdOf(message, topic);
+        var copy = original is not null ? message : message with
         {
-            return message;
-        }
-
-        var headers = message.Headers.RemoveAll(header => header.Key == Payload.OriginalHeader)
-            .Add(new(Payload.OriginalHeader, $"{id}/{CheckOf(message, topic)}"));
-        var copy = message with { Headers = headers };
+            Headers = message.Headers.RemoveAll(header => header.Key == Payload.OriginalHeader)
+                .Add(new(Payload.OriginalHeader, $"{id}/{CheckOf(message, topic)}")),
+        };
         return message.HeaderOf(Payload.MessageIdHeader) is null
-            ? copy.WithMessageId(FindMessageId(message, id))
+            ? copy.WithMessageId(FindMessageId(message, original ?? id))
             : copy;
     }
 

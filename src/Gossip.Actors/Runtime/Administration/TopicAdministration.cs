@@ -74,7 +74,7 @@ internal sealed class TopicAdministration(
     {
         if (!topics.Has(offer.Topic) && OfferedTopic.IsFoundedBy(node.Self.Did, offer)
             && Verify(offer) is { } offered
-            && !await HasLeftAsync(offered.Topic.Name).ConfigureAwait(false))
+            && !await HasLeftAsync(offered.Topic).ConfigureAwait(false))
         {
             forgotten.Note(offered, holder);
         }
@@ -118,7 +118,9 @@ internal sealed class TopicAdministration(
     public Task GovernAsync(TopicName topic, PolicyCommand wish, CancellationToken stop)
     {
         var id = topics.IdOf(topic);
-        return publisher.AskAsync(id, call => new Signal.Govern(id, call, wish), stop);
+        return wish is PolicyCommand.Revoke revocation
+            ? RevokeAsync(id, revocation, stop)
+            : GovernAsync(id, wish, stop);
     }
 
     /// <summary>Why topics of a scope would be shared with nobody; null when they are.</summary>
@@ -174,7 +176,7 @@ internal sealed class TopicAdministration(
         }
 
         if (Verify(offer) is not { } offered
-            || await HasLeftAsync(offered.Topic.Name).ConfigureAwait(false))
+            || await HasLeftAsync(offered.Topic).ConfigureAwait(false))
         {
             return false;
         }
@@ -189,6 +191,26 @@ internal sealed class TopicAdministration(
         node.Logger.OfferJoined(topic.Name, sender);
         _labels.Warn([topic]);
         return true;
+    }
+
+    private Task<ImmutableArray<Receipt>> GovernAsync(
+        TopicId topic, PolicyCommand wish, CancellationToken stop) =>
+        publisher.AskAsync(topic, call => new Signal.Govern(topic, call, wish), stop);
+
+    /// <summary>A node must not come back with a topic that is about to replace this one.</summary>
+    private async Task RevokeAsync(
+        TopicId topic, PolicyCommand.Revoke revocation, CancellationToken stop)
+    {
+        await GovernAsync(topic, revocation, stop).ConfigureAwait(false);
+        foreach (var first in topics.All.Where(other => TopicAliases.IsReturned(other.Name)))
+        {
+            if (TopicAliases.FindPartner(first, topics.All)?.Id == topic)
+            {
+                // This fails if the node is not a member there. The merge repeats it otherwise.
+                Task revoking = GovernAsync(first.Id, revocation, stop);
+                await revoking.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
     }
 
     private OfferedTopic? Verify(GossipMessage.PolicyOffer offer) =>
@@ -220,7 +242,7 @@ internal sealed class TopicAdministration(
 
     private async Task TakeBackAsync(OfferedTopic former, PolicyTerms terms, CancellationToken stop)
     {
-        await JoinAsync(former.Topic, former.First, stop).ConfigureAwait(false);
+        await JoinAsync(former.Topic, former.OnlyFounding, stop).ConfigureAwait(false);
         forgotten.Remove(former.Topic.Name);
         node.Logger.TopicTakenBack(former.Topic.Name);
         if (terms != former.Founding.Terms)
@@ -230,10 +252,11 @@ internal sealed class TopicAdministration(
         }
     }
 
-    private async Task<bool> HasLeftAsync(TopicName topic) =>
+    /// <summary>A topic that was left loses its name when another topic gets it.</summary>
+    private async Task<bool> HasLeftAsync(TopicRef topic) =>
         storage.Features.TopicRemoval is { } removal
         && (await storage.AskAsync(_ => removal.LeftAsync(node.Stopping)).ConfigureAwait(false))
-            .Contains(topic);
+            .Any(left => left.Name == topic.Name || left.Id == topic.Id);
 
     private Task<bool> StoreAndCarryAsync(
         TopicRef topic, TopicCommit? first, CancellationToken stop) => StoreAndCarryAsync(

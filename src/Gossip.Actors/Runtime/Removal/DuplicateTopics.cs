@@ -47,7 +47,47 @@ internal sealed class DuplicateTopics(
         }
     }
 
-    public IEnumerable<NodeProblem> FindProblems() =>
+    public IEnumerable<NodeProblem> FindProblems() => FindMerges().Concat(FindLeftBehind());
+
+    private static TopicRef[] NamesAfter(TopicRef first, TopicRef second) =>
+        [TopicAliases.ForReplaced(second, first), new(first.Id, second.Name)];
+
+    /// <summary>What a member may do. An owner by succession has been appointed as a successor.
+    /// </summary>
+    private static (Did, string, long) RightOf(MemberView member) => member.Right switch
+    {
+        "owner-by-succession" => (member.Did, "successor", 0),
+        "checkpointer" => (member.Did, "writer", member.EntriesMax),
+        var right => (member.Did, right, member.EntriesMax),
+    };
+
+    private static bool IsAppointed(MemberView member) =>
+        member.Right is "successor" or "delegate" or "owner-by-succession";
+
+    /// <summary>Finds the peers that still use the second topic, and so get no new messages.
+    /// </summary>
+    private IEnumerable<NodeProblem> FindLeftBehind() =>
+        from topic in topics.Joined
+        where TopicAliases.IsReplaced(topic.Name)
+        let first = TopicAliases.FindPartner(new(topic.Id, topic.Name), topics.All)
+        where first is not null
+        from peer in PeersOf(topic.Id).Except(PeersOf(first.Value.Id))
+        select new NodeProblem(
+            NodeProblemCodes.TopicDuplicated,
+            $"Topic '{first.Value.Name}' was founded twice. The node {peer} has only the second "
+            + "one, so it gets no new messages.",
+            "If this lasts, upgrade that node and list the owner in its join-offers-from, or let "
+            + "it leave the topic and join it again by its present reference.")
+        {
+            Topic = first.Value.Name.Value,
+            Subject = $"{peer}",
+            Area = ProblemArea.Topic,
+        };
+
+    private IEnumerable<Did> PeersOf(TopicId topic) =>
+        facts.HoldingsOf(topic)?.Copies.Select(copy => copy.Did) ?? [];
+
+    private IEnumerable<NodeProblem> FindMerges() =>
         from topic in topics.Joined
         where TopicAliases.IsReturned(topic.Name)
         let second = TopicAliases.FindPartner(new(topic.Id, topic.Name), topics.All)
@@ -64,9 +104,6 @@ internal sealed class DuplicateTopics(
             Subject = "merge",
             Area = ProblemArea.Topic,
         };
-
-    private static TopicRef[] NamesAfter(TopicRef first, TopicRef second) =>
-        [TopicAliases.ForReplaced(second, first), new(first.Id, second.Name)];
 
     private async Task RunAsync(CancellationToken stop)
     {
@@ -100,8 +137,9 @@ internal sealed class DuplicateTopics(
     private async Task RestoreNameAsync(TopicRef first, TopicRef second, CancellationToken stop)
     {
         await AddMembersAsync(first, second, stop).ConfigureAwait(false);
-        if (facts.HoldingsOf(first.Id)?.Copies.Any(copy => copy.FetchedAsOf is not null) != true
-            || !await TryRevokeOthersAsync(first, second, stop).ConfigureAwait(false)
+        var hasCaughtUp = _inUse.ContainsKey(second.Id)
+            || facts.HoldingsOf(first.Id)?.Copies.Any(copy => copy.FetchedAsOf is not null) == true;
+        if (!hasCaughtUp || !await TryRevokeOthersAsync(first, second, stop).ConfigureAwait(false)
             || _inUse.ContainsKey(second.Id))
         {
             return;
@@ -162,14 +200,12 @@ internal sealed class DuplicateTopics(
             }
         }
 
+        // An invitation with another right is revoked first.
         static bool Includes(MemberView held, MemberView wanted) => held.Did == wanted.Did
-            && (held.Right == wanted.Right || !(IsAppointed(held) || IsAppointed(wanted)));
-
-        static bool IsAppointed(MemberView member) =>
-            member.Right is "successor" or "delegate" or "owner-by-succession";
+            && (RightOf(held) == RightOf(wanted) || !(IsAppointed(held) || IsAppointed(wanted)));
     }
 
-    /// <summary>Returns whether the topic has no members that the other lacks.</summary>
+    /// <summary>Returns whether the topic had no members or rights that the other lacks.</summary>
     private async Task<bool> TryRevokeOthersAsync(
         TopicRef topic, TopicRef other, CancellationToken stop)
     {
@@ -178,20 +214,15 @@ internal sealed class DuplicateTopics(
             return false;
         }
 
-        var others = MembersOf(topic).Select(member => member.Did)
-            .Except(MembersOf(other).Select(member => member.Did).Append(owner)).ToList();
-        if (facts.Policies.Of(topic.Id)?.Owner != node.Self.Did)
-        {
-            return others.Count == 0;
-        }
-
-        foreach (var did in others)
+        var others = MembersOf(topic).ExceptBy(MembersOf(other).Select(RightOf), RightOf)
+            .Select(member => member.Did).Where(did => did != owner).Distinct().ToList();
+        foreach (var did in facts.Policies.Of(topic.Id)?.Owner == node.Self.Did ? others : [])
         {
             await administration.GovernAsync(topic.Name, new PolicyCommand.Revoke(did), stop)
                 .ConfigureAwait(false);
         }
 
-        return true;
+        return others.Count == 0;
     }
 
     private List<MemberView> MembersOf(TopicRef topic) =>

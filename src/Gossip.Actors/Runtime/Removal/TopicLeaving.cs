@@ -64,7 +64,7 @@ internal sealed class TopicLeaving(
     {
         if (storage.Features.TopicRemoval is { } store)
         {
-            foreach (var name in await store.LeftAsync(stop).ConfigureAwait(false))
+            foreach (var (_, name) in await store.LeftAsync(stop).ConfigureAwait(false))
             {
                 topics.Labels.Remove(name);
             }

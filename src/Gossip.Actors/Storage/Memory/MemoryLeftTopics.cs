@@ -13,7 +13,7 @@ internal sealed class MemoryLeftTopics(SegmentLength segmentLength)
     /// <summary>The highest position that readers may hold, by the name that they use.</summary>
     private readonly Dictionary<TopicName, long> _used = [];
 
-    public IEnumerable<TopicName> Names => _left.Values;
+    public IEnumerable<TopicRef> All => _left.Select(topic => new TopicRef(topic.Key, topic.Value));
 
     /// <summary>Returns what remains of a topic.</summary>
     public MemoryTopic Leave(TopicRef topic, MemoryTopic held)

@@ -90,8 +90,8 @@ public sealed class MemoryStore
             },
             stop);
 
-    Task<ImmutableArray<TopicName>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
-        Do(() => _left.Names.ToImmutableArray(), stop);
+    Task<ImmutableArray<TopicRef>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
+        Do(() => _left.All.ToImmutableArray(), stop);
 
     Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) => Task.CompletedTask;
 

@@ -41,10 +41,10 @@ internal static class SqlLeftTopics
     public static HashSet<TopicId> Ids(SqlSession session) =>
         [.. Marks(session).Select(mark => mark.Topic)];
 
-    /// <summary>The names of the topics that were left.</summary>
-    public static ImmutableArray<TopicName> Names(SqlSession session) =>
+    /// <summary>The topics that were left.</summary>
+    public static ImmutableArray<TopicRef> All(SqlSession session) =>
         Ids(session) is { Count: > 0 } left
-            ? [.. SqlQueries.Topics(session).Where(t => left.Contains(t.Id)).Select(t => t.Name)]
+            ? [.. SqlQueries.Topics(session).Where(t => left.Contains(t.Id))]
             : [];
 
     /// <summary>The topics that were left, and still have rows to delete.</summary>

@@ -80,8 +80,8 @@ public abstract class SqlStore
     Task ITopicRemovalStore.RenameAsync(IReadOnlyList<TopicRef> topics, CancellationToken stop) =>
         new SqlTopicRemoval(this, _reads, _cache).RenameAsync(topics, stop);
 
-    Task<ImmutableArray<TopicName>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
-        _reads.ReadBesideTailAsync(SqlLeftTopics.Names, stop);
+    Task<ImmutableArray<TopicRef>> ITopicRemovalStore.LeftAsync(CancellationToken stop) =>
+        _reads.ReadBesideTailAsync(SqlLeftTopics.All, stop);
 
     Task ITopicRemovalStore.DeleteLeftAsync(CancellationToken stop) =>
         new SqlTopicRemoval(this, _reads, _cache).DeleteLeftAsync(stop);

@@ -5,7 +5,7 @@ namespace Gossip.Benchmarks.Cases;
 
 /// <summary>
 /// Compares a cluster whose nodes were replaced many times with a young one that holds the same
-/// messages. README.md describes the method.
+/// messages, and does the same for a fleet whose sites restart. README.md describes the method.
 /// </summary>
 internal sealed class Ageing : ICase
 {
@@ -20,6 +20,7 @@ internal sealed class Ageing : ICase
                 $"ageing needs a --count of at least {AgeingCluster.ReplacementsMin}.");
         }
 
+        await CompareFleetsAsync(settings, report);
         var young = await MeasureAsync(settings, count, isAged: false);
         var aged = await MeasureAsync(settings, count, isAged: true);
         foreach (var (figure, value) in aged)
@@ -36,6 +37,22 @@ internal sealed class Ageing : ICase
 
         var (one, three) = await WritersInTurn.MeasureAsync(settings, count);
         report.Add(Row("in_turn_catch_up_cpu_ms", ("one_writer", one), ("three_writers", three)));
+    }
+
+    private static async Task CompareFleetsAsync(Settings settings, Report report)
+    {
+        if (settings.Sites <= 0)
+        {
+            return;
+        }
+
+        var (young, aged) = await RestartingFleet.MeasureAsync(settings);
+        foreach (var (figure, value) in aged)
+        {
+            var row = Row($"fleet_{figure}", ("young", young[figure]), ("aged", value));
+            row["sites"] = settings.Sites;
+            report.Add(row);
+        }
     }
 
     private static async Task<OrderedDictionary<string, double>> MeasureAsync(

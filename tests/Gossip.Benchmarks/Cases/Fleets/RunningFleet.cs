@@ -2,6 +2,7 @@ using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Storage;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Worker;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -24,12 +25,19 @@ internal sealed class RunningFleet(Settings settings) : IAsyncDisposable
 
     private readonly List<Did> _hubKeys = [];
     private readonly Dictionary<string, P256Signer> _siteKeys = [];
+    private readonly Dictionary<string, MemoryStore> _siteStores = [];
     private readonly Dictionary<string, GossipNode> _sites = [];
     private readonly HashSet<string> _published = [];
 
     public List<NodeProcess> Hubs { get; } = [];
 
     public int Published => _published.Count;
+
+    /// <summary>Whether a consumer group on the hub handles the messages of all sites.</summary>
+    public bool HasGroup { get; init; } = true;
+
+    public IEnumerable<(P256Signer Key, MemoryStore Store)> SiteStores =>
+        _siteStores.Select(site => (_siteKeys[site.Key], site.Value));
 
     public async Task StartHubAsync(int nodes)
     {
@@ -83,8 +91,10 @@ internal sealed class RunningFleet(Settings settings) : IAsyncDisposable
         {
             foreach (var name in some)
             {
-                _sites[name] =
-                    await StartAsync(options, new() { Signer = _siteKeys[name], Akka = SiteAkka });
+                _siteStores.TryAdd(name, new());
+                _sites[name] = await StartAsync(
+                    options,
+                    new() { Signer = _siteKeys[name], Store = _siteStores[name], Akka = SiteAkka });
             }
 
             await Task.WhenAll(
@@ -94,14 +104,24 @@ internal sealed class RunningFleet(Settings settings) : IAsyncDisposable
         }
     }
 
-    public async Task PublishAtEachSiteAsync(int messages)
+    /// <summary>The sites keep their stores for the next start.</summary>
+    public async Task StopSitesAsync()
     {
+        await Task.WhenAll(_sites.Values.Select(site => site.DisposeAsync().AsTask()));
+        _sites.Clear();
+    }
+
+    public async Task PublishAtEachSiteAsync(int messages, bool waitsForHub = false)
+    {
+        var options = waitsForHub
+            ? new PublishOptions { Acks = Acks.Peers(1), AcksTimeout = Deadline }
+            : null;
         for (var i = 0; i < messages; i++)
         {
             foreach (var (name, site) in _sites)
             {
                 var text = $"sale-{_published.Count}";
-                await site.PublishAsync(FleetTopics.OwnSite, text);
+                await site.PublishAsync(FleetTopics.OwnSite, text, options);
                 _published.Add($"{name} {text}");
             }
         }
@@ -132,7 +152,7 @@ internal sealed class RunningFleet(Settings settings) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_sites.Values.Select(site => site.DisposeAsync().AsTask()));
+        await StopSitesAsync();
         Hubs.ForEach(hub => hub.Dispose());
         Directory.Delete(_folder, recursive: true);
     }
@@ -162,7 +182,7 @@ internal sealed class RunningFleet(Settings settings) : IAsyncDisposable
     private async Task OpenAsync(NodeProcess hub, string listen)
     {
         var keys = JsonSerializer.SerializeToNode(_hubKeys.Select(key => $"{key}"));
-        await hub.AskAsync("configure", new() { ["hubs"] = keys });
+        await hub.AskAsync("configure", new() { ["hubs"] = keys, ["group"] = HasGroup });
         await hub.OpenAsync(listen, Hubs.Except([hub]).Select(other => other.Address), 0, null);
     }
 }

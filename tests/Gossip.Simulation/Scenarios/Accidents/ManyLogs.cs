@@ -29,7 +29,8 @@ public sealed class ManyLogs : Scenario
             writer.Crash();
             writer.Start();
             var call = writer.Publish(topic.Id, null, BitConverter.GetBytes(i));
-            cluster.RunUntil(Patience, () => writer.Record.Receipts.ContainsKey(call));
+            cluster.RunFor(TimeSpan.FromMilliseconds(200));
+            Broken.Unless(writer.Record.Receipts.ContainsKey(call), "a publish has waited");
         }
 
         cluster.Heal();

@@ -37,7 +37,7 @@ internal sealed class SimulatedSchedules(SimulatedProcess process, AccidentLedge
     {
         var clock = process.Clock;
         var dueAt = clock.Now + (long)delay.TotalMilliseconds;
-        _queue.BeginDelay(id, dueAt, clock);
+        _queue.BeginDelay(id, dueAt, delay, clock);
         return Write(id, null, Payload.DueHeader, $"{dueAt}");
     }
 

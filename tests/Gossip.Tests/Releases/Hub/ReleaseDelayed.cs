@@ -21,7 +21,10 @@ internal static class ReleaseDelayed
         }
 
         hub.Clock = new(TimeSpan.FromHours(6));
-        await using var node = await hub.StartAsync();
+
+        // A restored node waits for its absent members for a multiple of this time.
+        var times = hub.Options.Times with { CatchUpTimeout = TimeSpan.FromMilliseconds(50) };
+        await using var node = await hub.StartAsync(hub.Options with { Times = times });
         var messages = await ReleaseHub.ReadUntilAsync(node, Topic, Last);
         return [.. lines, .. messages.Select(ReleaseHub.Describe)];
     }

@@ -32,6 +32,7 @@ internal sealed class PublishKeyRecovery(
     private readonly ConcurrentDictionary<TopicId, Lazy<Task>> _waits = new();
     private readonly TimeSpan _timeout = node.Options.Times.KeyRecoveryTimeout;
     private volatile bool _mayLackEntries;
+    private volatile bool _hasRestarted;
 
     /// <summary>The time at which all waits end silently; null: there is no such time.</summary>
     private TimeSpan? _endsAt;
@@ -68,6 +69,9 @@ internal sealed class PublishKeyRecovery(
         _endsAt = isInDoubt ? now + (DoubtWait < _timeout ? DoubtWait : _timeout) : null;
     }
 
+    /// <summary>Whether a peer has revealed a rollback, and the waits have begun again.</summary>
+    public bool HasRestarted => _hasRestarted;
+
     /// <summary>Whether publishes in this topic need not wait.</summary>
     public bool IsDone(TopicId topic) => !_mayLackEntries || node.Now.Elapsed >= _endsAt
         || (_waits.TryGetValue(topic, out var wait) && wait.Value.IsCompletedSuccessfully);
@@ -97,6 +101,7 @@ internal sealed class PublishKeyRecovery(
         (_endsAt, _peersExpectedUntil) = (null, node.Now.Elapsed + _timeout);
         _waits.Clear();
         _mayLackEntries = true;
+        _hasRestarted = true;
         if (storage.Features.Database is { } store)
         {
             _ = IsRestoredAsync(store, hasFoundLoss: true, stopping);

@@ -67,8 +67,8 @@ internal sealed class Publisher
         TopicId topic, ImmutableArray<Payload> payloads, PublishOptions how, CancellationToken stop)
     {
         return how.Key is null && !payloads.IsEmpty ? EnterAsync(AddAsync, stop)
-            : how.Key is { } key && !_keys.IsDone(topic) ? SendAfterRecoveryAsync(key)
-            : SendAsync();
+            : how.Key is { } given ? SendWithKeyAsync(given)
+            : SendAsync(followsRecovery: false);
 
         Task<ImmutableArray<Receipt>> AddAsync()
         {
@@ -77,18 +77,34 @@ internal sealed class Publisher
             return call.Task;
         }
 
-        Task<ImmutableArray<Receipt>> SendAsync() => AskAsync(
+        Task<ImmutableArray<Receipt>> SendAsync(bool followsRecovery) => AskAsync(
             topic,
             call => new Signal.Publish(topic, call, payloads, how.Key)
             {
                 AllowsAnyContent = how.AllowsAnyContent,
+                FollowsRecovery = followsRecovery,
             },
             stop);
 
-        async Task<ImmutableArray<Receipt>> SendAfterRecoveryAsync(PublishKey unknown)
+        async Task<ImmutableArray<Receipt>> SendWithKeyAsync(PublishKey key)
         {
-            await _keys.WaitAsync(topic, unknown, ThrowIfClosed, stop).ConfigureAwait(false);
-            return await SendAsync().ConfigureAwait(false);
+            while (true)
+            {
+                var followsRecovery = _keys.HasRestarted;
+                if (!_keys.IsDone(topic))
+                {
+                    await _keys.WaitAsync(topic, key, ThrowIfClosed, stop).ConfigureAwait(false);
+                }
+
+                try
+                {
+                    return await SendAsync(followsRecovery).ConfigureAwait(false);
+                }
+                catch (GossipException e) when (e.Code == PublishDeduplication.RecoveryNeeded)
+                {
+                    // A peer has revealed a rollback while the publish was waiting.
+                }
+            }
         }
     }
 
