@@ -1,6 +1,5 @@
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
-using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Microsoft.Extensions.Logging;
 using Values = Gossip.Actors.ILatestValues<System.ReadOnlyMemory<byte>>;

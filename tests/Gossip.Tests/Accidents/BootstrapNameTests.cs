@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Gossip.Actors.Discovery;
 using Gossip.Actors.Platform;
-using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Transport;
 using Gossip.Tests.Nodes;

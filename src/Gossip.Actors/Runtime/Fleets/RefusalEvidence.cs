@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 
@@ -40,7 +41,7 @@ internal sealed class RefusalEvidence(
             ? topic.Policy.Where(e => e.Header.IsFounding && e.Header.Log.Author == peer)
         : [];
 
-    private static IEnumerable<Entry> NoticeOf(Signal.TopicCarried topic, Did peer) =>
+    private static ImmutableArray<Entry> NoticeOf(Signal.TopicCarried topic, Did peer) =>
         topic is { Scope: TopicScope.Global, Notices: { } notices }
         && notices.TryGetValue(peer, out var notice)
             ? notice

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
+using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Worker;
@@ -41,7 +42,7 @@ internal sealed class RestartingFleet(RunningFleet fleet, Settings settings)
             var header = i < logs
                 ? last.Header with
                 {
-                    Log = new(author, (ulong)Random.Shared.NextInt64(), invitation),
+                    Log = new(author, RandomSource.NextNumber(), invitation),
                     Seq = 1,
                     Prev = EntryId.None,
                     Clock = [new(before.Log, before.Seq, last.Id.Hash.Prefix)],
