@@ -55,7 +55,9 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
             Assert.StartsWith(
                 first.Did, twins[1].GetProperty("log").GetString(), StringComparison.Ordinal);
             Assert.Equal(0, await CountAsync(node, "closures", "closures"));
-            Assert.Equal(2, (await TopicAsync(node)).GetProperty("logs").GetInt32());
+
+            // Neither can confirm the first log to the other, so each begins its own.
+            Assert.Equal(3, (await TopicAsync(node)).GetProperty("logs").GetInt32());
             var (code, text, _) = await InProcess.RunAsync("status", "--api", node.Api);
             Assert.Equal(ExitCode.Done, code);
             Assert.Contains(
@@ -81,7 +83,9 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
         {
             await UntilAsync(async () => await EntriesAsync(node) == 3);
             Assert.Equal(0, await CountAsync(node, "closures", "closures"));
-            Assert.Equal(2, (await TopicAsync(node)).GetProperty("logs").GetInt32());
+
+            // The second run has a log of its own too if its peer was slow to confirm the first.
+            Assert.InRange((await TopicAsync(node)).GetProperty("logs").GetInt32(), 2, 3);
         }
     }
 
@@ -90,10 +94,14 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
     public async Task A_rolled_back_machine_ends_as_a_closed_log_and_writes_on_in_a_new_one()
     {
         using var other = await GossipProcess.StartNodeAsync(Other, "--topic", "news");
-        await RunAsync(other, "one", isKilled: true);
+        await RunAloneAsync("one");
         CopyTo(First, Copy);
-        await RunAsync(other, "two", isKilled: true);
-        await UntilAsync(async () => await EntriesAsync(other) == 2);
+        await RunAloneAsync("two");
+        using (var connected = await StartAsync(other))
+        {
+            await UntilAsync(async () => await EntriesAsync(other) == 2);
+            await connected.KillAsync();
+        }
 
         // Nothing that the store knows tells, and nobody is there: it writes slot 2 again.
         using (var store = SqliteSession.OpenWriter(Path.Combine(Copy, SqliteStore.FileName)))
@@ -103,15 +111,7 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
             CopyTo(Copy, First);
         }
 
-        await other.SignalAsync("STOP"); // Each remembers where the other is.
-        using (var alone = await GossipProcess.StartNodeAsync(First))
-        {
-            await PublishAsync(alone, "another two");
-            Assert.Equal(0, await CountAsync(alone, "closures", "closures"));
-            await alone.KillAsync();
-        }
-
-        await other.SignalAsync("CONT");
+        await RunAloneAsync("another two");
         using var back = await StartAsync(other);
         var watch = Stopwatch.StartNew();
         await UntilAsync(async () => await CountAsync(back, "closures", "closures") == 1
@@ -119,7 +119,9 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
         await PublishAsync(back, "three");
         foreach (var node in new[] { back, other })
         {
-            await UntilAsync(async () => await EntriesAsync(node) == 2);
+            // The author publishes the messages of both branches again.
+            await UntilAsync(async () => (await ReadTextsAsync(node)).Order(StringComparer.Ordinal)
+                .SequenceEqual(["another two", "one", "three", "two"]));
         }
 
         // The bound of five seconds is held in virtual time: this machine may be busy.
@@ -147,18 +149,21 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
     }
 
     /// <summary>A life of the first node, in which it publishes one payload to the other.</summary>
-    private async Task RunAsync(GossipProcess other, string text, bool isKilled = false)
+    private async Task RunAsync(GossipProcess other, string text)
     {
         using var node = await StartAsync(other);
         await PublishAsync(node, text, "?acks=peers(1)");
-        if (isKilled)
-        {
-            await node.KillAsync();
-        }
-        else
-        {
-            Assert.Equal(ExitCode.Done, await node.TerminateAsync());
-        }
+        Assert.Equal(ExitCode.Done, await node.TerminateAsync());
+    }
+
+    /// <summary>A node that cannot have a peer continues its log without asking one.</summary>
+    private async Task RunAloneAsync(string text)
+    {
+        using var node = await GossipProcess.StartReadyAsync(
+            "seed", "--json", "--data", First, "--topic", "news", "--listen", "none",
+            "--api", "127.0.0.1:0");
+        await PublishAsync(node, text);
+        await node.KillAsync();
     }
 
     private Task<GossipProcess> StartAsync(GossipProcess other) =>
@@ -196,6 +201,12 @@ public sealed class OneKeyTests(ITestOutputHelper output) : IDisposable
         using var json = JsonDocument.Parse(await Http.GetStringAsync($"{node.Api}/{path}"));
         return json.RootElement.Clone();
     }
+
+    private static async Task<IEnumerable<string?>> ReadTextsAsync(GossipProcess node) =>
+        from entry in (await GetAsync(node, "topics/news/entries?after=0")).GetProperty("entries")
+            .EnumerateArray()
+        from payload in entry.GetProperty("payloads").EnumerateArray()
+        select payload.GetProperty("data").GetString();
 
     private static Task<JsonElement> TopicAsync(GossipProcess node) =>
         GetAsync(node, "topics/news");

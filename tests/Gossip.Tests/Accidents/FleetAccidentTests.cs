@@ -100,6 +100,33 @@ public sealed class FleetAccidentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_site_that_a_restored_hub_admits_without_its_topic_is_degraded()
+    {
+        var hub = await StartHubAsync();
+        var older = await _cluster.EnrolAsync("bergen", hub);
+        await _cluster.StopAsync(hub);
+        Copy("hub", "restored");
+        hub = await StartHubAsync();
+        var site = await _cluster.EnrolAsync("oslo", hub);
+        await site.PublishAsync(FleetTopics.OwnSite, "sale");
+        await hub.PublishAsync(FleetTopics.Common, "prices");
+        await older.ReadTextsAsync(FleetTopics.Common, 1);
+        await _cluster.StopAsync(hub);
+
+        // The older site returns the common topic's policy, which has invited the newer one.
+        hub = await StartHubAsync("restored");
+
+        await UntilAsync(
+            () => site.Status().Problems.Any(problem =>
+                problem.Message.Contains("does not share", StringComparison.Ordinal)),
+            "the site is degraded");
+        await UntilAsync(() => Has(hub, NodeProblemCodes.TopicForgotten), "the hub is degraded");
+        await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);
+        Assert.Equal(["sale"], await hub.ReadTextsAsync(Oslo, 1));
+        await UntilAsync(() => site.Status().Problems.IsEmpty, "the site is healthy");
+    }
+
+    [Fact]
     public async Task A_topic_that_a_restored_hub_has_founded_again_is_merged_into_the_first()
     {
         await _cluster.StopAsync(await StartHubAsync());

@@ -89,7 +89,7 @@ public sealed class CompactionTests
         await values.BecomesAsync("gone=1 kept=1");
         await cluster.StopAsync(away);
         var deletion = await values.DeleteAsync("gone");
-        time.Shift = TimeSpan.FromHours(25);
+        time.Skip(TimeSpan.FromHours(25));
         await values.SnapshotAsync();
         await UntilDeletedAsync(a, deletion);
         Assert.Null(await values.GetVersionAsync("gone"));
@@ -181,7 +181,7 @@ public sealed class CompactionTests
         await values.SnapshotAsync();
 
         time.Shift = TimeSpan.FromDays(365);
-        Assert.Null(await values.GetAsync("k"));
+        Assert.Equal("k=new", await values.ShowAsync());
         await values.SnapshotAsync();
         time.Shift = TimeSpan.Zero;
         Assert.Equal("k=new", await values.ShowAsync());

@@ -54,7 +54,8 @@ internal sealed class ForgottenTopics(NodeContext node, CarriedTopics topics, No
             NodeProblemCodes.TopicForgotten,
             $"The node {seen.Holder} holds the topic '{name}', which this node's key has founded, "
             + "but which is not in its store. This node was probably restored from a backup.",
-            $"If that node still belongs here, take the topic back with: {command}");
+            "If that node no longer belongs here, switch it off. Otherwise, take the topic back "
+            + $"with: {command}");
     }
 
     /// <summary>An owner keeps offering the second topic after it has taken the first back.

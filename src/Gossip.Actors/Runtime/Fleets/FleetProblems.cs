@@ -7,8 +7,14 @@ namespace Gossip.Actors.Runtime;
 /// this node, and its refusal of this node.
 /// </summary>
 internal sealed class FleetProblems(
-    NodeContext node, HubTopics hub, SiteRoster roster, NodeFacts facts, PeerProblems peerProblems)
+    NodeContext node, CarriedTopics topics, HubTopics hub, SiteRoster roster, NodeFacts facts,
+    PeerProblems peerProblems)
 {
+    private readonly Lock _gate = new();
+
+    /// <summary>Since when the hub has been connected without sharing this site's topic.</summary>
+    private TimeSpan? _unsharedSince;
+
     private bool IsEnrolled => node.Options.Preset != GossipPreset.Site || hub.Sites.Any();
 
     public IEnumerable<NodeProblem> FindProblems() =>
@@ -29,19 +35,50 @@ internal sealed class FleetProblems(
         }
     }
 
-    /// <summary>Messages arrive while any node of the hub is connected.</summary>
-    private IEnumerable<NodeProblem> FindRefusal() =>
-        !node.Options.IsSite || facts.Connected.Any(peer => node.Options.IsHubOfSite(peer.Did))
-            ? []
-            : peerProblems.Current(facts.Peers)
-                .Where(seen => node.Options.IsHubOfSite(seen.Peer)
-                    && seen is { IsRefusal: true, Kind: not PeerProblemKind.Stalled })
-                .Take(1)
-                .Select(seen => new NodeProblem(
-                    NodeProblemCodes.SiteRefused,
-                    $"This site's messages do not reach its hub, because the node {seen}",
-                    "Add the site on the hub again, if it was removed or the hub was restored: "
-                    + $"gossip fleet add NAME {node.Self.Did}"));
+    private IEnumerable<NodeProblem> FindRefusal()
+    {
+        if (node.Options.IsSite && FindReasonOfRefusal() is { } reason)
+        {
+            yield return new(
+                NodeProblemCodes.SiteRefused,
+                $"This site's messages do not reach its hub, because {reason}",
+                "Add the site on the hub again, if it was removed or the hub was restored: "
+                + $"gossip fleet add NAME {node.Self.Did}");
+        }
+    }
+
+    /// <summary>
+    /// Messages arrive while any node of the hub shares the site's topic. A restored hub can admit
+    /// a site because of the common topic, and still lack the site's own.
+    /// </summary>
+    private string? FindReasonOfRefusal()
+    {
+        var isConnected = facts.Connected.Any(peer => node.Options.IsHubOfSite(peer.Did));
+        var isUnshared = isConnected && hub.Sites.Any() && !hub.Sites.Any(IsSharedByHub);
+        if (MeasureUnshared(isUnshared) >= node.Options.Times.CatchUpTimeout)
+        {
+            return "the hub is connected, but does not share the site's topic.";
+        }
+
+        return isConnected ? null : peerProblems.Current(facts.Peers)
+            .Where(seen => node.Options.IsHubOfSite(seen.Peer)
+                && seen is { IsRefusal: true, Kind: not PeerProblemKind.Stalled })
+            .Select(seen => $"the node {seen}").FirstOrDefault();
+    }
+
+    private bool IsSharedByHub(TopicName site) => topics.Find(site) is { } topic
+        && facts.HoldingsOf(topic.Id)?.Copies.Any(copy => node.Options.IsHubOfSite(copy.Did))
+            == true;
+
+    private TimeSpan? MeasureUnshared(bool isUnshared)
+    {
+        lock (_gate)
+        {
+            var now = node.Now.Elapsed;
+            _unsharedSince = isUnshared ? _unsharedSince ?? now : null;
+            return now - _unsharedSince;
+        }
+    }
 
     private IEnumerable<NodeProblem> FindAwaitedTopics() =>
         from topic in hub.OverdueTopics

@@ -156,7 +156,7 @@ internal sealed class NodeCore : IAsyncDisposable
         SiteEnrolment = new(node, HubTopics, roster, TopicAdministration);
         _sharedKeys = new(node, Outputs.Facts, Topics);
         SiteFigures = new(HubTopics, roster, Topics, Outputs.Facts, Storage, _sharedKeys);
-        _fleetProblems = new(node, HubTopics, roster, Outputs.Facts, Outputs.PeerProblems);
+        _fleetProblems = new(node, Topics, HubTopics, roster, Outputs.Facts, Outputs.PeerProblems);
         Backlogs = new(Storage, Outputs.Watermarks, Outputs.Facts, node.Time);
         _unsent = new(
             node, Storage, Topics, HubTopics, roster, Outputs.Watermarks, Calls,

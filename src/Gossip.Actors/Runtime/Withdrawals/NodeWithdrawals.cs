@@ -62,8 +62,9 @@ internal sealed class NodeWithdrawals(
             + (isFork
                 ? "That node signed two histories, as after the restore of a snapshot."
                 : "That node was revoked or replaced before the topic's owner had them."),
-            (isFork ? "Their author publishes them again when it is connected. Otherwise, " : "")
-            + (isFork ? "run " : "Run ")
+            (isFork
+                ? "Their author publishes them again when it is connected. Otherwise, run "
+                : "When this node may write, for a site after gossip fleet add on the hub, run ")
             + ShellCommand.Format("gossip withdrawn republish", [topic])
             + ", or export or discard them in the same way.")
         {

@@ -71,7 +71,7 @@ internal static class StatusCommand
     }
 
     private static string Text(UnsentShape unsent) => unsent.Messages == 0
-        ? "none; the hub has all messages"
+        ? "none"
         : $"{Plural.Of(unsent.Messages, "message")} that the hub lacks, the oldest from "
             + $"{TimeSpan.FromSeconds(unsent.AgeSeconds):c} ago";
 
