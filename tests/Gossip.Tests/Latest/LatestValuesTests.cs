@@ -143,7 +143,7 @@ public sealed class LatestValuesTests
         Assert.Equal(("a/2", "y", false), await NextAsync());
         await values.DeleteAsync("a/1");
         Assert.Equal(("a/1", null, false), await NextAsync());
-        time.Shift = TimeSpan.FromHours(2);
+        time.Skip(TimeSpan.FromHours(2));
         Assert.Equal(("a/2", null, false), await NextAsync());
         await cluster.StopAsync(node);
         Assert.False(await changes.MoveNextAsync());
