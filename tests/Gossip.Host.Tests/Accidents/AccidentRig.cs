@@ -6,7 +6,7 @@ namespace Gossip.Host.Tests.Accidents;
 
 /// <summary>
 /// Starts the processes of a cluster or a fleet. To see that the tests fail with a release, set
-/// <c>GOSSIP_ACCIDENT_BUILD</c> to its commit.
+/// <c>ACCIDENT_BUILD</c> to its commit.
 /// </summary>
 internal sealed class AccidentRig : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class AccidentRig : IDisposable
     public const string Oslo = "site/oslo@hub";
 
     private static readonly string Build =
-        Environment.GetEnvironmentVariable("GOSSIP_ACCIDENT_BUILD") ?? Builds.Current;
+        Environment.GetEnvironmentVariable("ACCIDENT_BUILD") ?? Builds.Current;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gossip-");
     private readonly List<RunningBuild> _nodes = [];

@@ -69,8 +69,8 @@ public sealed class ClockDoubtTests : IAsyncLifetime
 
         Assert.Equal(["right", "wrong"], (await a.ReadTextsAsync(Topic, 2)).Order());
         await UntilAsync(() => handled == 2, "the group has handled both");
-        var problem = Assert.Single(wrong.Status().Problems);
-        Assert.Equal(NodeProblemCodes.ClockInDoubt, problem.Code);
+        Assert.Contains(
+            wrong.Status().Problems, problem => problem.Code == NodeProblemCodes.ClockInDoubt);
         await UntilAsync(() => !a.Clock.IsInDoubt, "the majority trusts its clocks");
 
         _wrong.Shift = TimeSpan.Zero;

@@ -23,7 +23,10 @@ public sealed class MutationTests(ITestOutputHelper output)
         ["silent-hung-handler"] = 25,
         ["silent-retries"] = 25,
         ["snapshot-over-gap"] = 40,
+        ["unconfirmed-logs"] = 3,
         ["unfit-workers"] = 18,
+        ["unnoticed-pause"] = 7,
+        ["unwitnessed-clock"] = 3,
     };
 
     public static TheoryData<string> Mutations => [.. Mutation.All.Keys];
