@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Actors.Protocol;
 using Gossip.Tests.Protocol;
 
@@ -102,6 +103,21 @@ public sealed class ClockJudgeTests
 
         Assert.Equal([true, false], changes);
         Assert.Equal(1, table.Values);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(Hour, false)]
+    public void A_snapshot_omits_old_deletions_and_values_only_by_a_trusted_clock(
+        long peerOffset, bool isOmitted)
+    {
+        SetWitnesses(peerOffset);
+        var horizon = new DeletionHorizon(_judge.Judge(At(120)), TimeSpan.Zero);
+        var deleted = new Payload(default, [new(LatestHeaders.Deleted, "true")]);
+        var expired = new Payload(default, [new(MessageExpiry.Header, $"{Today}")]);
+
+        Assert.Equal(isOmitted, horizon.Omits(new("deleted", 1, default, 0, deleted)));
+        Assert.Equal(isOmitted, horizon.Omits(new("expired", 1, default, 0, expired)));
     }
 
     private static ClockReading At(int seconds, long error = 0) =>

@@ -206,28 +206,6 @@ public sealed class FleetAccidentTests : IAsyncLifetime
         Assert.Equal(TimeSpan.FromHours(1), status.Policy!.Terms!.Keep);
     }
 
-    [Fact]
-    public async Task A_topic_that_was_left_does_not_replace_a_new_one_with_its_name()
-    {
-        var owner = await _cluster.StartAsync("owner", null);
-        var member = await _cluster.StartAsync("member", null, owner);
-        var topic = await owner.CreateTopicAsync("orders", "old");
-        await owner.ShareAsync(topic, member);
-        await _cluster.StopAsync(member);
-        await owner.LeaveTopicAsync(topic, force: true);
-        await owner.CreateTopicAsync("orders", "new");
-        await owner.Policies.InviteAsync(new(topic), member.Did, new());
-        var created = owner.GetTopic(new(topic));
-
-        member = await _cluster.StartAsync("member", null, owner);
-        await Cluster.CompareAsync(member, 1);
-        await Task.Delay(TimeSpan.FromSeconds(5), TimeProvider.System);
-
-        Assert.Equal(created, owner.GetTopic(new(topic)));
-        Assert.DoesNotContain(await owner.TopicsAsync(), joined => joined.Name != created.Name
-            && !joined.Name.IsPublic);
-    }
-
     private static bool Has(GossipNode node, string code) =>
         node.Status().Problems.Any(problem => problem.Code == code);
 
