@@ -75,6 +75,33 @@ jobs:
             artifacts/extended
             artifacts/test-results
 
+  # Debian has no SQL Server, so only this job tests the EF Core outbox with it.
+  sql-server:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    services:
+      sql-server:
+        image: mcr.microsoft.com/mssql/server:2022-latest
+        env:
+          ACCEPT_EULA: "Y"
+          MSSQL_SA_PASSWORD: Only-for-this-job-1
+        ports: ["1433:1433"]
+        options: >-
+          --health-cmd "/opt/mssql-tools18/bin/sqlcmd -C -U sa -P Only-for-this-job-1 -Q 'SELECT 1'"
+          --health-interval 5s --health-retries 30
+    env:
+      SQLSERVER_CONNECTION: Server=127.0.0.1;User Id=sa;Password=Only-for-this-job-1;TrustServerCertificate=true
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: >-
+          dotnet test tests/Gossip.EntityFrameworkCore.Tests -c Release
+          --filter FullyQualifiedName~OtherProviderTests
+
   # The other tests need Linux: its signals, its file identities, network namespaces or a shell.
   systems:
     name: ${{ matrix.os }}

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
@@ -10,7 +12,7 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
     where T : notnull
 {
     private volatile bool _mustWait = waitsForCatchUp;
-    private volatile bool _hasLoggedUnreadable;
+    private long _unreadable;
 
     public string Topic { get; } = topic.Topic.Name.Value;
 
@@ -38,14 +40,28 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
             await topic.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        if (options?.Headers is { } shared)
+        ImmutableArray<Receipt> places = [];
+        options = topic.Limit.Guard(options ?? PublishOptions.Default) with
         {
-            options = options with { Headers = LatestStamper.WithoutStamp(shared) };
-        }
-
-        return await node
+            Headers = options?.Headers is { } shared ? LatestStamper.WithoutStamp(shared) : null,
+            OnStored = stored => places = stored,
+        };
+        var receipts = await node
             .PublishBatchAsync(Topic, topic.Stamper.Stamp(all), options, cancellationToken)
             .ConfigureAwait(false);
+        if (!Array.Exists(all, write => write is { Key: not null, Version: not null }))
+        {
+            return receipts;
+        }
+
+        // The writes are stored, so the call must not fail if the values cannot be read now.
+        await Task.Run(() => topic.Follower.CatchUpAsync(default).AsTask(), CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return
+        [
+            .. receipts.Select(
+                (receipt, i) => receipt with { IsSuperseded = HasLost(all[i], places[i]) }),
+        ];
     }
 
     public async ValueTask<LatestValue<T>?> GetAsync(
@@ -82,7 +98,7 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         {
             var room = limit - values.Count;
             var writes = topic.View.List(prefix, after, room);
-            values.AddRange(writes.Select(DecodeOrSkip).OfType<LatestValue<T>>());
+            values.AddRange(writes.Select(w => DecodeOrLog(w, out _)).OfType<LatestValue<T>>());
             if (writes.Length < room || values.Count == limit)
             {
                 return values;
@@ -95,17 +111,25 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
     public async IAsyncEnumerable<LatestChange<T>> WatchAsync(
         string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        ArgumentNullException.ThrowIfNull(prefix);
-        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
-        await foreach (var (key, write, isInitial) in
-            topic.View.WatchAsync(prefix, cancellationToken).ConfigureAwait(false))
+        await foreach (var batch in
+            WatchLazilyAsync(prefix, cancellationToken).ConfigureAwait(false))
         {
-            cancellationToken.ThrowIfCancellationRequested();
-            var value = write is null ? null : DecodeOrSkip(write);
-            if (value is not null || !isInitial)
+            // Programs rely on it that an initial change has a value.
+            foreach (var change in batch.Where(c => c is not { IsInitial: true, Current: null }))
             {
-                yield return new(key, value) { IsInitial = isInitial };
+                cancellationToken.ThrowIfCancellationRequested();
+                yield return change;
             }
+        }
+    }
+
+    public async IAsyncEnumerable<IReadOnlyList<LatestChange<T>>> WatchBatchesAsync(
+        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await foreach (var batch in
+            WatchLazilyAsync(prefix, cancellationToken).ConfigureAwait(false))
+        {
+            yield return [.. batch];
         }
     }
 
@@ -180,8 +204,35 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         where TBody : notnull
     {
         await topic.Follower.CatchUpAsync(stop).ConfigureAwait(false);
-        var stamped = topic.Stamper.Stamp(key, isDeletion, options ?? PublishOptions.Default);
+        var guarded = topic.Limit.Guard(options ?? PublishOptions.Default);
+        var stamped = topic.Stamper.Stamp(key, isDeletion, guarded);
         return await node.PublishAsync(Topic, body, stamped, stop).ConfigureAwait(false);
+    }
+
+    private bool HasLost(LatestWrite write, Receipt place) =>
+        write is { Key: { } key, Version: { } version } && place.Schedule is null
+        && topic.View.FindWinner(key) is { } winner && winner.Version >= version
+        && (winner.Dot, winner.Index) != (place.Dot, place.Index);
+
+    /// <summary>A batch is decoded while it is read, because it can have all values.</summary>
+    private async IAsyncEnumerable<IEnumerable<LatestChange<T>>> WatchLazilyAsync(
+        string prefix, [EnumeratorCancellation] CancellationToken stop)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        await PrepareReadAsync(stop).ConfigureAwait(false);
+        await foreach (var (number, batch) in
+            topic.View.WatchAsync(prefix, stop).Index().ConfigureAwait(false))
+        {
+            yield return batch.Select(item => ChangeOf(item.Key, item.Value, number == 0))
+                .Where(change => change is not { IsInitial: true, IsDeleted: true });
+        }
+    }
+
+    private LatestChange<T> ChangeOf(string key, KeyedWrite? write, bool isInitial)
+    {
+        GossipException? error = null;
+        var value = write is null ? null : DecodeOrLog(write, out error);
+        return new(key, value) { IsInitial = isInitial, Error = error };
     }
 
     private ValueTask PrepareReadAsync(CancellationToken stop) =>
@@ -192,13 +243,15 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
             ? new(write, value)
             : null;
 
-    private LatestValue<T>? DecodeOrSkip(KeyedWrite write)
+    /// <summary>All values of a topic can be unreadable, so they are logged ever more rarely.
+    /// </summary>
+    private LatestValue<T>? DecodeOrLog(KeyedWrite write, out GossipException? error)
     {
-        var value = Decode(write, out var error);
-        if (error is not null && !_hasLoggedUnreadable)
+        var value = Decode(write, out error);
+        var count = error is null ? 0 : Interlocked.Increment(ref _unreadable);
+        if (BitOperations.IsPow2(count))
         {
-            _hasLoggedUnreadable = true;
-            node.Logger.LatestValueUnreadable(Topic, write.Dot, error.Message);
+            node.Logger.LatestValueUnreadable(Topic, count, write.Dot, error!.Message);
         }
 
         return value;

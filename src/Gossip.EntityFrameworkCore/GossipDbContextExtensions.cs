@@ -7,6 +7,8 @@ namespace Gossip.EntityFrameworkCore;
 /// <summary>Publishes and handles messages in the transactions of a context.</summary>
 public static class GossipDbContextExtensions
 {
+    private static readonly OutgoingMessage Empty = OutgoingMessage.Of(Array.Empty<byte>());
+
     /// <summary>
     /// Adds a message to the changes of the context. The next <c>SaveChanges</c> saves it, and it
     /// is published if and only if that transaction commits.
@@ -23,8 +25,57 @@ public static class GossipDbContextExtensions
     /// <exception cref="GossipException">A publish would refuse the message.</exception>
     public static void Publish<T>(
         this DbContext db, string topic, T message, PublishOptions? options = null)
-        where T : notnull =>
-        OutboxWriter.Add(db, topic, OutgoingMessage.Of(message), options ?? new());
+        where T : notnull => OutboxWriter.Add(
+        db, topic, OutgoingMessage.Of(message), options ?? new(), RowInstructions.None);
+
+    /// <summary>
+    /// Cancels a delayed message of this outbox, if and only if the transaction of the next
+    /// <c>SaveChanges</c> commits. A message that is due by then may already be published.
+    /// </summary>
+    /// <param name="db">A context that was registered with <c>AddGossipOutbox</c>.</param>
+    /// <param name="topic">The topic to which the message would be published.</param>
+    /// <param name="key">
+    /// The message's <see cref="PublishOptions.DelayKey"/>, or its id if it has no key.
+    /// </param>
+    /// <exception cref="ArgumentException">The topic is not valid.</exception>
+    /// <exception cref="GossipException">The key is not valid.</exception>
+    public static void CancelDelayed(this DbContext db, string topic, string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        OutboxWriter.Add(db, topic, Empty, new() { DelayKey = key }, new() { Cancels = true });
+    }
+
+    /// <summary>
+    /// Sets a key of a latest-value topic, if and only if the transaction of the next
+    /// <c>SaveChanges</c> commits. The writes of one key keep the order of their transactions.
+    /// </summary>
+    /// <param name="db">A context that was registered with <c>AddGossipOutbox</c>.</param>
+    /// <param name="topic">The topic. The relay opens it as a latest-value topic.</param>
+    /// <param name="key">The key, which has 1 to 1,024 bytes.</param>
+    /// <param name="value">A string, bytes, or an object of a registered type.</param>
+    /// <param name="options">As for <see cref="Publish"/>.</param>
+    /// <exception cref="ArgumentException">The topic or an option is not valid.</exception>
+    /// <exception cref="GossipException">A write would refuse the key or the value.</exception>
+    public static void PutLatest<T>(
+        this DbContext db, string topic, string key, T value, PublishOptions? options = null)
+        where T : notnull
+    {
+        LatestWrite.ValidateKey(key);
+        OutboxWriter.Add(
+            db, topic, OutgoingMessage.Of(value), options ?? new(), new() { LatestKey = key });
+    }
+
+    /// <summary>Deletes a key of a latest-value topic, as <see cref="PutLatest"/> sets one.
+    /// </summary>
+    /// <exception cref="ArgumentException">The topic or an option is not valid.</exception>
+    /// <exception cref="GossipException">The key is not valid.</exception>
+    public static void DeleteLatest(
+        this DbContext db, string topic, string key, PublishOptions? options = null)
+    {
+        LatestWrite.ValidateKey(key);
+        OutboxWriter.Add(
+            db, topic, Empty, options ?? new(), new() { LatestKey = key, DeletesKey = true });
+    }
 
     /// <summary>
     /// Handles a message unless this consumer has already done so. The changes of the context, the
@@ -40,6 +91,9 @@ public static class GossipDbContextExtensions
     /// <param name="handle">Makes the changes. It need not save them.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <returns>False if the message had already been handled.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// The transaction has ended inside the handler, for example with an error that it has caught.
+    /// </exception>
     [OverloadResolutionPriority(1)]
     public static Task<bool> HandleOnceAsync<T>(
         this DbContext db, string consumer, Message<T> message, Func<Task> handle,

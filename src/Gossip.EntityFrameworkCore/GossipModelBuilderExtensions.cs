@@ -9,9 +9,6 @@ public static class GossipModelBuilderExtensions
     /// <summary>Holds the longest reference to a topic, and fits into an index.</summary>
     private const int TopicLengthMax = 300;
 
-    /// <summary>Overrides a length that the application has set for all of its columns.</summary>
-    private const int Unlimited = -1;
-
     /// <summary>
     /// Adds three tables, which your next migration creates. Call it in <c>OnModelCreating</c>. It
     /// needs no services, so it also works at design time.
@@ -23,11 +20,12 @@ public static class GossipModelBuilderExtensions
         this ModelBuilder model, string prefix = "Gossip", string? schema = null)
     {
         var messages = AddTable<OutboxMessage>("Outbox");
+        messages.Property(row => row.Id).ValueGeneratedOnAdd();
         messages.Property(row => row.Topic).HasMaxLength(TopicLengthMax);
         messages.Property(row => row.MessageId).HasMaxLength(256);
-        messages.Property(row => row.Headers).HasMaxLength(Unlimited);
-        messages.Property(row => row.Data).HasMaxLength(Unlimited);
-        messages.Property(row => row.LastError).HasMaxLength(Unlimited);
+        RemoveLimit(messages.Property(row => row.Headers));
+        RemoveLimit(messages.Property(row => row.Data));
+        RemoveLimit(messages.Property(row => row.LastError));
         messages.HasIndex(row => new { row.Topic, row.NotBefore, row.Id });
         messages.HasIndex(row => new { row.Topic, row.Failures });
 
@@ -35,7 +33,7 @@ public static class GossipModelBuilderExtensions
         topics.HasKey(row => row.Topic);
         topics.Property(row => row.Topic).HasMaxLength(TopicLengthMax);
         topics.Property(row => row.Owner).HasMaxLength(100);
-        topics.Property(row => row.OrderToken).HasMaxLength(Unlimited);
+        RemoveLimit(topics.Property(row => row.OrderToken));
 
         var inbox = AddTable<InboxRecord>("Inbox");
         inbox.HasKey(row => new { row.Consumer, row.IdempotencyKey });
@@ -44,9 +42,11 @@ public static class GossipModelBuilderExtensions
         inbox.HasIndex(row => row.HandledAt);
         return model;
 
+        // The application may have set a length for all of its columns.
+        void RemoveLimit(PropertyBuilder column) =>
+            column.Metadata.SetMaxLength(Providers.UnlimitedLengthIn(model));
+
         EntityTypeBuilder<T> AddTable<T>(string name)
-            where T : class => model.Entity<T>()
-            .ToTable(prefix + name, schema)
-            .HasChangeTrackingStrategy(ChangeTrackingStrategy.Snapshot);
+            where T : class => model.Entity<T>().ToTable(prefix + name, schema);
     }
 }

@@ -42,6 +42,8 @@ internal sealed class Outbox
 
     public OutboxClock Clock { get; }
 
+    public DatabaseWatch Databases { get; } = new();
+
     /// <exception cref="InvalidOperationException">The context is not set up.</exception>
     public static Outbox Of(DbContext db)
     {

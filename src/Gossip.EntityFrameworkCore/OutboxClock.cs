@@ -46,7 +46,8 @@ internal sealed class OutboxClock(Outbox outbox)
     {
         var isRecent = Elapsed - _sample?.At < SampleLifetimeMilliseconds;
         var isReal = outbox.Time == TimeProvider.System || outbox.Options.ComparesAnyClock;
-        if (!isReal || (isRecent && DatabaseOffset is null) || QueryFor(db) is not { } query)
+        if (!isReal || (isRecent && DatabaseOffset is null)
+            || Providers.ClockQueryOf(db) is not { } query)
         {
             return;
         }
@@ -56,15 +57,6 @@ internal sealed class OutboxClock(Outbox outbox)
         var elapsed = Elapsed;
         _sample = new(times[0] - elapsed, elapsed);
     }
-
-    private static string? QueryFor(DbContext db) => db.Database.ProviderName switch
-    {
-        "Npgsql.EntityFrameworkCore.PostgreSQL" =>
-            "SELECT CAST(extract(epoch FROM clock_timestamp()) * 1000 AS bigint) AS \"Value\"",
-        "Microsoft.EntityFrameworkCore.SqlServer" =>
-            "SELECT DATEDIFF_BIG(millisecond, '1970-01-01', SYSUTCDATETIME()) AS [Value]",
-        _ => null,
-    };
 
     /// <summary>What the database's clock showed when this one was created, as read at a time.
     /// </summary>

@@ -34,6 +34,8 @@ public sealed class CaseTests
         "gossip_per_second wire_bytes live_bytes stored_bytes disk_bytes")]
     [InlineData("mqtt-sessions --clients 100", "added_memory_bytes resume_seconds")]
     [InlineData("idle-topics --count 5", "kind heap_bytes_per_topic cpu_percent")]
+    [InlineData("latest-memory --count 12", "run refused counted_bytes heap_bytes")]
+    [InlineData("watchdog --count 20", "resets disk_bytes heap_bytes")]
     [InlineData("joins --count 20", "build topics cpu_seconds")]
     [InlineData("micro", "step microseconds")]
     [InlineData("many-logs --count 500", "logs seconds wire_bytes")]

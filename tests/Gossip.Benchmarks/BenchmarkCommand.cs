@@ -21,6 +21,8 @@ internal static class BenchmarkCommand
         ["ageing"] = () => new Ageing(),
         ["idle"] = () => new Idle(),
         ["idle-topics"] = () => new IdleTopics(),
+        ["latest-memory"] = () => new LatestUnderHeapLimit(),
+        ["watchdog"] = () => new Watchdog(),
         ["fleet"] = () => new FleetCost(),
         ["fleet-failover"] = () => new FleetFailover(),
         ["micro"] = () => new Micro(),

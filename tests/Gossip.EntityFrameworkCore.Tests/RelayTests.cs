@@ -27,7 +27,7 @@ public sealed class RelayTests(PostgresServer server) : DatabaseTests(server)
         db.Publish("orders", "no key");
         await db.SaveChangesAsync();
 
-        await WaitForHealthAsync(app, "^Degraded.* 2501.*Row 2 .*'taken'.*message-id-conflict");
+        await WaitForHealthAsync(app, "^Degraded.* 2501.*Row \\d+ .*'taken'.*message-id-conflict");
         Assert.Equal((2501, 1), (ReadMetric(app, "backlog"), ReadMetric(app, "failing")));
         Assert.InRange(ReadMetric(app, "age.seconds"), 1, 600);
         Assert.Single(app.Log.With("will retry 1 row"));

@@ -4,6 +4,7 @@ using Gossip.Actors.Hosting;
 using Gossip.EntityFrameworkCore.Trials;
 using Gossip.Samples.EntityFrameworkCore;
 using Gossip.Tests;
+using Gossip.Tests.Nodes;
 using Gossip.Tests.Library;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,9 +36,11 @@ public sealed class SetupTests
         var delayed = db.Set<OutboxMessage>().Where(row => row.NotBefore > 0);
         OutboxSample.Remind(db, sale);
         await db.SaveChangesAsync();
-        Assert.Single(delayed);
+        await Cluster.UntilAsync(() => delayed.AnyAsync(), () => "No row waits.");
         await OutboxSample.CancelAsync(db, sale);
-        Assert.Empty(delayed);
+        await Cluster.UntilAsync(async () => !await delayed.AnyAsync(), () => "A row waits.");
+        await OutboxSample.WriteValuesAsync(db, sale);
+        Assert.Matches("Ada", await ReadFirstAsync(host, "last-sales"));
         await host.StopAsync();
     }
 

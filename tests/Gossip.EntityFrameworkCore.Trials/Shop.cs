@@ -20,6 +20,10 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
     public string ImpatientConnection =>
         server is null ? $"{Connection};Default Timeout=2" : Connection;
 
+    /// <summary>Chooses the provider and the database, in place of <see cref="Connection"/>.
+    /// </summary>
+    public Action<DbContextOptionsBuilder>? Provider { get; init; }
+
     /// <summary>Creates the database on a server, or else with SQLite.</summary>
     public static async Task<Shop> CreateAsync(PostgresServer? server)
     {
@@ -38,7 +42,7 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
     public ShopContext Open()
     {
         var options = new DbContextOptionsBuilder<ShopContext>();
-        ShopContext.Configure(options, Connection);
+        Configure(options);
         return new(options.Options);
     }
 
@@ -52,7 +56,7 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
             DataDirectory = onDisk ? PathOf($"node{_instances.Count}") : null,
             Listen = "127.0.0.1:0",
         };
-        _instances.Add(new(Connection, node, outbox, services));
+        _instances.Add(new(Configure, node, outbox, services));
         return _instances[^1];
     }
 
@@ -95,6 +99,9 @@ internal sealed class Shop(PostgresServer? server) : IAsyncDisposable
         ClearPool();
         _folder.Delete(recursive: true);
     }
+
+    private void Configure(DbContextOptionsBuilder options) =>
+        (Provider ?? (o => ShopContext.Configure(o, Connection)))(options);
 
     private void ClearPool()
     {

@@ -15,7 +15,7 @@ internal sealed class ShopInstance : IAsyncDisposable
     private bool _isRunning;
 
     public ShopInstance(
-        string connection, GossipOptions node, DbOutboxOptions? outbox,
+        Action<DbContextOptionsBuilder> provider, GossipOptions node, DbOutboxOptions? outbox,
         Action<IServiceCollection>? configure = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
@@ -23,7 +23,7 @@ internal sealed class ShopInstance : IAsyncDisposable
         services.AddGossip(node with { Topics = [Actors.Protocol.TopicRef.Public(new("orders"))] })
             .AddMessage<Order>("order")
             .PartitionBy<Order>(order => $"{order.Customer}");
-        services.AddPooledDbContextFactory<ShopContext>(o => ShopContext.Configure(o, connection));
+        services.AddPooledDbContextFactory<ShopContext>(provider);
         services.AddGossipOutbox<ShopContext>(outbox);
         configure?.Invoke(services);
         _host = builder.Build();

@@ -81,6 +81,7 @@ internal static class OptionKeys
         new("sizes.events-max", Count(1, MiB)),
         new("sizes.traces-max", Count(1, MiB)),
         new("sizes.metric-series-max", Count(1, MiB)),
+        new("sizes.latest-memory-max", Bytes(0, PiB)),
         new("sizes.actor-failures-max", Count(1, 1000)),
         new("sizes.actor-snapshot-every", Count(1, GiB)),
         new("sizes.actor-snapshot-bytes-max", Bytes(1, GiB)),

@@ -107,7 +107,10 @@ public interface IGossipPublisher
     /// does not learn of the cancellation in time still publishes the message.
     /// </summary>
     /// <param name="topic">The topic to which the message would be published.</param>
-    /// <param name="messageId">The message id, which is also the id in its receipt.</param>
+    /// <param name="messageId">
+    /// The message's <see cref="PublishOptions.DelayKey"/>, or its id if it has no key. Its receipt
+    /// has the same text as its id.
+    /// </param>
     /// <param name="cancellationToken">Ends the wait. The message may still be canceled.</param>
     /// <returns>False if no such message was waiting at this node.</returns>
     /// <exception cref="GossipException">This node may not write, or the store failed.</exception>

@@ -43,6 +43,9 @@ public sealed record OutgoingMessage
     /// <inheritdoc cref="PublishOptions.Delay"/>
     public TimeSpan? Delay { get; init; }
 
+    /// <inheritdoc cref="PublishOptions.DelayKey"/>
+    public string? DelayKey { get; init; }
+
     /// <summary>The headers of this message; see <see cref="PublishOptions.Headers"/>.</summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
 
@@ -87,6 +90,7 @@ public sealed record OutgoingMessage
         Subject = Subject ?? UnlessInHeaders(Payload.SubjectHeader, call.Subject),
         TimeToLive = TimeToLive ?? UnlessInHeaders(MessageExpiry.Header, call.TimeToLive),
         Delay = Delay ?? UnlessInHeaders(Payload.DueHeader, call.Delay),
+        DelayKey = DelayKey,
         Headers = HeadersWith(call.Headers),
     };
 

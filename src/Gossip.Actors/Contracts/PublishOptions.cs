@@ -70,6 +70,14 @@ public sealed record PublishOptions
     /// </summary>
     public TimeSpan? Delay { get; init; }
 
+    /// <summary>
+    /// Makes a delayed message a timer that can be reset: the message replaces the one that waits
+    /// under this key in its topic, and <see cref="IGossipPublisher.CancelDelayedAsync"/> cancels
+    /// it by this key. Unlike a message id, the key can be used again at any time. It has 1 to 256
+    /// bytes. Without a <see cref="Delay"/>, the message is due at once.
+    /// </summary>
+    public string? DelayKey { get; init; }
+
     internal static PublishOptions Default { get; } = new();
 
     /// <summary>The only options with which a topic of schedules can be written.</summary>
@@ -77,7 +85,8 @@ public sealed record PublishOptions
 
     internal bool WritesSchedules { get; private init; }
 
-    internal bool HasDelay => Delay > TimeSpan.Zero;
+    /// <summary>Whether the messages are stored as schedules.</summary>
+    internal bool HasDelay => Delay > TimeSpan.Zero || DelayKey is not null;
 
     /// <summary>
     /// Whether the key may be repeated with other content. A topic actor that is replayed may
@@ -96,13 +105,20 @@ public sealed record PublishOptions
     /// </summary>
     internal Action<string>? OnWarning { get; init; }
 
+    /// <summary>Sees the serialized messages before any is stored, and throws to refuse them.
+    /// </summary>
+    internal Action<ImmutableArray<Payload>>? Admit { get; init; }
+
+    /// <summary>Receives the places of the messages when they are stored on this node.</summary>
+    internal Action<ImmutableArray<Receipt>>? OnStored { get; init; }
+
     /// <summary>Returns the options for a batch whose messages have their own ids.</summary>
     /// <exception cref="ArgumentException">The options identify the whole call.</exception>
     internal static PublishOptions ForBatch(PublishOptions? options) =>
-        options is { Key: not null } or { MessageId: not null }
+        options is { Key: not null } or { MessageId: not null } or { DelayKey: not null }
             ? throw new ArgumentException(
                 "The options of PublishBatchAsync cannot have a key or a message id. Give each "
-                + "message its own MessageId, or use PublishManyAsync.",
+                + "message its own MessageId or DelayKey, or use PublishManyAsync.",
                 nameof(options))
             : options ?? Default;
 }

@@ -17,10 +17,17 @@ public sealed record PublishReceipt(string Topic, string Id, MessagePosition Pos
 
     /// <summary>
     /// When a delayed message will be published; null for a message that is in its topic. A delayed
-    /// message has no <see cref="Position"/> yet, and its <see cref="Id"/> is its message id, which
-    /// <see cref="IGossipPublisher.CancelDelayedAsync"/> takes.
+    /// message has no <see cref="Position"/> yet, and its <see cref="Id"/> is its delay key or its
+    /// message id, which <see cref="IGossipPublisher.CancelDelayedAsync"/> takes.
     /// </summary>
     public DateTimeOffset? DueAt { get; init; }
+
+    /// <summary>
+    /// Whether a write to a latest-value topic has lost, because its key has a value or a deletion
+    /// with a higher <see cref="LatestWrite.Version"/>. It is set only for a write with a version
+    /// of its own, and only by what this node knows.
+    /// </summary>
+    public bool IsSuperseded { get; init; }
 
     internal static PublishReceipt Of(TopicName topic, Receipt receipt)
     {

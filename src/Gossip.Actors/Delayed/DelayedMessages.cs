@@ -41,6 +41,7 @@ internal sealed class DelayedMessages : IScheduleStore
         var values = await _topics.OpenAsync(topic).ConfigureAwait(false);
         var payloads = MessageTracing.Stamp(OutgoingPayload.PayloadsOf(messages));
         var writes = new LatestWrite[messages.Length];
+        var now = _parts.Context.Clock.CorrectedTime;
         foreach (var (index, payload) in payloads.Index())
         {
             if (SchedulePermissions.RefusalOf(topic, payload) is { } refusal)
@@ -48,19 +49,25 @@ internal sealed class DelayedMessages : IScheduleStore
                 throw new GossipException("delay-invalid", refusal);
             }
 
-            var id = payload.HeaderOf(Payload.MessageIdHeader)!;
-            if (await values.GetAsync(id).ConfigureAwait(false) is { } waiting)
+            var write = Schedule.CreateWrite(payload, index);
+            if (Schedule.KeyOf(payload) is { } key)
+            {
+                var replaced = await values.GetVersionAsync(key).ConfigureAwait(false);
+                write = write with { Version = Schedule.VersionAfter(replaced, now) };
+            }
+            else if (await values.GetAsync(write.Key!).ConfigureAwait(false) is { } waiting)
             {
                 writes[index] = Repeat(new(waiting), messages[index]);
+                messages[index].KeepsFirstTime = true;
                 continue;
             }
 
-            writes[index] = Schedule.CreateWrite(payload, index);
-            if (messages[index].Options is { HasDelay: true, Delay: { } delay }
+            writes[index] = write;
+            if (messages[index].Options is { Delay: { Ticks: > 0 } delay }
                 && MessageExpiry.Parse(payload.HeaderOf(Payload.DueHeader)) is { } dueAt)
             {
                 _topics.QueueOf(topic.Id).BeginDelay(
-                    id, dueAt.ToUnixTimeMilliseconds(), delay, clock);
+                    write.Key!, dueAt.ToUnixTimeMilliseconds(), delay, clock);
             }
         }
 
@@ -85,8 +92,7 @@ internal sealed class DelayedMessages : IScheduleStore
         UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, id)];
         using var held = await _parts.Locks.AcquireAsync(hashes, stop).ConfigureAwait(false);
         var isWaiting = await values.GetAsync(id, stop).ConfigureAwait(false) is { } value
-            && !(await _published.FindAsync(topic, hashes, false, stop).ConfigureAwait(false))[0]
-                .Any(found => found.Content == ContentOf(new(value)));
+            && !await IsPublishedAsync(topic, new(value), stop).ConfigureAwait(false);
 
         // The deletion is written in any case, because the schedule may still be on its way here.
         await WriteAsync(CompanionTopics.SchedulesOf(topic.Id), [LatestWrite.Delete(id)])
@@ -94,7 +100,7 @@ internal sealed class DelayedMessages : IScheduleStore
         return isWaiting;
     }
 
-    /// <summary>Returns a page of the waiting messages in the order of their ids.</summary>
+    /// <summary>Returns a page of the waiting messages in the order of their names.</summary>
     public async Task<Schedule[]> ListAsync(
         TopicRef topic, string? after, int limit, CancellationToken stop)
     {
@@ -109,6 +115,14 @@ internal sealed class DelayedMessages : IScheduleStore
         return [.. page.Select(value => new Schedule(value))];
     }
 
+    private async Task<bool> IsPublishedAsync(
+        TopicRef topic, Schedule schedule, CancellationToken stop)
+    {
+        UInt128[] hashes = [IdentifiedMessage.HashOf(topic.Id, schedule.MessageId)];
+        var found = await _published.FindAsync(topic, hashes, false, stop).ConfigureAwait(false);
+        return found[0].Any(message => message.Content == ContentOf(schedule));
+    }
+
     /// <summary>
     /// Unlike a public write, this returns the entries for which peers are awaited, and takes no
     /// message ids from a running handler. The caller has just read the keys, so it is up to date.
@@ -116,8 +130,9 @@ internal sealed class DelayedMessages : IScheduleStore
     private Task<ImmutableArray<Receipt>> WriteAsync(TopicRef schedules, LatestWrite[] writes)
     {
         var open = _node.Latest.Find(schedules.Id) ?? throw CallErrors.TopicLeft;
+        var options = open.Limit.Guard(PublishOptions.ForSchedules);
         var batch = _outgoing.Writer.WriteEach(
-            schedules.Name, open.Stamper.Stamp(writes), PublishOptions.ForSchedules, handler: null);
+            schedules.Name, open.Stamper.Stamp(writes), options, handler: null);
         return _outgoing.PublishAsync(schedules, batch, CancellationToken.None);
     }
 
@@ -129,8 +144,8 @@ internal sealed class DelayedMessages : IScheduleStore
             ? first.CreateRewrite()
             : throw new GossipException(
                 "message-id-conflict",
-                $"A delayed message with the id '{first.MessageId}' and other content is waiting. "
-                + "Nothing was published. Cancel it first, or use a new message id.");
+                $"A delayed message with the id '{first.Name}' and other content is waiting. "
+                + "Nothing was published. To replace a message, use a DelayKey instead of an id.");
 
     private static UInt128 ContentOf(Schedule schedule) =>
         IdentifiedMessage.ContentOf(schedule.Message);

@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Delayed;
 
-/// <summary>A delayed message, as it is stored under its id in a latest-value topic.</summary>
+/// <summary>A delayed message, as it is stored in a latest-value topic.</summary>
 internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
 {
     /// <summary>Keeps the message's own expiry, key and id from acting on its schedule.</summary>
@@ -11,7 +11,16 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
 
     private const string IndexHeader = "gossip-index";
 
-    public string MessageId => stored.Key;
+    /// <summary>
+    /// Holds the message id of a schedule with a delay key. Release 0.3.0 takes the key for the id,
+    /// and publishes this header. Two messages with one key thus never look like copies to it.
+    /// </summary>
+    private const string KeyedIdHeader = MessagePrefix + "gossip-delay-id";
+
+    /// <summary>The delay key, or else the message id.</summary>
+    public string Name => stored.Key;
+
+    public string MessageId => stored.Headers.GetValueOrDefault(KeyedIdHeader) ?? Name;
 
     public string Author => stored.Author;
 
@@ -28,7 +37,7 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
         : 0;
 
     public ScheduleTerms Terms =>
-        new(MessageId, Author, Version, Index, DueAt?.ToUnixTimeMilliseconds());
+        new(Name, Author, Version, Index, DueAt?.ToUnixTimeMilliseconds());
 
     /// <summary>The message to publish. It has no due time, so it is not delayed again.</summary>
     public Payload Message => new(stored.Value,
@@ -36,7 +45,11 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
         .. from header in stored.Headers
            where header.Key.StartsWith(MessagePrefix, StringComparison.Ordinal)
            where header.Key != MessagePrefix + Payload.DueHeader
-           select KeyValuePair.Create(header.Key[MessagePrefix.Length..], header.Value),
+           select KeyValuePair.Create(
+               header.Key == KeyedIdHeader
+                   ? Payload.MessageIdHeader
+                   : header.Key[MessagePrefix.Length..],
+               header.Value),
     ]);
 
     /// <summary>Returns the write that schedules a message with an id and a due time.</summary>
@@ -46,15 +59,36 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
         {
             [IndexHeader] = index.ToString(CultureInfo.InvariantCulture),
         };
+        var key = KeyOf(message);
         foreach (var (name, value) in message.Headers)
         {
-            headers.TryAdd(name == Payload.DueHeader ? name : MessagePrefix + name, value);
+            var storedName = name switch
+            {
+                Payload.DueHeader => name,
+                Payload.MessageIdHeader when key is not null => KeyedIdHeader,
+                _ => MessagePrefix + name,
+            };
+
+            // A message that release 0.3.0 has published can pass on the header of an id.
+            if (name != Payload.DelayKeyHeader && MessagePrefix + name != KeyedIdHeader)
+            {
+                headers.TryAdd(storedName, value);
+            }
         }
 
         return LatestWrite.Put(
-            message.HeaderOf(Payload.MessageIdHeader)!,
+            key ?? message.HeaderOf(Payload.MessageIdHeader)!,
             OutgoingMessage.Of(message.Data) with { Headers = headers });
     }
+
+    public static string? KeyOf(Payload message) => message.HeaderOf(Payload.DelayKeyHeader);
+
+    /// <summary>
+    /// Returns the version of a schedule that replaces another. It also beats the deletion of that
+    /// one, which a node may be publishing at this moment.
+    /// </summary>
+    public static long VersionAfter(long? replaced, DateTimeOffset now) =>
+        Math.Max(LatestWrite.VersionAt(now), (replaced ?? -2) + 2);
 
     /// <summary>Keeps the version, so that a retry cannot undo a concurrent cancellation.</summary>
     /// <param name="shift">Milliseconds by which the due time and the expiry move.</param>
@@ -72,15 +106,15 @@ internal sealed class Schedule(LatestValue<ReadOnlyMemory<byte>> stored)
         }
 
         var value = OutgoingMessage.Of(stored.Value) with { Headers = headers };
-        return LatestWrite.Put(MessageId, value) with { Version = Version };
+        return LatestWrite.Put(Name, value) with { Version = Version };
     }
 
     /// <summary>
     /// With the current time as its version, the deletion would also remove a later schedule with
-    /// this id that has not arrived yet.
+    /// this name that has not arrived yet.
     /// </summary>
     public LatestWrite CreateDeletion() =>
-        LatestWrite.Delete(MessageId) with { Version = Version + 1 };
+        LatestWrite.Delete(Name) with { Version = Version + 1 };
 
     public OutgoingMessage ToOutgoing() => OutgoingMessage.Of(stored.Value) with
     {

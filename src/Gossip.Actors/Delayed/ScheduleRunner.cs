@@ -241,7 +241,7 @@ internal sealed partial class ScheduleRunner(
             await values.WriteAsync(
                 due.Select(schedule => schedule.CreateDeletion()),
                 PublishOptions.ForSchedules, stop).ConfigureAwait(false);
-            due.ForEach(schedule => queue.Remove(schedule.MessageId, schedule.Terms));
+            due.ForEach(schedule => queue.Remove(schedule.Name, schedule.Terms));
         }
         catch (AcknowledgementException)
         {
@@ -268,7 +268,7 @@ internal sealed partial class ScheduleRunner(
     {
         if (queue.Postpone(schedule.Terms, parts.Context.Now.Elapsed + RetryInterval, failure))
         {
-            LogFailure(_node.Logger, schedule.MessageId, topic.Name, failure!);
+            LogFailure(_node.Logger, schedule.Name, topic.Name, failure!);
         }
     }
 

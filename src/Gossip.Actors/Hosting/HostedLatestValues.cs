@@ -54,6 +54,19 @@ internal sealed class HostedLatestValues<T>(
         }
     }
 
+    public async IAsyncEnumerable<IReadOnlyList<LatestChange<T>>> WatchBatchesAsync(
+        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var values = await CallAsync(
+            (open, _) => Task.FromResult(open), waitsForTopic: true, cancellationToken)
+            .ConfigureAwait(false);
+        await foreach (var batch in
+            values.WatchBatchesAsync(prefix, cancellationToken).ConfigureAwait(false))
+        {
+            yield return batch;
+        }
+    }
+
     public ValueTask<bool> IsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull => new(

@@ -138,6 +138,13 @@ public sealed record GossipLimitOptions
     /// </summary>
     public int TrustAttestationsMax { get; init; } = 131_072;
 
+    /// <summary>
+    /// The bytes of memory for all latest values, retained MQTT messages and delayed messages,
+    /// above which the node refuses new keys. 0 means a fifth of the memory that the process may
+    /// use, because replaced values stay in memory until the next snapshot.
+    /// </summary>
+    public long LatestMemoryMax { get; init; }
+
     internal IEnumerable<string> Refusals() => OutOfRange(
         ("frame-bytes-max", FrameBytesMax, 1024 * 1024, ProtocolLimits.FrameBytesMost),
         ("payload-bytes-max", PayloadBytesMax, 1, ProtocolLimits.PayloadListBytesMax - 1024),
@@ -163,6 +170,7 @@ public sealed record GossipLimitOptions
         ("entities-live-max", EntitiesLiveMax, 1, 1 << 24),
         ("entity-commands-max", EntityCommandsMax, 1, 1 << 20),
         ("publishes-max", PublishesMax, 1, 1 << 20),
+        ("latest-memory-max", LatestMemoryMax, 0, 1L << 50),
         ("trust-attestations-max", TrustAttestationsMax, 65_536, 1 << 24));
 
     /// <summary>Says which of these values are not within their limits.</summary>

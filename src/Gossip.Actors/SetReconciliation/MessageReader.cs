@@ -17,6 +17,9 @@ internal ref struct MessageReader(ReadOnlySpan<byte> message)
     /// <summary>Everything read was there, and nothing else is.</summary>
     public readonly bool IsWellFormed => !_isMalformed && _rest.IsEmpty;
 
+    /// <summary>Whether something that was read was missing or badly written.</summary>
+    public readonly bool HasFailed => _isMalformed;
+
     public byte Byte() => Bytes(1) is [var value] ? value : (byte)0;
 
     public uint UInt32() => Bytes(4) is { Length: 4 } bytes

@@ -14,6 +14,9 @@ internal sealed class MessageWriter
 
     public int Length => _bytes.WrittenCount;
 
+    /// <summary>Continues with an empty buffer, for a message that is sent in pieces.</summary>
+    public void Clear() => _bytes.ResetWrittenCount();
+
     public MessageWriter Byte(byte value)
     {
         _bytes.GetSpan(1)[0] = value;

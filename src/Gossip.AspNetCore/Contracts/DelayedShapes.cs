@@ -1,6 +1,9 @@
 namespace Gossip.AspNetCore.Contracts;
 
-/// <summary>A delayed message that waits. DueAt is in Unix milliseconds.</summary>
+/// <summary>
+/// A delayed message that waits. MessageId is its delay key, if it has one. DueAt is in Unix
+/// milliseconds.
+/// </summary>
 internal sealed record DelayedMessageShape(
     string MessageId, long DueAt, string Author, string? Subject, int Bytes);
 

@@ -40,16 +40,23 @@ internal sealed record LatestChangeShape(string Key, LatestValueShape? Current, 
         change.IsInitial);
 }
 
-/// <summary>Confirms a write. Id is that of its message, and Holders are the peers that confirmed.
+/// <summary>Follows the current values in a watch, and says how many they were.</summary>
+internal sealed record LatestReadyShape(int Count);
+
+/// <summary>
+/// Confirms a write. Id is that of its message, and Holders are the peers that confirmed.
+/// Superseded is true if the write has lost to one with a higher version.
 /// </summary>
-internal sealed record LatestReceiptShape(string Key, string Id, string[] Holders);
+internal sealed record LatestReceiptShape(
+    string Key, string Id, string[] Holders, bool Superseded = false);
 
 /// <summary>The state of a latest-value topic on this node.</summary>
 internal sealed record LatestStatusShape(
     string Topic, long Keys, long Deletions, long LiveBytes, long UncoveredBytes, int Snapshots,
-    long Malformed, bool Incomplete, string? Problem)
+    long Malformed, bool Incomplete, string? Problem, long MemoryBytes = 0)
 {
     public static LatestStatusShape Of(LatestStatus status) => new(
         status.Topic, status.Keys, status.Deletions, status.LiveBytes, status.UncoveredBytes,
-        status.Snapshots, status.Malformed, status.IsIncomplete, status.Problem);
+        status.Snapshots, status.Malformed, status.IsIncomplete, status.Problem,
+        status.MemoryBytes);
 }

@@ -18,6 +18,7 @@ internal static class PublishQuery
     public const string MessageId = "message-id";
     public const string TimeToLive = "ttl";
     public const string Delay = "delay";
+    public const string DelayKey = "delay-key";
     public const string Version = "version";
 
     /// <summary>Longest timeout: the same as for the node's own setting.</summary>
@@ -37,6 +38,7 @@ internal static class PublishQuery
             MessageId = One(query, MessageId),
             TimeToLive = ReadDuration(query, TimeToLive),
             Delay = ReadDuration(query, Delay),
+            DelayKey = One(query, DelayKey),
         };
         return options.AcksTimeout is null || options.Acks.PeerCount > 0
             ? options

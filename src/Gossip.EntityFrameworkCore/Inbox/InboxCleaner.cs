@@ -35,11 +35,11 @@ internal sealed class InboxCleaner(Outbox outbox)
     {
         await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
         var limit = outbox.Clock.Earliest - (long)outbox.Options.InboxRetention.TotalMilliseconds;
-        var last = await db.Set<InboxRecord>().Where(record => record.HandledAt < limit)
+        var last = await db.Rows<InboxRecord>().Where(record => record.HandledAt < limit)
             .OrderBy(record => record.HandledAt).Take(RecordsPerStatement)
             .MaxAsync(record => (long?)record.HandledAt, stop).ConfigureAwait(false);
         return last is not null
-            && await db.Set<InboxRecord>().Where(record => record.HandledAt <= last)
+            && await db.Rows<InboxRecord>().Where(record => record.HandledAt <= last)
                 .ExecuteDeleteAsync(stop).ConfigureAwait(false) >= RecordsPerStatement;
     }
 }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -34,7 +35,7 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
             db.ChangeTracker.Clear();
 
             // Each provider reports a duplicate key differently, so this looks for the other row.
-            if (e is DbUpdateException && !_hasInserted
+            if (e is DbException or DbUpdateException && !_hasInserted
                 && await IsRecordedAsync(stop).ConfigureAwait(false))
             {
                 return false;
@@ -50,22 +51,62 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
         await using (transaction.ConfigureAwait(false))
         {
             // The record comes first, so that a second worker waits here for the outcome.
-            var record = db.Add(new InboxRecord
+            var record = new InboxRecord
             {
                 Consumer = consumer,
                 IdempotencyKey = key,
                 HandledAt = _outbox.Clock.Now,
-            });
-            await db.SaveChangesAsync(stop).ConfigureAwait(false);
-            record.State = EntityState.Detached;
+            };
+            await db.InsertAsync(record, stop).ConfigureAwait(false);
             _hasInserted = true;
 
             await handle().ConfigureAwait(false);
+            if (db.ChangeTracker.HasChanges())
+            {
+                // After a rollback, a server would commit these changes by themselves.
+                await ConfirmAsync(record, stop).ConfigureAwait(false);
+            }
+
             await db.SaveChangesAsync(stop).ConfigureAwait(false);
+            await ConfirmAsync(record, stop).ConfigureAwait(false);
             await transaction.CommitAsync(stop).ConfigureAwait(false);
         }
     }
 
-    private Task<bool> IsRecordedAsync(CancellationToken stop) => db.Set<InboxRecord>()
-        .AnyAsync(record => record.Consumer == consumer && record.IdempotencyKey == key, stop);
+    /// <summary>
+    /// Checks that the transaction still stands. After an error that the handler has caught,
+    /// PostgreSQL turns the commit into a rollback, and MySQL may have rolled back already. Neither
+    /// reports that.
+    /// </summary>
+    private async Task ConfirmAsync(InboxRecord record, CancellationToken stop)
+    {
+        const string Ended =
+            "The transaction of HandleOnceAsync has ended or failed inside the handler, so nothing "
+            + "was committed. Do not continue after a database error, or set a savepoint before "
+            + "the statement that may fail and roll back to it.";
+        try
+        {
+            if ((await FindAsync(stop).ConfigureAwait(false))?.HandledAt != record.HandledAt)
+            {
+                throw new InvalidOperationException(Ended);
+            }
+        }
+        catch (DbException e)
+        {
+            throw new InvalidOperationException(Ended, e);
+        }
+    }
+
+    private async Task<bool> IsRecordedAsync(CancellationToken stop)
+    {
+        var record = await FindAsync(stop).ConfigureAwait(false);
+        return record is null || record.Consumer == consumer
+            ? record is not null
+            : throw new InvalidOperationException(
+                $"The database does not tell the consumer '{consumer}' from '{record.Consumer}'. "
+                + "Give them names that differ by more than case and accents.");
+    }
+
+    private Task<InboxRecord?> FindAsync(CancellationToken stop) => db.Rows<InboxRecord>()
+        .FirstOrDefaultAsync(row => row.Consumer == consumer && row.IdempotencyKey == key, stop);
 }

@@ -16,7 +16,7 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
     public static async Task<OutboxBacklog> ReadAsync(
         DbContext db, long now, CancellationToken stop)
     {
-        var topics = await db.Set<OutboxMessage>().GroupBy(row => row.Topic)
+        var topics = await db.Rows<OutboxMessage>().GroupBy(row => row.Topic)
             .Select(rows => new Topic(
                 rows.Key,
                 rows.Count(row => row.NotBefore <= now || row.Failures > 0),
@@ -29,7 +29,7 @@ internal sealed record OutboxBacklog(List<OutboxBacklog.Topic> Topics, List<stri
             return new(topics, []);
         }
 
-        var failing = await db.Set<OutboxMessage>().Where(row => row.Failures >= FailuresMin)
+        var failing = await db.Rows<OutboxMessage>().Where(row => row.Failures >= FailuresMin)
             .OrderBy(row => row.Id).Take(NamedMax)
             .Select(row => new { row.Id, row.MessageId, row.Topic, row.Failures, row.LastError })
             .ToListAsync(stop).ConfigureAwait(false);

@@ -40,4 +40,17 @@ internal static partial class OutboxLog
         "The inbox of {context} could not delete its old records, and will try again.")]
     public static partial void InboxNotCleaned(
         this ILogger logger, string context, Exception failure);
+
+    [LoggerMessage(907, LogLevel.Warning,
+        "The outbox of {context} could not check its database with a round trip, and continues "
+        + "without that check. {reason}")]
+    public static partial void DatabaseNotChecked(
+        this ILogger logger, string context, string reason);
+
+    [LoggerMessage(908, LogLevel.Warning,
+        "The outbox of {context} had a delayed message for '{topic}' with the id of a published "
+        + "one, so it counted as a retry and was not published. To set a timer again, use a "
+        + "DelayKey instead of a message id.")]
+    public static partial void DelayedRowRepeated(
+        this ILogger logger, string context, string topic);
 }

@@ -14,9 +14,13 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
     private readonly ConcurrentDictionary<string, Exception> _topicFailures = new();
     private volatile OutboxBacklog _backlog = new([], []);
     private volatile Exception? _pollFailure;
+    private volatile DatabaseRefusal? _refusal;
     private IProblemRegistration? _problemSource;
     private long _published;
     private long _ageSeconds;
+
+    /// <summary>Why the relay does not run; null if it does.</summary>
+    public DatabaseRefusal? Refusal => _refusal;
 
     private long Waiting => _backlog.Topics.Sum(topic => topic.Waiting);
 
@@ -37,6 +41,13 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
     /// <summary>Lets the node list and log the problems, until the result is disposed of.</summary>
     public IDisposable ReportProblemsTo(GossipNode node) =>
         _problemSource = node.AddProblemSource(FindProblems, hasOwnHealthCheck: true);
+
+    public void ReportRefusal(DatabaseRefusal refusal)
+    {
+        _refusal = refusal;
+        _pollFailure = null;
+        _problemSource?.Refresh();
+    }
 
     public void ReportPollFailure(Exception failure)
     {
@@ -64,7 +75,8 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
             .Select(problem => $"{problem}").ToList();
         return Task.FromResult(new HealthCheckResult(
             problems.Count == 0 ? HealthStatus.Healthy : HealthStatus.Degraded,
-            string.Join(' ', problems.Prepend($"Waiting rows: {Waiting}."))));
+            string.Join(
+                ' ', Refusal is null ? [$"Waiting rows: {Waiting}.", .. problems] : problems)));
     }
 
     /// <summary>With the node as their scope, the metrics are served beside its own.</summary>
@@ -90,6 +102,22 @@ internal sealed class OutboxMonitor(Outbox outbox) : IHealthCheck
 
     private IEnumerable<NodeProblem> FindProblems()
     {
+        if (Refusal is { } refusal)
+        {
+            yield return Describe(
+                OutboxProblemCodes.Unsupported, refusal.Message,
+                "It publishes nothing until you have fixed this and restarted the application.");
+        }
+
+        if (outbox.Databases.Others.ToList() is [_, ..] others)
+        {
+            yield return Describe(
+                OutboxProblemCodes.OtherDatabase,
+                $"has saved messages to {string.Join(" and ", others)}, but its relay reads only "
+                + $"{outbox.Databases.Relayed}.",
+                "Keep all messages in one database, or run a process with a relay for each.");
+        }
+
         if (_backlog.Failures is { Count: > 0 } rows)
         {
             yield return Describe(

@@ -7,7 +7,7 @@ namespace Gossip.EntityFrameworkCore;
 /// One attempt to publish a batch. Afterwards, each row is published, has failed, or stays as it is
 /// because an earlier row of its key has failed.
 /// </summary>
-internal sealed class BatchAttempt(IGossipPublisher publisher, string topic)
+internal sealed class BatchAttempt(IGossipPublisher publisher, GossipNode node, string topic)
 {
     /// <summary>
     /// The wait is short because the topic's next batch waits too. Slower peers lose nothing: the
@@ -28,6 +28,11 @@ internal sealed class BatchAttempt(IGossipPublisher publisher, string topic)
     /// <summary>Whether an instance with other connections might have more success.</summary>
     public bool SeemsCutOff => _lacksPeers && Published.Count == 0;
 
+    /// <summary>Fails as a publish does for a topic of a fleet, for which a read would wait.
+    /// </summary>
+    public static Task ThrowIfMissingAsync(GossipNode node, string topic, CancellationToken stop) =>
+        node.PublishBatchAsync(topic, [], null, stop);
+
     /// <exception cref="GossipException">The node cannot write to the topic at all.</exception>
     public async Task PublishAsync(List<OutboxMessage> batch, CancellationToken stop)
     {
@@ -45,9 +50,8 @@ internal sealed class BatchAttempt(IGossipPublisher publisher, string topic)
                 Acks = peers == 0 ? Acks.Local : Acks.Peers(peers),
                 AcksTimeout = AcksTimeout,
             };
-            var messages = rows.ConvertAll(row => row.ToOutgoing());
-            var receipts = await publisher.PublishBatchAsync(topic, messages, options, stop)
-                .ConfigureAwait(false);
+            var writes = rows.ConvertAll(row => RowContent.Parse(row.Headers).ToWrite(row.Data));
+            var receipts = await WriteAsync(writes, options, stop).ConfigureAwait(false);
             CheckReceipts(rows, receipts);
         }
         catch (AcknowledgementException e)
@@ -71,7 +75,25 @@ internal sealed class BatchAttempt(IGossipPublisher publisher, string topic)
     private static bool IsCausedByMessage(Exception e) => e is JsonException or ArgumentException
         || (e as GossipException)?.Code is GossipErrorCodes.MessageIdConflict
             or GossipErrorCodes.MessageIdInvalid or GossipErrorCodes.PayloadHeaderInvalid
-            or GossipErrorCodes.PayloadTooLarge or GossipErrorCodes.PayloadsTooMany;
+            or GossipErrorCodes.PayloadTooLarge or GossipErrorCodes.PayloadsTooMany
+            or GossipErrorCodes.LatestFull or GossipErrorCodes.LatestKeyInvalid
+            or GossipErrorCodes.LatestVersionInvalid or GossipErrorCodes.LatestTopicConflict;
+
+    private async Task<IReadOnlyList<PublishReceipt>> WriteAsync(
+        List<LatestWrite> writes, PublishOptions options, CancellationToken stop)
+    {
+        if (writes.TrueForAll(write => write.Key is null))
+        {
+            var messages = writes.ConvertAll(write => write.Message);
+            return await publisher.PublishBatchAsync(topic, messages, options, stop)
+                .ConfigureAwait(false);
+        }
+
+        // The node has the topic's earlier rows, so the default version wins over them.
+        await ThrowIfMissingAsync(node, topic, stop).ConfigureAwait(false);
+        var values = await node.OpenLatestAsync(topic, null, stop).ConfigureAwait(false);
+        return await values.WriteAsync(writes, options, stop).ConfigureAwait(false);
+    }
 
     private void CheckReceipts(List<OutboxMessage> rows, IReadOnlyList<PublishReceipt> receipts)
     {

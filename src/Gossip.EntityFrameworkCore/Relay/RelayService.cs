@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Microsoft.EntityFrameworkCore;
@@ -14,6 +15,12 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
 {
     /// <summary>Stays well below the size of a typical pool of database connections.</summary>
     private const int ConcurrentBatchesMax = 8;
+
+    /// <summary>A check that the database refuses this often has not merely met an outage.
+    /// </summary>
+    private const int CheckAttemptsMax = 3;
+
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly SemaphoreSlim _batches = new(ConcurrentBatchesMax);
     private readonly Lock _gate = new();
@@ -38,13 +45,57 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
         using var meter = outbox.Monitor.CreateMeter();
         using var problems = outbox.Monitor.ReportProblemsTo(node);
 
-        // These loops end only at the shutdown, which a provider may report with any exception.
-        await Task.WhenAll(
-                FollowCommitsAsync(stoppingToken),
-                PollAsync(stoppingToken),
-                new InboxCleaner(outbox).RunAsync(stoppingToken))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // The work ends only at the shutdown, which a provider may report with any exception.
+        await RunAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(_running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        if (await CheckDatabaseAsync(stop).ConfigureAwait(false) is { } refusal)
+        {
+            outbox.Monitor.ReportRefusal(refusal);
+            await Task.Delay(Timeout.InfiniteTimeSpan, outbox.Time, stop).ConfigureAwait(false);
+        }
+
+        await Task.WhenAll(
+                FollowCommitsAsync(stop), PollAsync(stop), new InboxCleaner(outbox).RunAsync(stop))
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until the tables can be read, which may take a migration.</summary>
+    private async Task<DatabaseRefusal?> CheckDatabaseAsync(CancellationToken stop)
+    {
+        var check = new DatabaseCheck(outbox);
+        for (var attempts = 0; ;)
+        {
+            var isReadable = false;
+            try
+            {
+                if (await check.CheckConnectionAsync().ConfigureAwait(false) is { } refusal)
+                {
+                    return refusal;
+                }
+
+                await outbox.UseContextAsync(db => ReadBacklogAsync(db, stop))
+                    .ConfigureAwait(false);
+                isReadable = true;
+                return await outbox.UseContextAsync(db => check.CheckRoundTripAsync(db, stop))
+                    .ConfigureAwait(false);
+            }
+            catch (DbException e) when (isReadable && ++attempts == CheckAttemptsMax)
+            {
+                // A relay can work without the right to insert messages.
+                outbox.Logger.DatabaseNotChecked(outbox.Name, e.Message);
+                return null;
+            }
+            catch (Exception e) when (!stop.IsCancellationRequested)
+            {
+                outbox.Monitor.ReportPollFailure(e);
+            }
+
+            await Task.Delay(CheckInterval, outbox.Time, stop).ConfigureAwait(false);
+        }
     }
 
     private async Task FollowCommitsAsync(CancellationToken stop)
@@ -81,7 +132,10 @@ internal sealed class RelayService(Outbox outbox, HostedGossip hosted, IGossipPu
     private async Task<OutboxBacklog> ReadBacklogAsync(DbContext db, CancellationToken stop)
     {
         await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
-        return await OutboxBacklog.ReadAsync(db, outbox.Clock.DueBy, stop).ConfigureAwait(false);
+        var backlog =
+            await OutboxBacklog.ReadAsync(db, outbox.Clock.DueBy, stop).ConfigureAwait(false);
+        outbox.Databases.NoteRelay(db);
+        return backlog;
     }
 
     private void Wake(string topic, CancellationToken stop)

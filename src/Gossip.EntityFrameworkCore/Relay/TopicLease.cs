@@ -1,3 +1,6 @@
+using System.Data.Common;
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -14,16 +17,18 @@ internal sealed class TopicLease(Outbox outbox, string topic)
     /// <summary>With the DID as the owner, a node that restarts need not wait for itself.</summary>
     private readonly string _self = outbox.Node.Did.ToString();
 
+    private string? _alias;
     private long _seenVersion;
     private long _seenAt;
 
     public bool IsHeld { get; private set; }
 
+    private string Name => _alias ?? topic;
+
     /// <summary>Returns null while another instance is making progress.</summary>
     public async Task<OutboxTopic?> ReadIfFreeAsync(DbContext db, CancellationToken stop)
     {
-        var state = await RowIn(db).AsNoTracking().SingleOrDefaultAsync(stop).ConfigureAwait(false)
-            ?? new() { Topic = topic };
+        var state = await ReadAsync(db, stop).ConfigureAwait(false);
         if (state.Version != _seenVersion)
         {
             _seenVersion = state.Version;
@@ -92,15 +97,28 @@ internal sealed class TopicLease(Outbox outbox, string topic)
                 .SetProperty(row => row.Version, row => row.Version + 1),
             stop);
 
+    private async Task<OutboxTopic> ReadAsync(DbContext db, CancellationToken stop)
+    {
+        var state = await RowIn(db).SingleOrDefaultAsync(stop).ConfigureAwait(false);
+        if (state is not null && state.Topic != Name && _alias is null)
+        {
+            // The database ignores case, and another topic has this row. No topic contains a *.
+            _alias = $"*{Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(topic)))}";
+            return await ReadAsync(db, stop).ConfigureAwait(false);
+        }
+
+        return state ?? new() { Topic = Name };
+    }
+
     private async Task<bool> TryInsertAsync(DbContext db, CancellationToken stop)
     {
         try
         {
-            db.Add(new OutboxTopic { Topic = topic, Owner = _self, Version = 1 });
-            await db.SaveChangesAsync(stop).ConfigureAwait(false);
+            var row = new OutboxTopic { Topic = Name, Owner = _self, Version = 1 };
+            await db.InsertAsync(row, stop).ConfigureAwait(false);
             return true;
         }
-        catch (DbUpdateException)
+        catch (DbException)
         {
             if (await RowIn(db).AnyAsync(stop).ConfigureAwait(false))
             {
@@ -112,5 +130,5 @@ internal sealed class TopicLease(Outbox outbox, string topic)
     }
 
     private IQueryable<OutboxTopic> RowIn(DbContext db) =>
-        db.Set<OutboxTopic>().Where(row => row.Topic == topic);
+        db.Rows<OutboxTopic>().Where(row => row.Topic == Name);
 }

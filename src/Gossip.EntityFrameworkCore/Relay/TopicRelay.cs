@@ -25,6 +25,8 @@ internal sealed class TopicRelay(
     private readonly TopicRows _rows = new(outbox, topic);
     private readonly TopicLease _lease = new(outbox, topic);
     private readonly Handover _handover = new(outbox, topic);
+    private readonly DelayedRows _delayed = new(outbox, topic);
+    private readonly RepeatWatch _repeats = new(outbox, topic);
 
     private enum Next
     {
@@ -108,7 +110,7 @@ internal sealed class TopicRelay(
         {
             // Other instances leave their rows to the owner, so it looks again after the release.
             var wasHeld = await _lease.ReleaseAsync(db, stop).ConfigureAwait(false);
-            return wasHeld ? Next.Continue : Next.Sleep;
+            return wasHeld || isFull ? Next.Continue : Next.Sleep;
         }
 
         if (await _lease.ReadIfFreeAsync(db, stop).ConfigureAwait(false) is not { } state)
@@ -122,8 +124,9 @@ internal sealed class TopicRelay(
             return Next.Continue;
         }
 
-        var attempt = new BatchAttempt(publisher, topic);
-        await attempt.PublishAsync(rows, stop).ConfigureAwait(false);
+        rows = await _delayed.ResolveAsync(db, rows, stop).ConfigureAwait(false);
+        var attempt = new BatchAttempt(publisher, outbox.Node, topic);
+        await _repeats.PublishAsync(attempt, rows, stop).ConfigureAwait(false);
         await RecordAsync(db, attempt, state.OrderToken, stop).ConfigureAwait(false);
         return attempt.SeemsCutOff ? Next.StepAside : isFull ? Next.Continue : Next.CollectRows;
     }

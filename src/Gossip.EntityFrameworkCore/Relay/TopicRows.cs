@@ -17,8 +17,14 @@ internal sealed class TopicRows(Outbox outbox, string topic)
     private int _limit = BatchRowsMax;
     private bool _wasFull;
 
+    /// <summary>
+    /// How many rows of other topics the last query has returned. A database that ignores case
+    /// cannot tell those from this topic's.
+    /// </summary>
+    private int _foreign;
+
     public static Task<int> DeleteAsync(DbContext db, List<long> ids, CancellationToken stop) =>
-        WithIds(db, ids).ExecuteDeleteAsync(stop);
+        ids.Count == 0 ? Task.FromResult(0) : db.MessagesWithIds(ids).ExecuteDeleteAsync(stop);
 
     /// <summary>
     /// Reads the first rows that are due. It leaves out those behind a failed row of their key, so
@@ -29,7 +35,7 @@ internal sealed class TopicRows(Outbox outbox, string topic)
     {
         await outbox.Clock.CompareAsync(db, stop).ConfigureAwait(false);
         var now = outbox.Clock.DueBy;
-        var all = db.Set<OutboxMessage>().AsNoTracking().Where(row => row.Topic == topic);
+        var all = db.Rows<OutboxMessage>().Where(row => row.Topic == topic);
         var failedKeys = all.Where(row => row.Failures > 0)
             .Select(row => row.KeyHash ?? 0);
         var due = all.Where(row => row.NotBefore <= now);
@@ -38,8 +44,10 @@ internal sealed class TopicRows(Outbox outbox, string topic)
         if (_wasFull)
         {
             _wasFull = false;
+            var foreign = _foreign;
             var (retries, _) = await ReadFirstAsync(due.Where(row => row.Failures > 0), stop)
                 .ConfigureAwait(false);
+            _foreign = Math.Max(foreign, _foreign);
             if (retries.Count > 0)
             {
                 return (retries, true);
@@ -61,7 +69,7 @@ internal sealed class TopicRows(Outbox outbox, string topic)
             var (failures, error) = alike.Key;
             var seconds = (long)Math.Min(Math.Pow(2, failures), RetrySecondsMax);
             var next = outbox.Clock.DueBy + (1000 * seconds);
-            await WithIds(db, [.. alike]).ExecuteUpdateAsync(
+            await db.MessagesWithIds([.. alike]).ExecuteUpdateAsync(
                 set => set
                     .SetProperty(row => row.Failures, failures + 1)
                     .SetProperty(row => row.NotBefore, next)
@@ -74,21 +82,29 @@ internal sealed class TopicRows(Outbox outbox, string topic)
         }
     }
 
-    private static IQueryable<OutboxMessage> WithIds(DbContext db, List<long> ids) =>
-        db.Set<OutboxMessage>().Where(row => EF.Parameter(ids).Contains(row.Id));
-
     private async Task<(List<OutboxMessage> Rows, bool IsFull)> ReadFirstAsync(
         IQueryable<OutboxMessage> candidates, CancellationToken stop)
     {
-        var first = candidates.OrderBy(row => row.NotBefore).ThenBy(row => row.Id).Take(_limit)
+        var count = _limit + _foreign;
+        var first = candidates.OrderBy(row => row.NotBefore).ThenBy(row => row.Id).Take(count)
             .AsAsyncEnumerable();
         List<OutboxMessage> rows = [];
+        HashSet<string> others = [];
         var bytes = 0;
+        _foreign = 0;
         await foreach (var row in first.WithCancellation(stop).ConfigureAwait(false))
         {
+            if (row.Topic != topic)
+            {
+                // A poll finds only one spelling of such topics.
+                _foreign++;
+                outbox.Commits.Wake(others.Add(row.Topic) ? [row.Topic] : []);
+                continue;
+            }
+
             rows.Add(row);
             bytes += row.Data.Length + row.Headers.Length;
-            if (bytes >= BatchBytesMax)
+            if (bytes >= BatchBytesMax || rows.Count == BatchRowsMax)
             {
                 // A server also sends the rows that are not read, so the next query asks for fewer.
                 _limit = rows.Count;
@@ -96,8 +112,7 @@ internal sealed class TopicRows(Outbox outbox, string topic)
             }
         }
 
-        var isFull = rows.Count == _limit;
         _limit = Math.Min(2 * _limit, BatchRowsMax);
-        return (rows, isFull);
+        return (rows, rows.Count + _foreign == count);
     }
 }

@@ -8,8 +8,9 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 namespace Gossip.EntityFrameworkCore;
 
 /// <summary>
-/// Tells the relay which topics have new rows. This is only a hint: a needless one costs a query,
-/// and the next poll makes up for a missing one.
+/// Follows the saves of a context that has published, and tells the relay which topics have new
+/// rows. That is only a hint: a needless one costs a query, and the next poll makes up for a
+/// missing one.
 /// </summary>
 internal sealed class CommitInterceptor(Outbox outbox)
     : SaveChangesInterceptor, IDbTransactionInterceptor
@@ -27,14 +28,45 @@ internal sealed class CommitInterceptor(Outbox outbox)
     public void WakeAfterCommit(DbContext db, string topic) =>
         _uncommitted.GetOrCreateValue(db).Add(topic);
 
+    public void Wake(params string[] topics)
+    {
+        foreach (var topic in topics)
+        {
+            _committed.Writer.TryWrite(topic);
+        }
+    }
+
+    /// <summary>An application can accept the changes of a save some time after it.</summary>
+    public override InterceptionResult<int> SavingChanges(
+        DbContextEventData eventData, InterceptionResult<int> result)
+    {
+        if (eventData.Context is { } db && HasPublished(db))
+        {
+            TrackedRows.DetachSaved(db);
+        }
+
+        return result;
+    }
+
+    public override ValueTask<InterceptionResult<int>> SavingChangesAsync(
+        DbContextEventData eventData, InterceptionResult<int> result,
+        CancellationToken cancellationToken = default) => new(SavingChanges(eventData, result));
+
     public override int SavedChanges(SaveChangesCompletedEventData eventData, int result)
     {
-        if (eventData.Context is not { Database.CurrentTransaction: null } db
-            || RemoveTopics(db) is not [_, ..] topics)
+        if (eventData.Context is not { } db || !HasPublished(db))
         {
             return result;
         }
 
+        TrackedRows.DetachSaved(db);
+        outbox.Databases.NoteSave(db);
+        if (db.Database.CurrentTransaction is not null)
+        {
+            return result;
+        }
+
+        var topics = RemoveTopics(db);
         if (Transaction.Current is { } ambient)
         {
             ambient.TransactionCompleted += (_, _) => Wake(topics);
@@ -75,11 +107,6 @@ internal sealed class CommitInterceptor(Outbox outbox)
         return removed;
     }
 
-    private void Wake(string[] topics)
-    {
-        foreach (var topic in topics)
-        {
-            _committed.Writer.TryWrite(topic);
-        }
-    }
+    private bool HasPublished(DbContext db) =>
+        _uncommitted.TryGetValue(db, out var topics) && topics.Count > 0;
 }

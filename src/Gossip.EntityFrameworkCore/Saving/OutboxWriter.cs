@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using Gossip.Actors;
 using Microsoft.EntityFrameworkCore;
 
@@ -13,27 +12,45 @@ internal static class OutboxWriter
     private static long _calls;
 
     public static void Add(
-        DbContext db, string topic, OutgoingMessage message, PublishOptions options)
+        DbContext db, string topic, OutgoingMessage message, PublishOptions options,
+        RowInstructions instructions)
     {
         var outbox = Outbox.Of(db);
         RefuseUnsupported(options);
-        var entry = db.Add(CreateRow(outbox, topic, message, options));
-        if (entry.Entity.Id > 0 && db.Database.IsRelational())
+        if (outbox.Monitor.Refusal is { CorruptsRows: true } refusal)
+        {
+            throw new InvalidOperationException($"The outbox {refusal.Message}");
+        }
+
+        if (options.DelayKey is { } key)
+        {
+            // This only validates the key, which the row keeps apart from the headers.
+            outbox.Node.Serialize(topic, OutgoingMessage.Of("") with { DelayKey = key });
+            instructions = instructions with { Replaces = true };
+        }
+
+        var row = CreateRow(outbox, topic, message, options, instructions);
+        TrackedRows.DetachFormerAttempt(db, row);
+        var entry = db.Add(row);
+        if (db.Database.IsRelational() && !entry.Property(added => added.Id).IsTemporary)
         {
             entry.State = EntityState.Detached;
             throw new InvalidOperationException(
                 "The database must assign OutboxMessage.Id, because it orders the messages of all "
-                + "instances. Configure it as an identity column instead of using HiLo.");
+                + "instances. Make it an identity column, and not one with HiLo or without "
+                + "generated values: call AddGossipTables after your own rules for keys.");
         }
 
         outbox.Commits.WakeAfterCommit(db, topic);
     }
 
     private static OutboxMessage CreateRow(
-        Outbox outbox, string topic, OutgoingMessage message, PublishOptions options)
+        Outbox outbox, string topic, OutgoingMessage message, PublishOptions options,
+        RowInstructions instructions)
     {
         var id = options.MessageId ?? Guid.CreateVersion7(outbox.Time.GetUtcNow()).ToString("N");
-        var delay = options.Delay > TimeSpan.Zero ? options.Delay.Value : TimeSpan.Zero;
+        var isDelayed = options.Delay > TimeSpan.Zero;
+        var delay = isDelayed ? options.Delay!.Value : TimeSpan.Zero;
         var dueAt = outbox.Clock.Now + (long)Math.Ceiling(delay.TotalMilliseconds);
         var serialized = outbox.Node.Serialize(topic, message with
         {
@@ -42,18 +59,28 @@ internal static class OutboxWriter
             Subject = options.Subject,
             Headers = options.Headers,
             TimeToLive = Extend(options.TimeToLive, delay),
+
+            // The node warns of a delay that is not meant as none.
+            Delay = isDelayed ? null : options.Delay,
         });
+
+        // A delayed row has no order with ordinary ones, so its failure must not hold them up.
+        var orderKey = instructions.LatestKey ?? serialized.PartitionKey;
         return new()
         {
             Topic = topic,
-            MessageId = id,
-            KeyHash = serialized.PartitionKey is { } key ? HashOf(key) : null,
+            MessageId = options.DelayKey ?? id,
+            HasRandomId = (options.DelayKey ?? options.MessageId) is null,
+            KeyHash = orderKey is null ? null : HashOf(isDelayed ? $"\0{orderKey}" : orderKey),
             Peers = Math.Max(options.Acks.PeerCount, outbox.Options.Acks.PeerCount),
             DueAt = dueAt,
-            NotBefore = delay > TimeSpan.Zero ? dueAt : 0,
-            Headers = JsonSerializer.Serialize(serialized.Headers),
+
+            // The relay must see a replacement before the row that it replaces is due.
+            NotBefore = isDelayed && !instructions.Replaces ? dueAt : 0,
+            Headers = new RowContent(serialized.Headers, instructions).ToJson(),
             Data = serialized.Data.ToArray(),
             CallNumber = Interlocked.Increment(ref _calls),
+            AddedIn = StrategyAttempt.Current,
         };
     }
 
@@ -75,6 +102,7 @@ internal static class OutboxWriter
             Headers = options.Headers,
             TimeToLive = options.TimeToLive,
             Delay = options.Delay,
+            DelayKey = options.DelayKey,
         };
         if (options != supported)
         {

@@ -16,15 +16,18 @@ internal sealed record PublishQueryString(
 
     public string? Delay { get; init; }
 
+    public string? DelayKey { get; init; }
+
     /// <summary>The version of a write to a latest-value topic.</summary>
     public long? Version { get; init; }
 
     /// <summary>Whether the whole input is one request, so that a retry is the same publish.
     /// </summary>
-    public bool IsOneRequest => Key is not null || MessageId is not null;
+    public bool IsOneRequest => (Key ?? MessageId ?? DelayKey) is not null;
 
     /// <summary>What identifies a retry, for messages to the user.</summary>
-    public string RetryName => Key is null ? "message id" : "idempotency key";
+    public string RetryName =>
+        Key is not null ? "idempotency key" : MessageId is not null ? "message id" : "delay key";
 
     public override string ToString()
     {
@@ -38,6 +41,7 @@ internal sealed record PublishQueryString(
             (PublishQuery.Subject, Subject),
             (PublishQuery.TimeToLive, TimeToLive),
             (PublishQuery.Delay, Delay),
+            (PublishQuery.DelayKey, DelayKey),
             (PublishQuery.Version, Version is null ? null : $"{Version}"),
         };
         var query = string.Join('&', pairs

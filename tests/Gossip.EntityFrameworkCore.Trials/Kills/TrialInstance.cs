@@ -27,7 +27,8 @@ internal sealed class TrialInstance(ShopInstance app)
             LeaseDuration = TimeSpan.FromSeconds(1),
             HandoverTimeout = Timeout.InfiniteTimeSpan,
         };
-        await using var app = await new ShopInstance(settings[0], node, outbox).StartAsync();
+        await using var app = await new ShopInstance(
+            options => ShopContext.Configure(options, settings[0]), node, outbox).StartAsync();
         await new TrialInstance(app).RunAsync();
     }
 

@@ -31,14 +31,22 @@ internal sealed class SnapshotTarget : Target
                 $"é/{key}", random.NextInt64(), new(LogOf(random.Next(3)), random.Next(1, 500)),
                 random.Next(4096),
                 new(new byte[random.Next(20)], [.. Headers.Where(_ => random.Next(3) == 0)])));
-            yield return SnapshotCodec.Encode(new(cover, [.. writes])).ToArray();
+            yield return Encode(
+                new(cover, [.. writes.OrderBy(w => w.Key, StringComparer.Ordinal)]));
         }
     }
 
     public override byte[] Mutate(byte[] input, byte[] other, Random random) =>
         Havoc.Mutate(input, other, random);
 
-    public override Func<object?> Decoding(byte[] input) => () => SnapshotCodec.Decode(input);
+    public override Func<object?> Decoding(byte[] input) => () =>
+    {
+        // Items must also be read when they span two parts.
+        var decoder = new SnapshotDecoder(new WriteCopier().Copy);
+        decoder.Append(input.AsSpan(0, input.Length / 2));
+        decoder.Append(input.AsSpan(input.Length / 2));
+        return decoder.Finish();
+    };
 
     public override string Judge(byte[] input, object? result)
     {
@@ -47,7 +55,7 @@ internal sealed class SnapshotTarget : Target
             return "refused";
         }
 
-        if (!SnapshotCodec.Encode(snapshot).Span.SequenceEqual(input))
+        if (!Encode(snapshot).SequenceEqual(input))
         {
             throw new BrokenPromiseException("it is written differently from how it was read");
         }
@@ -58,6 +66,9 @@ internal sealed class SnapshotTarget : Target
             ? "read"
             : throw new BrokenPromiseException("a key is listed twice or out of order");
     }
+
+    private static byte[] Encode(SnapshotContent snapshot) =>
+        [.. SnapshotCodec.Encode(snapshot).SelectMany(piece => piece.ToArray())];
 
     private static LogId LogOf(int number) => new(Author, (ulong)number, InvitationId.None);
 }

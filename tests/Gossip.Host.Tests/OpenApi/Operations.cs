@@ -149,7 +149,7 @@ internal static class Operations
         },
         new($"GET {Topic}/latest/watch", "watchLatest", "Streams the values, then their changes.")
         {
-            Events = [("change", typeof(LatestChangeShape))],
+            Events = [("change", typeof(LatestChangeShape)), ("ready", typeof(LatestReadyShape))],
         },
     ];
 

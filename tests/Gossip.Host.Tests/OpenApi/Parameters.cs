@@ -59,6 +59,8 @@ internal static class Parameters
         ["accept-gap"] = "Proceed although this node lacks entries, whose values are then lost.",
         ["version"] = "The version in Unix microseconds. The highest one wins. Default: now.",
         ["wait"] = "First wait until the node has caught up with the topic once.",
+        ["ready"] = "Send the event ready after the current values.",
+        ["delay-key"] = "Replace the delayed message that waits under this key.",
         ["prefix"] = "Only keys that begin with this text.",
         ["after-key"] = "Start after this key, which is next in the previous page.",
         ["slot"] = "The last slot to skip: LOG#SEQ.",
@@ -71,7 +73,7 @@ internal static class Parameters
 
     private static readonly string[] Integers = ["limit", "last"];
     private static readonly string[] Flags =
-        ["public", "skip", "follow", "force", "accept-gap", "wait"];
+        ["public", "skip", "follow", "force", "accept-gap", "wait", "ready"];
 
     private static readonly string[] Lists = ["header"];
     private static readonly string[] Required = ["entry", "slot"];

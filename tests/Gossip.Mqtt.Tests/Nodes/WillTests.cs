@@ -183,13 +183,13 @@ public sealed class WillTests
         await Brokers.UntilAsync(
             async () => (await ReadRecordAsync(records)).DisconnectedAt is not null);
         var pending = await ReadRecordAsync(records);
-        var stamper = node.Latest.Find(node.GetTopic(new("mqtt")).Id)!.Stamper;
-        stamper.LiveBytesMax = 1;
+        var limit = node.Latest.Find(node.GetTopic(new("mqtt")).Id)!.Limit;
+        limit.LiveBytesMax = 1;
         await (await brokers.ConnectAsync(0, "device", StartClean)).DisconnectAsync();
 
         // This is the record that a crash right after the will would have left.
         await records.PutAsync("client//device", SessionRecordFormat.Encode(pending));
-        stamper.LiveBytesMax = long.MaxValue;
+        limit.LiveBytesMax = long.MaxValue;
         var again = await brokers.ConnectAsync(0, "device", StartClean);
 
         Assert.Equal(MqttConnectReasonCode.Success, again.ConnAck.ReasonCode);
@@ -207,7 +207,7 @@ public sealed class WillTests
         var device = await brokers.ConnectAsync(0, "device", connect => AddWill(connect, 0));
         await device.PublishAsync("other", "fills the topic", retain: true);
         var node = brokers.Cluster[0].Node;
-        node.Latest.Find(node.GetTopic(new("mqtt")).Id)!.Stamper.LiveBytesMax = 1;
+        node.Latest.Find(node.GetTopic(new("mqtt")).Id)!.Limit.LiveBytesMax = 1;
 
         device.Dispose();
 

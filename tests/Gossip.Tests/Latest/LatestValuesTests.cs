@@ -187,12 +187,54 @@ public sealed class LatestValuesTests
         Assert.Equal("latest-version-invalid", await CodeOfAsync(() => values.WriteAsync(batch)));
         Assert.Empty(await values.ListAsync());
 
-        node.Latest.Find(node.GetTopic(Cluster.Topic).Id)!.Stamper.LiveBytesMax = 2000;
+        node.Latest.Find(node.GetTopic(Cluster.Topic).Id)!.Limit.LiveBytesMax = 2000;
         await values.PutAsync(longest, longest);
         Assert.Equal("latest-full", await CodeOfAsync(() => values.PutAsync("new", "")));
         Assert.Contains(node.Status().TopicWarnings, text => text.Contains("refuses new keys"));
         await values.PutAsync(longest, "shorter");
         await values.PutAsync("new", "");
+    }
+
+    [Fact]
+    public async Task A_write_that_loses_says_so()
+    {
+        await using var cluster = new Cluster();
+        var values = await (await cluster.StartAsync("a", null)).OpenLatestAsync<string>(Topic);
+        await values.PutAsync("apple", "now");
+
+        var receipts = await values.WriteAsync(
+        [
+            LatestWrite.Put("apple", "in seconds") with { Version = 1_800_000_000 },
+            LatestWrite.Put("pear", "first") with { Version = 5 },
+            LatestWrite.Put("pear", "second") with { Version = 5 },
+            LatestWrite.Put("plum", "default"),
+        ]);
+
+        Assert.Equal([true, true, false, false], receipts.Select(receipt => receipt.IsSuperseded));
+    }
+
+    [Fact]
+    public async Task Batches_begin_with_all_values_and_tell_unreadable_ones_from_deleted_ones()
+    {
+        await using var cluster = new Cluster();
+        var values = await (await cluster.StartAsync("a", null)).OpenLatestAsync<string>(Topic);
+        var notText = new byte[] { 0xFF };
+        await values.WriteAsync([LatestWrite.Put("a", "text"), LatestWrite.Put("b", notText)]);
+        await using var empty = values.WatchBatchesAsync("none").GetAsyncEnumerator();
+        await using var watch = values.WatchBatchesAsync().GetAsyncEnumerator();
+
+        Assert.Empty(await NextAsync(empty));
+        Assert.Equal(["a: text", "b: message-unreadable"], await NextAsync(watch));
+        await values.WriteAsync([LatestWrite.Put("a", notText), LatestWrite.Delete("b")]);
+        Assert.Equal(["a: message-unreadable", "b: deleted"], await NextAsync(watch));
+
+        static async Task<IEnumerable<string>> NextAsync(
+            IAsyncEnumerator<IReadOnlyList<LatestChange<string>>> batches)
+        {
+            Assert.True(await batches.MoveNextAsync());
+            return batches.Current.Select(change => $"{change.Key}: "
+                + (change.IsDeleted ? "deleted" : change.Error?.Code ?? change.Current!.Value));
+        }
     }
 
     [Fact]

@@ -158,8 +158,8 @@ public sealed class UnusualSnapshotTests
     /// <summary>Returns the parts of a snapshot that would void every write up to a slot.</summary>
     private static Payload[] EmptySnapshotUpTo(Dot last)
     {
-        var bytes = SnapshotCodec.Encode(new(VectorClock.Zero.With(last.Log, last.Seq), []));
-        return [.. SnapshotPart.Split(bytes, id: 7, bytesEach: 50)];
+        var empty = new SnapshotContent(VectorClock.Zero.With(last.Log, last.Seq), []);
+        return [.. SnapshotPart.Split(empty, id: 7, bytesEach: 50).Parts];
     }
 
     private static Payload Part(string label, byte[] data) =>

@@ -331,6 +331,76 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         Assert.Equal("once", (await ReadFirstAsync(node, "reminders")).Value);
     }
 
+    [Fact]
+    public async Task A_key_replaces_cancels_and_can_be_used_again()
+    {
+        var node = await StartAsync("a");
+        var timer = Later with { DelayKey = "s1" };
+        await node.PublishAsync(Topic, "replaced", timer);
+        await node.PublishAsync(Topic, "canceled", timer with { DelayKey = "s2" });
+        Assert.True(await node.CancelDelayedAsync(Topic, "s2"));
+        var receipt = await node.PublishAsync(Topic, "silent", timer with { Delay = 2 * Hour });
+        await node.PublishAsync(Topic, "other", timer with { DelayKey = "s2" });
+
+        _clock.Skip(Hour);
+        await WaitForSchedulesAsync(node, 1);
+        Assert.Equal(["other"], await Cluster.ReadAllAsync(node));
+        _clock.Skip(Hour);
+        await WaitForSchedulesAsync(node, 0);
+        Assert.False(await node.CancelDelayedAsync(Topic, "s1"));
+        await node.PublishAsync(Topic, "replaced", timer);
+        await node.PublishAsync(Topic, "silent", timer with { Delay = null });
+        await WaitForSchedulesAsync(node, 0);
+
+        var all = await node.SubscribeAsync<string>(Topic).Take(3).ToListAsync(_stop.Token);
+        Assert.Equal(["other", "silent", "silent"], all.Select(message => message.Value));
+        Assert.Equal("s1", receipt.Id);
+        Assert.Equal(["content-type", "message-id"], all[2].Headers.Keys.Order());
+        Assert.Empty(_logs.With("DelayKey"));
+    }
+
+    [Fact]
+    public async Task Another_member_replaces_a_timer_and_publishes_it_alone()
+    {
+        var first = await StartAsync("a");
+        var second = await StartAsync("b", first);
+        var timer = Later with { DelayKey = "s1", Acks = Acks.Peers(1) };
+        await first.PublishAsync(Topic, "replaced", timer);
+
+        await second.PublishAsync(Topic, "silent", timer with { Delay = TimeSpan.Zero });
+
+        await WaitForSchedulesAsync(first, 0);
+        Assert.Equal("silent", (await ReadFirstAsync(first)).Value);
+    }
+
+    [Fact]
+    public void A_replacement_beats_the_deletion_of_a_schedule_from_a_clock_that_is_ahead()
+    {
+        var now = DateTimeOffset.UnixEpoch;
+        var fired = new Schedule(new("s1", default) { Version = 1000 });
+
+        Assert.True(Schedule.VersionAfter(fired.Version, now) > fired.CreateDeletion().Version);
+    }
+
+    [Fact]
+    public async Task A_timer_that_is_set_again_by_its_id_causes_a_warning()
+    {
+        var node = await StartAsync("a");
+        await node.PublishAsync(Topic, "silent", Reminder);
+        _clock.Skip(Hour);
+        await WaitForSchedulesAsync(node, 0);
+
+        await node.PublishAsync(Topic, "silent", Reminder);
+        await node.PublishAsync(Topic, "at once", new() { Delay = Timeout.InfiniteTimeSpan });
+
+        Assert.Single(_logs.With("use a DelayKey"));
+        Assert.Single(_logs.With("InfiniteTimeSpan"));
+        var key = Later with { DelayKey = "s1" };
+        await AssertFailsAsync("delay-invalid", node.PublishManyAsync(Topic, ["a", "b"], key));
+        await AssertFailsAsync(
+            "delay-invalid", node.PublishAsync(Topic, "a", key with { DelayKey = "" }));
+    }
+
     private static GossipOptions WaitBrieflyAlone(GossipOptions options) => options with
     {
         Times = options.Times with { CatchUpTimeout = TimeSpan.FromMilliseconds(250) },

@@ -34,14 +34,21 @@ public static class OutboxSample
         db.Publish("mail", $"How was your purchase, {sale.Customer}?", new PublishOptions
         {
             Delay = TimeSpan.FromDays(3),
-            MessageId = $"survey/{sale.Id}",
+            DelayKey = $"survey/{sale.Id}",
         });
     }
 
     public static async Task CancelAsync(SalesContext db, Sale sale)
     {
-        var id = $"survey/{sale.Id}";
-        await db.Set<OutboxMessage>().Where(row => row.MessageId == id).ExecuteDeleteAsync();
+        db.CancelDelayed("mail", $"survey/{sale.Id}");
+        await db.SaveChangesAsync();
+    }
+
+    public static async Task WriteValuesAsync(SalesContext db, Sale sale)
+    {
+        db.PutLatest("last-sales", sale.Customer, new SaleRecorded(sale.Id, sale.Customer));
+        db.DeleteLatest("open-carts", sale.Customer);
+        await db.SaveChangesAsync();
     }
 }
 

@@ -32,7 +32,8 @@ public interface ILatestValues<T>
 
     /// <summary>
     /// Publishes values, deletions and other messages in order, as
-    /// <see cref="IGossipPublisher.PublishBatchAsync"/> does. A write can have its own version.
+    /// <see cref="IGossipPublisher.PublishBatchAsync"/> does. A write can have its own version, and
+    /// its receipt then says whether it <see cref="PublishReceipt.IsSuperseded"/>.
     /// </summary>
     /// <exception cref="GossipException">
     /// latest-key-invalid, latest-version-invalid, latest-full, or any error of a publish.
@@ -53,7 +54,7 @@ public interface ILatestValues<T>
 
     /// <summary>
     /// Returns values in the ordinal order of their keys. Those that cannot be decoded are left
-    /// out, and the first of them is logged.
+    /// out and logged.
     /// </summary>
     /// <param name="prefix">Selects the keys that begin with it.</param>
     /// <param name="after">The last key of the previous page.</param>
@@ -65,10 +66,21 @@ public interface ILatestValues<T>
 
     /// <summary>
     /// Returns the current values with a prefix, and then their changes until the node stops. If a
-    /// key changes faster than the watcher reads, it gets only the newest state.
+    /// key changes faster than the watcher reads, it gets only the newest state. Current values
+    /// that cannot be decoded are left out.
     /// </summary>
     IAsyncEnumerable<LatestChange<T>> WatchAsync(
         string prefix = "", CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Watches as <see cref="WatchAsync"/> does, in batches. The first batch has all current
+    /// values, including those that cannot be decoded, and is empty if there are none. A cache is
+    /// therefore complete when it has applied that batch.
+    /// </summary>
+    IAsyncEnumerable<IReadOnlyList<LatestChange<T>>> WatchBatchesAsync(
+        string prefix = "", CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(WatchBatchesAsync)}.");
 
     /// <summary>
     /// Returns whether a message that a reader got from this topic is the winning write of its key.

@@ -13,6 +13,12 @@ public sealed record LatestStatus(string Topic)
     /// <summary>The size of the values and deletions, with their keys and headers.</summary>
     public long LiveBytes { get; init; }
 
+    /// <summary>
+    /// The estimated memory of the values and deletions, which counts towards
+    /// <see cref="GossipLimitOptions.LatestMemoryMax"/>.
+    /// </summary>
+    public long MemoryBytes { get; init; }
+
     /// <summary>The size of the entries that no snapshot covers, including snapshots.</summary>
     public long UncoveredBytes { get; init; }
 

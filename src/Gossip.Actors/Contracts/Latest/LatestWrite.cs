@@ -1,3 +1,5 @@
+using Gossip.Actors.Protocol;
+
 namespace Gossip.Actors;
 
 /// <summary>One message for <see cref="ILatestValues{T}.WriteAsync"/>.</summary>
@@ -49,6 +51,19 @@ public sealed record LatestWrite
     /// <summary>Creates a message that only subscribers get.</summary>
     public static LatestWrite WithoutKey(OutgoingMessage message) =>
         new(null, message, isDeletion: false);
+
+    /// <summary>Checks a key as a write does, for a caller that makes the write later.</summary>
+    /// <exception cref="GossipException">latest-key-invalid.</exception>
+    public static void ValidateKey(string key)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        if (!KeyedWrite.IsValidKey(key))
+        {
+            throw new GossipException(
+                "latest-key-invalid",
+                $"A key must have 1 to {KeyedWrite.KeyBytesMax} bytes of UTF-8.");
+        }
+    }
 
     /// <summary>Returns the version for a time: the microseconds since 1970.</summary>
     public static long VersionAt(DateTimeOffset time) =>

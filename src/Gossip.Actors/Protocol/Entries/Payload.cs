@@ -28,6 +28,9 @@ public sealed record Payload(
     /// </summary>
     internal const string DueHeader = "gossip-due";
 
+    /// <summary>Holds the key of a delayed message until it is published.</summary>
+    internal const string DelayKeyHeader = "gossip-delay-key";
+
     /// <summary>Names the withdrawn message of which this one is a copy.</summary>
     internal const string OriginalHeader = "gossip-original";
 

@@ -66,7 +66,7 @@ internal static class PublishKeyMarks
         {
             if (headers[i].Key is not (Payload.TraceParent or Payload.TraceState
                 or Payload.DueHeader or MessageExpiry.Header or LatestHeaders.Version
-                or Payload.OriginalHeader))
+                or Payload.OriginalHeader or Payload.DelayKeyHeader))
             {
                 order[count++] = i;
             }

@@ -1,7 +1,5 @@
 using System.Globalization;
 using System.Text;
-using HeaderList = System.Collections.Immutable.ImmutableArray<
-    System.Collections.Generic.KeyValuePair<string, string>>;
 
 namespace Gossip.Actors.Protocol;
 
@@ -19,6 +17,12 @@ internal sealed class KeyedWrite(string key, long version, Dot dot, int index, P
     public const long GivenVersionMax = (ProtocolLimits.TimeMax * 1000) + 999;
 
     private const long Never = long.MaxValue;
+
+    /// <summary>The objects of a write, and its places in the indexes of a topic.</summary>
+    private const int MemoryOverhead = 384;
+
+    /// <summary>The place of a header in its list, and the object of its value.</summary>
+    private const int HeaderMemoryOverhead = 40;
 
     public string Key => key;
 
@@ -40,6 +44,29 @@ internal sealed class KeyedWrite(string key, long version, Dot dot, int index, P
     /// <summary>About the size that it has in a snapshot.</summary>
     public int Bytes { get; } = SnapshotCodec.SizeOf(key, content);
 
+    /// <inheritdoc cref="MemoryOf"/>
+    public int MemoryBytes { get; } = MemoryOf(key, content);
+
+    /// <summary>About the most memory that a write takes, if it shares no value with another.
+    /// </summary>
+    public static int MemoryOf(string key, Payload content)
+    {
+        var bytes = MemoryOverhead + (sizeof(char) * key.Length) + content.Data.Length;
+        foreach (var (_, value) in content.Headers)
+        {
+            bytes += HeaderMemoryOverhead + (sizeof(char) * value.Length);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Returns a message without the headers for its key and its version.</summary>
+    public static Payload ContentOf(Payload payload) => payload with
+    {
+        Headers = payload.Headers.RemoveAll(
+            header => header.Key is LatestHeaders.Key or LatestHeaders.Version),
+    };
+
     public static bool IsValidKey(string key) =>
         key.Length > 0 && Encoding.UTF8.GetByteCount(key) <= KeyBytesMax && PublishKey.IsText(key);
 
@@ -47,23 +74,16 @@ internal sealed class KeyedWrite(string key, long version, Dot dot, int index, P
         payload.HeaderOf(LatestHeaders.Deleted) is not null;
 
     /// <summary>Reads a message that has a key. Returns null if it is malformed.</summary>
-    /// <param name="payload">The message. Its data is copied, so that its entry is freed.</param>
+    /// <param name="payload">The message. The write refers to its data.</param>
     /// <param name="dot">The slot of its entry.</param>
     /// <param name="index">Its index in that entry.</param>
-    /// <param name="recent">Headers of another write, which are shared if they are equal.</param>
-    public static KeyedWrite? Read(Payload payload, Dot dot, int index, HeaderList recent)
+    public static KeyedWrite? Read(Payload payload, Dot dot, int index)
     {
         var text = payload.HeaderOf(LatestHeaders.Version);
-        if (payload.HeaderOf(LatestHeaders.Key) is not { } key || !IsValidKey(key)
-            || !long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var given))
-        {
-            return null;
-        }
-
-        var headers = AreSameWithoutStamp(payload.Headers, recent)
-            ? recent
-            : payload.Headers.RemoveAll(header => IsStamp(header.Key));
-        return new(key, given, dot, index, new(payload.Data.ToArray(), headers));
+        return payload.HeaderOf(LatestHeaders.Key) is { } key && IsValidKey(key)
+            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var given)
+            ? new(key, given, dot, index, ContentOf(payload))
+            : null;
     }
 
     /// <summary>Whether it is a value that has not expired at a time in Unix milliseconds.
@@ -74,29 +94,6 @@ internal sealed class KeyedWrite(string key, long version, Dot dot, int index, P
 
     /// <summary>Whether both are copies of one write, as in a log and in a snapshot.</summary>
     public bool IsSame(KeyedWrite other) => ReferenceEquals(this, other) || Compare(other) == 0;
-
-    private static bool IsStamp(string name) => name is LatestHeaders.Key or LatestHeaders.Version;
-
-    private static bool AreSameWithoutStamp(HeaderList stamped, HeaderList other)
-    {
-        var count = 0;
-        foreach (var (name, value) in stamped)
-        {
-            if (IsStamp(name))
-            {
-                continue;
-            }
-
-            if (count == other.Length || other[count].Key != name || other[count].Value != value)
-            {
-                return false;
-            }
-
-            count++;
-        }
-
-        return count == other.Length;
-    }
 
     private int Compare(KeyedWrite other)
     {

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace Gossip.Actors.Protocol;
 
 /// <summary>
@@ -16,16 +14,23 @@ internal sealed class LatestState
     /// <summary>Keeps a topic with few keys from writing a snapshot for every few writes.</summary>
     private const int SlackBytes = 1024 * 1024;
 
+    private static readonly Func<KeyValuePair<string, string>, KeyValuePair<string, string>, bool>
+        SameHeader = (one, other) => one.Key == other.Key && one.Value == other.Value;
+
     private readonly LatestTable _table;
     private readonly AppliedSlots _slots = new();
-    private readonly SnapshotAssembler _assembler = new();
+    private readonly SnapshotAssembler _assembler;
+    private readonly WriteCopier _copier;
     private readonly SnapshotCatalog _catalog;
     private readonly Dictionary<LogId, UncoveredLog> _uncovered = [];
-    private ImmutableArray<KeyValuePair<string, string>> _recentHeaders = [];
+    private LatestSnapshot? _newestSnapshot;
 
     /// <param name="table">Keeps its former values until the first step has ended.</param>
-    public LatestState(LatestTable table)
+    /// <param name="copyValue">Decides where values are kept. The default is an array.</param>
+    public LatestState(LatestTable table, ValueCopier? copyValue = null)
     {
+        _copier = new(copyValue);
+        _assembler = new(FindOrCopy);
         _table = table;
         _catalog = new(_slots);
     }
@@ -47,6 +52,10 @@ internal sealed class LatestState
     public bool NeedsReplacement => _catalog.NeedsReplacement;
 
     public long UncoveredBytes => _uncovered.Values.Sum(log => log.Bytes);
+
+    /// <summary>About the memory of the writes that were read but are not in the table yet.
+    /// </summary>
+    public long UnsettledBytes { get; private set; }
 
     /// <summary>The number of snapshot parts so far, which grows while a node writes one.</summary>
     public long PartsSeen { get; private set; }
@@ -110,6 +119,8 @@ internal sealed class LatestState
         _table.ReplaceAll(counting.SelectMany(WritesThatStand)
             .Concat(_uncovered.Values.SelectMany(log => log.Writes)));
         IsLoaded = true;
+        UnsettledBytes = 0;
+        _newestSnapshot = null;
         return true;
     }
 
@@ -122,14 +133,13 @@ internal sealed class LatestState
         : _uncovered.Keys.Any(log => log.Author == node) ? 1
         : 2;
 
-    /// <summary>Returns the size of the old deletions that a snapshot would omit.</summary>
-    public long OmittedBytes(DeletionHorizon horizon) => _table.Values == _table.Winners.Count
-        ? 0
-        : _table.Winners.Where(horizon.Omits).Sum(write => (long)write.Bytes);
+    /// <summary>Returns the old deletions that a snapshot would omit.</summary>
+    public IEnumerable<KeyedWrite> FindOmitted(DeletionHorizon horizon) =>
+        _table.Values == _table.Winners.Count ? [] : _table.Winners.Where(horizon.Omits);
 
     public bool IsSnapshotDue(DeletionHorizon horizon)
     {
-        var size = _table.Bytes - OmittedBytes(horizon)
+        var size = _table.Bytes - FindOmitted(horizon).Sum(write => (long)write.Bytes)
             + ((long)Cover.Components.Count * SnapshotCodec.LogBytes);
         return (NeedsReplacement || UncoveredBytes > (GrowthFactor * size) + SlackBytes) && !HasGap;
     }
@@ -143,7 +153,7 @@ internal sealed class LatestState
         Invariant.Holds(IsLoaded, $"a snapshot was drafted before the entries were read");
         return HasGap && !acceptsGap
             ? null
-            : new(_slots.Extend(Cover), [.. _table.Winners.Where(write => !horizon.Omits(write))]);
+            : new(_slots.Extend(Cover), [.. _table.List("", null).Where(w => !horizon.Omits(w))]);
     }
 
     /// <summary>The retry of a dead letter must not bring back a value that was deleted.</summary>
@@ -156,23 +166,46 @@ internal sealed class LatestState
             write => !Counting.Any(other => other != snapshot && other.Voids(write)));
 
     private UncoveredLog UncoveredOf(LogId log) =>
-        _uncovered.TryGetValue(log, out var known) ? known : _uncovered[log] = new();
+        _uncovered.TryGetValue(log, out var known) ? known : _uncovered[log] = new(log);
 
     private bool TryAddWrite(UncoveredLog log, Dot dot, int index, Payload payload)
     {
-        if (KeyedWrite.Read(payload, dot, index, _recentHeaders) is not { } write)
+        if (KeyedWrite.Read(payload, new(log.Id, dot.Seq), index) is not { } read)
         {
             return false;
         }
 
-        _recentHeaders = write.Content.Headers;
-        log.Add(write);
         if (IsLoaded)
         {
+            var write = _copier.Copy(read);
+            log.Add(write);
             _table.Offer(write);
+        }
+        else
+        {
+            var freed = log.Add(FindOrCopy(read));
+            UnsettledBytes = Math.Max(0, UnsettledBytes - freed);
         }
 
         return true;
+    }
+
+    /// <summary>
+    /// A snapshot mostly repeats writes that are in memory already. Without this, it would double
+    /// the memory of its topic.
+    /// </summary>
+    private KeyedWrite FindOrCopy(KeyedWrite write)
+    {
+        var known = IfSame(_table.Find(write.Key))
+            ?? IfSame(_uncovered.GetValueOrDefault(write.Dot.Log)?.FindNewest(write.Key))
+            ?? IfSame(_newestSnapshot?.Find(write.Key));
+        UnsettledBytes += known is null ? write.MemoryBytes : 0;
+        return known ?? _copier.Copy(write);
+
+        KeyedWrite? IfSame(KeyedWrite? other) => other is not null && other.IsSame(write)
+            && other.Content.Headers.SequenceEqual(write.Content.Headers, SameHeader)
+            ? other
+            : null;
     }
 
     private bool TryAddPart(Dot dot, Payload payload)
@@ -182,6 +215,7 @@ internal sealed class LatestState
         if (whole is not null)
         {
             _catalog.Add(whole);
+            _newestSnapshot = whole;
         }
 
         return isWellFormed;

@@ -33,6 +33,9 @@ internal sealed class LatestTable
 
     public long Bytes { get; private set; }
 
+    /// <summary>See <see cref="KeyedWrite.MemoryOf"/>.</summary>
+    public long MemoryBytes { get; private set; }
+
     /// <summary>When the next value expires, in Unix milliseconds.</summary>
     public long? NextExpiry => _expiring.Count > 0 ? _expiring.Min.Time : null;
 
@@ -135,6 +138,7 @@ internal sealed class LatestTable
 
         Values += (hasValue ? 1 : 0) - (hadValue ? 1 : 0);
         Bytes += (after?.Bytes ?? 0) - (before?.Bytes ?? 0);
+        MemoryBytes += (after?.MemoryBytes ?? 0) - (before?.MemoryBytes ?? 0);
         if (hadValue || hasValue)
         {
             Changed?.Invoke(key, hadValue);

@@ -1,7 +1,8 @@
 namespace Gossip.Actors.Protocol;
 
 /// <summary>Collects parts, which may arrive in any order, until a snapshot is whole.</summary>
-internal sealed class SnapshotAssembler
+/// <param name="keep">See <see cref="SnapshotDecoder"/>.</param>
+internal sealed class SnapshotAssembler(Func<KeyedWrite, KeyedWrite> keep)
 {
     private readonly Dictionary<(LogId Log, ulong Id, int Count), Parts> _unfinished = [];
 
@@ -18,7 +19,7 @@ internal sealed class SnapshotAssembler
         var name = (dot.Log, part.Id, part.Count);
         if (!_unfinished.TryGetValue(name, out var parts))
         {
-            _unfinished[name] = parts = new();
+            _unfinished[name] = parts = new(new(keep));
         }
 
         var isNew = parts.TryAdd(part.Index, dot.Seq, payload.Data);
@@ -28,7 +29,7 @@ internal sealed class SnapshotAssembler
         }
 
         _unfinished.Remove(name);
-        if (SnapshotCodec.Decode(parts.Join()) is { } content
+        if (parts.Decoder.Finish() is { } content
             && content.Cover.Get(dot.Log) < parts.First)
         {
             whole = new(new(dot.Log, parts.First, parts.Last), content);
@@ -50,11 +51,15 @@ internal sealed class SnapshotAssembler
         }
     }
 
-    private sealed class Parts
+    private sealed class Parts(SnapshotDecoder decoder)
     {
-        private readonly SortedDictionary<int, ReadOnlyMemory<byte>> _data = [];
+        /// <summary>The parts that wait for an earlier one.</summary>
+        private readonly Dictionary<int, ReadOnlyMemory<byte>> _early = [];
 
-        public int Count => _data.Count;
+        public SnapshotDecoder Decoder => decoder;
+
+        /// <summary>The number of parts that have been decoded.</summary>
+        public int Count { get; private set; }
 
         public long First { get; private set; } = long.MaxValue;
 
@@ -64,20 +69,13 @@ internal sealed class SnapshotAssembler
         {
             First = Math.Min(First, seq);
             Last = Math.Max(Last, seq);
-            return _data.TryAdd(index, data);
-        }
-
-        public byte[] Join()
-        {
-            var all = new byte[_data.Values.Sum(part => part.Length)];
-            var rest = all.AsMemory();
-            foreach (var part in _data.Values)
+            var isNew = index >= Count && _early.TryAdd(index, data);
+            for (; _early.Remove(Count, out var next); Count++)
             {
-                part.CopyTo(rest);
-                rest = rest[part.Length..];
+                decoder.Append(next.Span);
             }
 
-            return all;
+            return isNew;
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 
 namespace Gossip.Actors.Protocol;
@@ -13,22 +14,22 @@ internal readonly record struct SnapshotPart(ulong Id, int Index, int Count)
     /// <summary>Small enough that other messages do not wait long behind a part.</summary>
     public const int BytesMax = 256 * 1024;
 
-    /// <summary>Limits a snapshot to 1 GiB, because it is decoded from one array.</summary>
+    /// <summary>Limits a snapshot to 1 GiB, which is the most that release 0.3.0 reads.</summary>
     public const int CountMax = 4096;
 
     public static bool IsPart(Payload payload) => payload.HeaderOf(Header) is not null;
 
-    /// <summary>Returns the messages of an encoded snapshot, to be written in this order.</summary>
-    public static IEnumerable<Payload> Split(
-        ReadOnlyMemory<byte> snapshot, ulong id, int bytesEach = BytesMax)
+    /// <summary>Encodes the messages of a snapshot one by one, to be written in this order.
+    /// </summary>
+    public static (long Bytes, IEnumerable<Payload> Parts) Split(
+        SnapshotContent snapshot, ulong id, int bytesEach = BytesMax)
     {
-        var count = (snapshot.Length + bytesEach - 1) / bytesEach;
-        for (var index = 0; index < count; index++)
-        {
-            var rest = snapshot[(index * bytesEach)..];
-            var label = FormattableString.Invariant($"{id}/{index}/{count}");
-            yield return new(rest[..Math.Min(bytesEach, rest.Length)], [new(Header, label)]);
-        }
+        // Every part names their number, so the snapshot is encoded twice.
+        var bytes = SnapshotCodec.Encode(snapshot).Sum(piece => (long)piece.Length);
+        var count = (bytes + bytesEach - 1) / bytesEach;
+        var parts = Cut(SnapshotCodec.Encode(snapshot), bytesEach).Select((data, index) =>
+            new Payload(data, [new(Header, FormattableString.Invariant($"{id}/{index}/{count}"))]));
+        return (bytes, parts);
     }
 
     /// <summary>Returns null if the message is not a well-formed part.</summary>
@@ -38,6 +39,28 @@ internal readonly record struct SnapshotPart(ulong Id, int Index, int Count)
         && index < count && count <= CountMax && payload.Data.Length <= BytesMax
             ? new(id, (int)index, (int)count)
             : null;
+
+    private static IEnumerable<byte[]> Cut(IEnumerable<ReadOnlyMemory<byte>> pieces, int bytesEach)
+    {
+        var part = new ArrayBufferWriter<byte>();
+        foreach (var piece in pieces)
+        {
+            for (var rest = piece; !rest.IsEmpty;)
+            {
+                if (part.WrittenCount == bytesEach)
+                {
+                    yield return part.WrittenSpan.ToArray();
+                    part.ResetWrittenCount();
+                }
+
+                var length = Math.Min(rest.Length, bytesEach - part.WrittenCount);
+                part.Write(rest.Span[..length]);
+                rest = rest[length..];
+            }
+        }
+
+        yield return part.WrittenSpan.ToArray();
+    }
 
     private static ulong? NumberIn(string text) =>
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)

@@ -10,10 +10,13 @@ namespace Gossip.Actors.Protocol;
 /// from its beginning, so that cannot happen if the winner comes later in the same log. Usually
 /// one write remains for each key, however often it is overwritten.
 /// </remarks>
-internal sealed class UncoveredLog
+internal sealed class UncoveredLog(LogId id)
 {
     private readonly List<(long Seq, int Bytes)> _entries = [];
     private Dictionary<string, Candidate?> _candidates = [];
+
+    /// <summary>Every entry has its own copy of the id, and the writes share this one.</summary>
+    public LogId Id => id;
 
     public long Bytes { get; private set; }
 
@@ -37,16 +40,22 @@ internal sealed class UncoveredLog
         Bytes += bytes;
     }
 
-    public void Add(KeyedWrite write)
+    public KeyedWrite? FindNewest(string key) => _candidates.GetValueOrDefault(key)?.Write;
+
+    /// <summary>Returns the memory of the writes that can no longer win.</summary>
+    public long Add(KeyedWrite write)
     {
+        var freed = 0L;
         ref var last =
             ref CollectionsMarshal.GetValueRefOrAddDefault(_candidates, write.Key, out _);
         while (last is not null && last.Write.Dot.Seq <= write.Dot.Seq && write.Beats(last.Write))
         {
+            freed += last.Write.MemoryBytes;
             last = last.Earlier;
         }
 
         last = new(write, last);
+        return freed;
     }
 
     /// <summary>Forgets all up to a slot. A snapshot either lists these writes or voids them.
@@ -55,7 +64,7 @@ internal sealed class UncoveredLog
     {
         var kept = Writes.Where(write => write.Dot.Seq > seq).Reverse().ToList();
         _candidates = [];
-        kept.ForEach(Add);
+        kept.ForEach(write => Add(write));
         _entries.RemoveAll(entry => entry.Seq <= seq);
         Bytes = _entries.Sum(entry => (long)entry.Bytes);
     }

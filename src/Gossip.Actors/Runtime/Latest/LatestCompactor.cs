@@ -39,7 +39,9 @@ internal sealed class LatestCompactor(
             reader.Release.Advance(_node.Now.Elapsed);
             released = reader.Release.Released;
             reliedOn = reader.Release.ReliedOn;
-            OmittedBytes = reader.State.OmittedBytes(ReadHorizon());
+            var omitted = reader.State.FindOmitted(ReadHorizon()).ToList();
+            OmittedBytes = omitted.Sum(write => (long)write.Bytes);
+            reader.Discount(omitted.Sum(write => (long)write.MemoryBytes));
         }
 
         if (!reliedOn.SetEquals(_marked))
@@ -104,17 +106,16 @@ internal sealed class LatestCompactor(
             return false;
         }
 
-        ThrowIfTooLarge(draft.Writes.Sum(write => (long)write.Bytes));
-        var bytes = SnapshotCodec.Encode(draft);
-        ThrowIfTooLarge(bytes.Length);
-        foreach (var part in SnapshotPart.Split(bytes, RandomSource.NextNumber()))
+        var (bytes, messages) = SnapshotPart.Split(draft, RandomSource.NextNumber());
+        ThrowIfTooLarge(bytes);
+        foreach (var part in messages)
         {
             await parts.Publisher.PublishAsync(topic.Id, [part], PublishOptions.Default, stop)
                 .ConfigureAwait(false);
         }
 
         Interlocked.Increment(ref _written);
-        _node.Logger.LatestSnapshotWritten(topic.Name, draft.Writes.Count, bytes.Length);
+        _node.Logger.LatestSnapshotWritten(topic.Name, draft.Writes.Count, bytes);
         await follower.CatchUpAsync(stop).ConfigureAwait(false);
         return true;
     }

@@ -14,7 +14,7 @@ internal static partial class LatestLog
     [LoggerMessage(931, LogLevel.Debug,
         "Wrote a snapshot of '{topic}' with {keys} keys and {bytes} bytes.")]
     public static partial void LatestSnapshotWritten(
-        this ILogger logger, TopicName topic, int keys, int bytes);
+        this ILogger logger, TopicName topic, int keys, long bytes);
 
     [LoggerMessage(933, LogLevel.Warning,
         "Latest-value topic '{topic}' has ignored {count} malformed writes or snapshots, the last "
@@ -28,8 +28,8 @@ internal static partial class LatestLog
     public static partial void LatestGapAccepted(this ILogger logger, TopicName topic);
 
     [LoggerMessage(935, LogLevel.Warning,
-        "Lists and watchers of '{topic}' leave out values that they cannot decode, such as one "
-        + "from entry {entry}. {reason}")]
+        "Lists and watchers of '{topic}' have met {count} value(s) that they cannot decode, the "
+        + "last one in entry {entry}. {reason}")]
     public static partial void LatestValueUnreadable(
-        this ILogger logger, string topic, Dot entry, string reason);
+        this ILogger logger, string topic, long count, Dot entry, string reason);
 }

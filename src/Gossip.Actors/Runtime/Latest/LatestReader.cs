@@ -14,13 +14,18 @@ internal sealed class LatestReader
     private readonly IEntryStore _store;
     private readonly TopicId _topic;
     private readonly Func<TimeSpan> _elapsed;
+    private readonly LatestMemory.Share? _share;
     private long _position;
     private long _countedUpTo;
+    private long _forgettableBytes;
+    private bool _isClosed;
     private long? _removals;
 
     public LatestReader(
-        IEntryStore store, TopicId topic, CoverRelease release, Func<TimeSpan> elapsed)
+        IEntryStore store, TopicId topic, CoverRelease release, Func<TimeSpan> elapsed,
+        LatestMemory.Share? share = null)
     {
+        _share = share;
         _store = store;
         _topic = topic;
         _elapsed = elapsed;
@@ -60,10 +65,36 @@ internal sealed class LatestReader
         // If the store fails below, the next read starts from the beginning again.
         _removals = null;
         _position = 0;
-        var state = new LatestState(Table);
+        var state = new LatestState(Table, _share is null ? null : _share.Memory.CopyValue);
         await AddFormerSnapshotsAsync(state, delivery, stop).ConfigureAwait(false);
         await TryAdvanceAsync(state, delivery, policy, stop).ConfigureAwait(false);
         _removals = removals;
+    }
+
+    /// <summary>Stops counting the memory of deletions that the next snapshot will omit.</summary>
+    public void Discount(long forgettableBytes)
+    {
+        _forgettableBytes = forgettableBytes;
+        ReportMemory(State);
+    }
+
+    /// <summary>Stops counting the memory of this topic.</summary>
+    public void Close()
+    {
+        lock (Gate)
+        {
+            _isClosed = true;
+            _share?.Update(0, 0);
+        }
+    }
+
+    private void ReportMemory(LatestState state)
+    {
+        if (!_isClosed)
+        {
+            _share?.Update(
+                Math.Max(0, Table.MemoryBytes - _forgettableBytes), state.UnsettledBytes);
+        }
     }
 
     private async ValueTask<bool> TryAdvanceAsync(
@@ -95,12 +126,19 @@ internal sealed class LatestReader
 
         lock (Gate)
         {
+            var counting = state.Counting;
             if (!state.TrySettle())
             {
                 return false;
             }
 
+            if (!ReferenceEquals(state.Counting, counting))
+            {
+                _forgettableBytes = 0;
+            }
+
             State = state;
+            ReportMemory(state);
             Release.Follow(state, _elapsed());
             return true;
         }
@@ -111,6 +149,7 @@ internal sealed class LatestReader
         lock (Gate)
         {
             var malformed = state.Apply(delivered.Entry);
+            ReportMemory(state);
             if (malformed > 0 && delivered.Position > _countedUpTo)
             {
                 Malformed += malformed;
@@ -135,7 +174,7 @@ internal sealed class LatestReader
         foreach (var place in Release.ReliedOn.Except(State.Counting.Select(s => s.Place))
             .Where(place => place.Last >= delivery.EndOf(place.Log)).OrderBy(place => place.Log))
         {
-            var assembler = new SnapshotAssembler();
+            var assembler = new SnapshotAssembler(new WriteCopier().Copy);
             await foreach (var entry in _store
                 .ScanAsync(_topic, place.Log, place.First, place.Last, stop).ConfigureAwait(false))
             {

@@ -5,23 +5,10 @@ using Gossip.Actors.Threading;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Checks this node's writes, and gives them their key and version. Thread-safe.</summary>
-internal sealed class LatestStamper(
-    TopicName topic, LatestReader reader, LatestCompactor compactor, NodeClock clock)
+internal sealed class LatestStamper(LatestReader reader, NodeClock clock)
 {
     private static readonly string[] StampHeaders =
         [LatestHeaders.Key, LatestHeaders.Version, LatestHeaders.Deleted, SnapshotPart.Header];
-
-    /// <summary>Every node has the live data in memory, and each snapshot repeats it.</summary>
-    public long LiveBytesMax { get; set; } = 256 * 1024 * 1024;
-
-    /// <summary>Says why new keys are refused; null while they are accepted.</summary>
-    public NodeProblem? Refusal => reader.Table.Bytes - compactor.OmittedBytes > LiveBytesMax
-        ? new(
-            NodeProblemCodes.LatestFull,
-            $"Latest-value topic '{topic}' has more than {LiveBytesMax} bytes of live data, so "
-            + "this node refuses new keys.",
-            "Delete keys, or use several topics.")
-        : null;
 
     /// <summary>Removes the key that came with the headers of another message.</summary>
     public static Dictionary<string, string> WithoutStamp(
@@ -45,7 +32,7 @@ internal sealed class LatestStamper(
     /// <exception cref="GossipException">latest-….</exception>
     public PublishOptions Stamp(string key, bool isDeletion, PublishOptions options)
     {
-        Check(key, isDeletion);
+        Check(key);
         var version = NextVersion(key, LatestWrite.VersionAt(clock.CorrectedTime));
         return options with { Headers = HeadersOf(key, version, isDeletion, options.Headers) };
     }
@@ -71,7 +58,7 @@ internal sealed class LatestStamper(
                 continue;
             }
 
-            Check(key, write.IsDeletion, write.Version);
+            Check(key, write.Version);
             var earlier = given.GetValueOrDefault(key);
             var version = write.Version ?? Math.Max(earlier, NextVersion(key, now));
             if (version > now)
@@ -100,35 +87,15 @@ internal sealed class LatestStamper(
         return headers;
     }
 
-    private void Check(string key, bool isDeletion, long? version = null)
+    private static void Check(string key, long? version = null)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        if (!KeyedWrite.IsValidKey(key))
-        {
-            throw new GossipException(
-                "latest-key-invalid",
-                $"A key must have 1 to {KeyedWrite.KeyBytesMax} bytes of UTF-8.");
-        }
-
+        LatestWrite.ValidateKey(key);
         if (version is < 0 or > KeyedWrite.GivenVersionMax)
         {
             throw new GossipException(
                 "latest-version-invalid",
                 "A version is a time in microseconds since 1970, from 0 to "
                 + $"{KeyedWrite.GivenVersionMax}, not {version}.");
-        }
-
-        if (!isDeletion && Refusal is { } refusal && !HasValue(key))
-        {
-            throw new GossipException("latest-full", $"{refusal}");
-        }
-    }
-
-    private bool HasValue(string key)
-    {
-        lock (reader.Gate)
-        {
-            return reader.Table.Find(key) is { IsDeletion: false };
         }
     }
 

@@ -29,11 +29,13 @@ internal sealed class LatestTopic : IAsyncDisposable
         Topic = topic;
         _parts = parts;
         _closing = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping);
-        _reader = new(parts.Storage.Store, topic.Id, release, () => node.Now.Elapsed);
+        var share = new LatestMemory.Share(parts.Memory);
+        _reader = new(parts.Storage.Store, topic.Id, release, () => node.Now.Elapsed, share);
         Follower = new(parts, topic.Id, _reader, _closing.Token);
         Compactor = new(parts, topic, _reader, Follower) { Options = options };
         View = new(node, _reader, Follower, _closing.Token);
-        Stamper = new(topic.Name, _reader, Compactor, node.Clock);
+        Stamper = new(_reader, node.Clock);
+        Limit = new(topic.Name, _reader, Compactor, share);
         var upkeep = Describe("update its state", UpdateAsync) with
         {
             NextChange = () => Task.WhenAny(parts.Watermarks.NextMove(topic.Id), _compactionDue),
@@ -50,6 +52,8 @@ internal sealed class LatestTopic : IAsyncDisposable
     public LatestView View { get; }
 
     public LatestStamper Stamper { get; }
+
+    public LatestLimit Limit { get; }
 
     private NodeProblem Gap => new(
         NodeProblemCodes.LatestIncomplete,
@@ -76,6 +80,7 @@ internal sealed class LatestTopic : IAsyncDisposable
                 Keys = _reader.Table.Values,
                 Deletions = _reader.Table.Winners.Count - _reader.Table.Values,
                 LiveBytes = _reader.Table.Bytes,
+                MemoryBytes = _reader.Table.MemoryBytes,
                 UncoveredBytes = state.UncoveredBytes,
                 Snapshots = state.Counting.Count,
                 SnapshotsWritten = Compactor.SnapshotsWritten,
@@ -93,7 +98,7 @@ internal sealed class LatestTopic : IAsyncDisposable
         lock (_reader.Gate)
         {
             NodeProblem?[] found =
-                [gap, _reader.State.UsesWithdrawn ? Withdrawn : null, Stamper.Refusal];
+                [gap, _reader.State.UsesWithdrawn ? Withdrawn : null, Limit.Refusal];
             return found.OfType<NodeProblem>().Select(
                 problem => problem with { Topic = Topic.Name.Value, Area = ProblemArea.Topic });
         }
@@ -142,6 +147,7 @@ internal sealed class LatestTopic : IAsyncDisposable
         await _upkeep.Ended.ConfigureAwait(false);
         await (_snapshot?.Ended ?? Task.CompletedTask).ConfigureAwait(false);
         _closing.Dispose();
+        _reader.Close();
         _parts.Holds.Forget(Topic.Id);
     }
 

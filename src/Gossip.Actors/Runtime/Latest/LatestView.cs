@@ -45,24 +45,20 @@ internal sealed class LatestView(
         }
     }
 
-    /// <summary>Returns the current values, and then each key that changes.</summary>
-    public async IAsyncEnumerable<(string Key, KeyedWrite? Value, bool IsInitial)> WatchAsync(
+    /// <summary>Returns the current values, and then the keys that have changed since.</summary>
+    public async IAsyncEnumerable<(string Key, KeyedWrite? Value)[]> WatchAsync(
         string prefix, [EnumeratorCancellation] CancellationToken stop)
     {
         var watcher = new LatestWatchers.Watcher(prefix);
         var changed = watcher.NextChange;
         try
         {
-            foreach (var value in Register(watcher, prefix))
-            {
-                yield return (value.Key, value, true);
-            }
-
+            yield return Register(watcher, prefix);
             while (await TryWaitAsync(changed, stop).ConfigureAwait(false))
             {
-                foreach (var (key, value) in Drain(watcher, out changed))
+                if (Drain(watcher, out changed) is [_, ..] changes)
                 {
-                    yield return (key, value, false);
+                    yield return changes;
                 }
             }
         }
@@ -75,13 +71,13 @@ internal sealed class LatestView(
         }
     }
 
-    private KeyedWrite[] Register(LatestWatchers.Watcher watcher, string prefix)
+    private (string, KeyedWrite?)[] Register(LatestWatchers.Watcher watcher, string prefix)
     {
         lock (reader.Gate)
         {
             Expire();
             _watchers.Add(watcher);
-            return List(prefix, null, int.MaxValue);
+            return [.. List(prefix, null, int.MaxValue).Select(write => (write.Key, write))];
         }
     }
 

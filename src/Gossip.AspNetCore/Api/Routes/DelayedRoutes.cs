@@ -24,7 +24,7 @@ internal sealed class DelayedRoutes(GossipNode node)
     {
         var message = schedule.Message;
         return new(
-            schedule.MessageId, schedule.DueAt?.ToUnixTimeMilliseconds() ?? 0, schedule.Author,
+            schedule.Name, schedule.DueAt?.ToUnixTimeMilliseconds() ?? 0, schedule.Author,
             message.HeaderOf(Payload.SubjectHeader), message.Data.Length);
     }
 
@@ -36,7 +36,7 @@ internal sealed class DelayedRoutes(GossipNode node)
             limit + 1, context.RequestAborted);
         return new(
             [.. found.Take(limit).Select(Shape)],
-            found.Length > limit ? found[limit - 1].MessageId : null);
+            found.Length > limit ? found[limit - 1].Name : null);
     }
 
     private async Task<CancellationShape> CancelAsync(HttpContext context)

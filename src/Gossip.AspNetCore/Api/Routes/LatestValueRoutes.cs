@@ -36,7 +36,7 @@ internal sealed class LatestValueRoutes(
             .Needs(Scope.Publish);
         routes.MapDelete(Value, DeleteAsync).ReadsQuery(WriteParameters).Needs(Scope.Publish);
         routes.MapGet("/topics/{name}/latest/watch", WatchAsync)
-            .ReadsQuery("prefix", "wait")
+            .ReadsQuery("prefix", "wait", "ready")
             .Needs(Scope.Read);
     }
 
@@ -75,12 +75,24 @@ internal sealed class LatestValueRoutes(
 
     private async Task WatchAsync(HttpContext context)
     {
+        var marksReady = RequestParameters.Flag(context, "ready");
         var values = await OpenForReadingAsync(context);
         await pump.RunAsync(
             context, "the current values, then their changes",
-            stop => values.WatchAsync(PrefixOf(context), stop),
-            change => $"event: change\ndata: {ApiJson.Text(LatestChangeShape.Of(change))}\n\n");
+            stop => marksReady
+                ? values.WatchBatchesAsync(PrefixOf(context), stop).SelectMany(EventsOf)
+                : values.WatchAsync(PrefixOf(context), stop).Select(EventOf),
+            text => text);
     }
+
+    private static string EventOf(LatestChange<ReadOnlyMemory<byte>> change) =>
+        $"event: change\ndata: {ApiJson.Text(LatestChangeShape.Of(change))}\n\n";
+
+    private static IEnumerable<string> EventsOf(
+        IReadOnlyList<LatestChange<ReadOnlyMemory<byte>>> batch, int number) => number > 0
+        ? batch.Select(EventOf)
+        : batch.Select(EventOf)
+            .Append($"event: ready\ndata: {ApiJson.Text(new LatestReadyShape(batch.Count))}\n\n");
 
     private async Task PutAsync(HttpContext context)
     {
@@ -110,7 +122,8 @@ internal sealed class LatestValueRoutes(
                 [write], how with { MessageId = null }, CancellationToken.None);
             await WriteAsync(
                 context, StatusCodes.Status200OK,
-                new LatestReceiptShape(key, receipts[0].Id, [.. receipts[0].Holders]));
+                new LatestReceiptShape(
+                    key, receipts[0].Id, [.. receipts[0].Holders], receipts[0].IsSuperseded));
         }
         catch (AcknowledgementException missing)
         {

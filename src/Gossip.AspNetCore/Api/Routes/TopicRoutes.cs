@@ -25,7 +25,7 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             .ReadsQuery(
                 PublishQuery.Acks, PublishQuery.AcksTimeout, PublishQuery.Key,
                 PublishQuery.PartitionKey, PublishQuery.Subject, PublishQuery.MessageId,
-                PublishQuery.TimeToLive, PublishQuery.Delay)
+                PublishQuery.TimeToLive, PublishQuery.Delay, PublishQuery.DelayKey)
             .Needs(Scope.Publish);
         new EntryPageRoute(node).Map(routes);
         routes.MapPost("/topics/{name}/end", Json(EndAsync)).Needs(Scope.Admin);

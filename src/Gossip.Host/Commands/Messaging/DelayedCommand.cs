@@ -61,7 +61,7 @@ internal static class DelayedCommand
     private static Command Cancel()
     {
         var topic = Topic();
-        var id = Argument("ID", "The message id, which gossip publish prints.")
+        var id = Argument("ID", "The delay key or the message id, as gossip publish prints it.")
             .Check(text => text is "" or "." or ".."
                 ? $"The id '{text}' cannot be used in a URL."
                 : null);

@@ -58,7 +58,7 @@ internal static class LatestCommand
             await LatestTopicCommands.EnableIfMayAsync(call, result.GetValue(topic)!);
             await call.ShowAsync<LatestReceiptShape>(
                 new(HttpMethod.Put, $"{PathOf(result, topic, key)}{query}") { Content = content },
-                _ => { });
+                receipt => WarnIfSuperseded(receipt, call.Terminal));
             return ExitCode.Done;
         });
     }
@@ -112,7 +112,7 @@ internal static class LatestCommand
                 var query = acks.Of(result) with { Version = result.GetValue(version) };
                 return new(HttpMethod.Delete, $"{PathOf(result, topic, key)}{query}");
             },
-            (_, _) => { });
+            (receipt, call) => WarnIfSuperseded(receipt, call.Terminal));
     }
 
     private static Command List()
@@ -182,6 +182,16 @@ internal static class LatestCommand
                 () => printed,
                 () => "the current values will be printed again, but no missed deletions", stop);
         });
+    }
+
+    private static void WarnIfSuperseded(LatestReceiptShape receipt, Terminal terminal)
+    {
+        if (receipt.Superseded)
+        {
+            terminal.Warn(
+                "The write has changed nothing, because the key has a higher version. --at takes "
+                + "Unix microseconds.");
+        }
     }
 
     private static Argument<string> Key() =>

@@ -29,6 +29,9 @@ internal static class PublishCommand
         var delay = DurationOption.Create("--delay",
             "Publish the messages after this time, such as 30s or 2h. Until then, gossip delayed "
             + "lists and cancels them.");
+        var delayKey = Option<string?>("--delay-key", "KEY",
+            "Replace the delayed message that waits under this key. You can cancel the message by "
+            + "its key, and use the key again.");
         var terms = new AcksOptions();
         var command = new Command("publish",
             CommandHelp.Of(
@@ -44,6 +47,7 @@ internal static class PublishCommand
         command.Options.Add(partitionKey);
         command.Options.Add(timeToLive);
         command.Options.Add(delay);
+        command.Options.Add(delayKey);
         terms.AddTo(command);
         return command.Asks(async call =>
         {
@@ -59,6 +63,7 @@ internal static class PublishCommand
                     Subject = result.GetValue(subject),
                     TimeToLive = result.GetValue(timeToLive),
                     Delay = result.GetValue(delay),
+                    DelayKey = result.GetValue(delayKey),
                 },
                 call.Terminal, time);
             return await run.RunAsync(input, call.Stop);

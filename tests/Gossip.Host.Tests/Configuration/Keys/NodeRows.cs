@@ -210,6 +210,12 @@ internal static class NodeRows
             var text = new Gossip.AspNetCore.Api.MetricsText().Observe(node).ToString();
             return $"{text.Split("\ngossip_topic_bytes{").Length - 1} topic";
         })),
+        new("sizes.latest-memory-max", "100 B", "latest-full", s => NodeAsync(s, async node =>
+        {
+            var values = await node.OpenLatestAsync<string>("prices");
+            var refusal = await Record.ExceptionAsync(() => values.PutAsync("apple", "1.20"));
+            return (refusal as GossipException)?.Code ?? "stored";
+        })),
         new("sizes.events-max", "2", "some are missed", s => NodeAsync(s, async node =>
         {
             await using var watch = node.WatchAsync(default).GetAsyncEnumerator();

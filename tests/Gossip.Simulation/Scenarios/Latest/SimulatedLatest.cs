@@ -47,7 +47,7 @@ internal sealed class SimulatedLatest(Cluster cluster, SimulatedNode node, Topic
     private DeletionHorizon Horizon => new(new(new(TimeSpan.MaxValue, Now)), KeepDeletions);
 
     public static IEnumerable<KeyedWrite> WritesIn(Entry entry) => entry.Payloads
-        .Select((payload, index) => KeyedWrite.Read(payload, entry.Dot, index, []))
+        .Select((payload, index) => KeyedWrite.Read(payload, entry.Dot, index))
         .OfType<KeyedWrite>();
 
     public static string Show(IEnumerable<KeyedWrite> writes) => string.Join(
@@ -98,7 +98,7 @@ internal sealed class SimulatedLatest(Cluster cluster, SimulatedNode node, Topic
         if (MayWrite && !IsWritingSnapshot && State.DraftSnapshot(Horizon, acceptsGap) is { } draft)
         {
             SnapshotsBegun++;
-            SnapshotPart.Split(SnapshotCodec.Encode(draft), cluster.Draw.Number(), PartBytes)
+            SnapshotPart.Split(draft, cluster.Draw.Number(), PartBytes).Parts
                 .ToList().ForEach(_unwritten.Enqueue);
         }
     }

@@ -36,9 +36,12 @@ public static class LatestValuesPage
     {
         await foreach (var change in prices.WatchAsync("fruit/", token))
         {
-            Console.WriteLine(change.Current is { } price
-                ? $"{change.Key} costs {price.Value.Amount}"
-                : $"{change.Key} is no longer sold");
+            Console.WriteLine(change switch
+            {
+                { Current: { } price } => $"{change.Key} costs {price.Value.Amount}",
+                { IsDeleted: true } => $"{change.Key} is no longer sold",
+                _ => $"{change.Key} cannot be read: {change.Error!.Message}",
+            });
         }
     }
 

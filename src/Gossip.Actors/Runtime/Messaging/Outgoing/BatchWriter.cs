@@ -111,25 +111,34 @@ internal sealed class BatchWriter(MessageTypes types, GossipLimitOptions sizes, 
         PublishValidator.Check(batch.Options);
         AddIds(topic, batch);
         MarkDelayed(batch);
-        var payloads = OutgoingPayload.PayloadsOf(batch.Messages).AsSpan();
+        var payloads = OutgoingPayload.PayloadsOf(batch.Messages);
         if (isOneEntry)
         {
-            PublishValidator.Check(payloads, sizes);
+            PublishValidator.Check(payloads.AsSpan(), sizes);
             return batch;
         }
 
-        PublishValidator.CheckEach(payloads, sizes);
+        PublishValidator.CheckEach(payloads.AsSpan(), sizes);
         foreach (var payload in payloads)
         {
             PublishValidator.CheckFit([payload]);
         }
 
+        batch.Options.Admit?.Invoke(payloads);
         return batch;
     }
 
     /// <summary>A delayed message always has an id, by which it is stored and canceled.</summary>
     private static void MarkDelayed(OutgoingBatch batch)
     {
+        if (batch is { Options.DelayKey: not null, Messages.Length: > 1 })
+        {
+            throw new GossipException(
+                "delay-invalid",
+                "A call with a delay key can have only one message, because each would replace "
+                + "the one before it. Give each message its own key.");
+        }
+
         // A topic actor publishes with a key, and must not fail at a header that it passes on.
         if (batch.Options.Key is not null || batch.Options.WritesSchedules)
         {

@@ -116,7 +116,9 @@ internal sealed class CallIds
                     : $"for other content than that of the message at index {index}";
                 throw BatchIds.Conflict(
                     Earlier.Receipt, use,
-                    "Repeat the same messages and headers, or use a new message id.");
+                    message.IsDelayed
+                        ? "To set a timer again, use a DelayKey instead of a message id."
+                        : "Repeat the same messages and headers, or use a new message id.");
             }
         }
     }

@@ -11,6 +11,14 @@ namespace Gossip.Actors.Runtime;
 /// </summary>
 internal sealed class HeaderReview(ILogger logger)
 {
+    public const string ReusedTimerWarning =
+        "A delayed message has the id of an earlier one, so it counts as a retry and sets no new "
+        + "time. To reset a timer, or to set it again, use a DelayKey instead of a message id.";
+
+    private const string InfiniteDelayWarning =
+        "A Delay of Timeout.InfiniteTimeSpan is negative, so the message is published at once. To "
+        + "stop a timer, cancel its message.";
+
     /// <summary>With it, a publisher could hide a message from all but one group.</summary>
     private const string RetryCheckHeader = "dead-letter-retry-check";
 
@@ -28,6 +36,11 @@ internal sealed class HeaderReview(ILogger logger)
         if (message.HadFalseContentType)
         {
             Warn(topic, ContentTypeCorrection.Warning, message.Options);
+        }
+
+        if (message.Options.Delay == Timeout.InfiniteTimeSpan)
+        {
+            Warn(topic, InfiniteDelayWarning, message.Options);
         }
 
         message.Payload = Apply(topic, message.Payload, message.Options);

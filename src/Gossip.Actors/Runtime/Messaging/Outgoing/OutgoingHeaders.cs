@@ -14,7 +14,7 @@ internal static class OutgoingHeaders
     {
         var added = (options.Headers?.Count ?? 0) + (options.PartitionKey is null ? 0 : 1)
             + (options.Subject is null ? 0 : 1) + (options.TimeToLive is null ? 0 : 1)
-            + (options.HasDelay ? 1 : 0);
+            + (options.HasDelay ? 1 : 0) + (options.DelayKey is null ? 0 : 1);
         if (added == 0)
         {
             return payload;
@@ -33,6 +33,7 @@ internal static class OutgoingHeaders
 
         AddIfMissing(Buckets.KeyHeader, options.PartitionKey);
         AddIfMissing(Payload.SubjectHeader, options.Subject);
+        AddIfMissing(Payload.DelayKeyHeader, options.DelayKey);
         var due = After(now, options.Delay ?? TimeSpan.Zero);
         if (options.HasDelay)
         {
@@ -68,6 +69,7 @@ internal static class OutgoingHeaders
         (name == Buckets.KeyHeader && options.PartitionKey is not null)
         || (name == MessageExpiry.Header && options.TimeToLive is not null)
         || (name == Payload.DueHeader && options.HasDelay)
+        || (name == Payload.DelayKeyHeader && options.DelayKey is not null)
         || (name == Payload.SubjectHeader && options.Subject is not null);
 
     private static GossipException NullValue(string name) =>

@@ -26,6 +26,9 @@ internal sealed class OutgoingPayload(Payload payload, PublishOptions options)
     /// <summary>Whether it goes to the <see cref="IScheduleStore"/> and not to its topic.</summary>
     public bool IsDelayed { get; set; }
 
+    /// <summary>Whether it is delayed, but repeats a message that waits or was published.</summary>
+    public bool KeepsFirstTime { get; set; }
+
     /// <summary>Whether a content type was replaced that the caller may have chosen.</summary>
     public bool HadFalseContentType { get; init; }
 

@@ -94,6 +94,7 @@ internal sealed class OutgoingPipeline(
                 ? IdentifyAndCommitAsync(topic, batch, stop).WaitAsync(stop)
                 : CommitAsync(topic.Id, batch.Messages, batch.Options, abandon: stop, stop);
             var receipts = await stored.ConfigureAwait(false);
+            batch.Options.OnStored?.Invoke(receipts);
             return await peers.WaitAsync(topic.Id, receipts, batch.Options, stop)
                 .ConfigureAwait(false);
         }
@@ -119,6 +120,11 @@ internal sealed class OutgoingPipeline(
         if (delayed.Length > 0)
         {
             await Schedules!.StoreAsync(topic, delayed).ConfigureAwait(false);
+        }
+
+        if (Array.Exists(messages, m => m is { IdSource: IdSource.Caller, KeepsFirstTime: true }))
+        {
+            headers.Warn(topic.Name, HeaderReview.ReusedTimerWarning, options);
         }
 
         var unknown = Array.FindAll(messages, m => m is { Receipt: null, Original: null });

@@ -90,6 +90,13 @@ internal static class PublishValidator
                 $"A message id must have 1 to {PublishKey.BytesMax} bytes of UTF-8.");
         }
 
+        if (options.DelayKey is { } key && !PublishKey.IsValid(key))
+        {
+            throw new GossipException(
+                "delay-invalid",
+                $"A delay key must have 1 to {PublishKey.BytesMax} bytes of UTF-8.");
+        }
+
         if (options.Subject is { } subject
             && SubjectPattern.RefusalOf(subject, isPattern: false) is { } refusal)
         {

@@ -103,6 +103,7 @@ internal sealed class RepeatFinder(
             if (attempt.Earlier is { IsUndelivered: false } first)
             {
                 attempt.Message.Receipt = first.Receipt;
+                attempt.Message.KeepsFirstTime = attempt.Message.IsDelayed;
                 if (!attempt.Repeats(first))
                 {
                     node.Logger.FirstMessageStands(topic, MessageOrigin.IdOf(first.Receipt));

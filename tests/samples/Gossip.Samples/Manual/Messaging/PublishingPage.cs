@@ -60,11 +60,17 @@ public static class PublishingPage
         await publisher.PublishAsync("reminders", "Please pay order 17.", new PublishOptions
         {
             Delay = TimeSpan.FromDays(3),
-            MessageId = "unpaid/17",
+            DelayKey = "unpaid/17",
         });
 
         // When the payment arrives, on any instance:
         await publisher.CancelDelayedAsync("reminders", "unpaid/17");
+    }
+
+    public static async Task ResetWatchdogAsync(IGossipPublisher publisher, string sensor)
+    {
+        await publisher.PublishAsync(
+            "silences", sensor, new() { Delay = TimeSpan.FromSeconds(20), DelayKey = sensor });
     }
 
     public static async Task IdentifyAsync(IGossipPublisher publisher, OrderPlaced order)

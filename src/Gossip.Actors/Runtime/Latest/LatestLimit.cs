@@ -1,0 +1,93 @@
+using System.Collections.Immutable;
+using Gossip.Actors.Protocol;
+
+namespace Gossip.Actors.Runtime;
+
+/// <summary>
+/// Refuses this node's writes to a topic when its live data, or the memory of all latest values, is
+/// at its limit. Writes that need no more room are always accepted. Thread-safe.
+/// </summary>
+internal sealed class LatestLimit(
+    TopicName topic, LatestReader reader, LatestCompactor compactor, LatestMemory.Share share)
+{
+    /// <summary>
+    /// A tenth of a limit remains above it for existing keys and for small topics, so that one full
+    /// topic does not stop timers, sessions or values whose size varies.
+    /// </summary>
+    private const int ReserveDivisor = 10;
+
+    private readonly LatestMemory _memory = share.Memory;
+
+    /// <summary>Each snapshot repeats the live data.</summary>
+    public long LiveBytesMax { get; set; } = 256 * 1024 * 1024;
+
+    /// <summary>Says why new keys are refused; null while they are accepted.</summary>
+    public NodeProblem? Refusal =>
+        LiveBytes > LiveBytesMax ? TooMuchData
+        : _memory.Used > _memory.Limit && share.Used > _memory.Limit / ReserveDivisor
+            ? TooMuchMemory
+        : _memory.Used > WithReserve(_memory.Limit) ? TooMuchMemory
+        : null;
+
+    private long LiveBytes => reader.Table.Bytes - compactor.OmittedBytes;
+
+    private NodeProblem TooMuchData => new(
+        NodeProblemCodes.LatestFull,
+        $"Latest-value topic '{topic}' is at its limit of {LiveBytesMax} bytes of live data, so "
+        + "this node refuses new keys and larger values.",
+        "Delete keys, or use several topics.");
+
+    private NodeProblem TooMuchMemory => new(
+        NodeProblemCodes.LatestFull,
+        $"The latest values of this node are at their limit of {_memory.Limit} bytes of memory, so "
+        + $"it refuses new keys and larger values in topic '{topic}'.",
+        "Delete keys, give the process more memory, or raise sizes.latest-memory-max.");
+
+    /// <summary>Returns options with which a publish fails with latest-full if it lacks room.
+    /// </summary>
+    public PublishOptions Guard(PublishOptions options) => options with { Admit = Admit };
+
+    private static long WithReserve(long limit) => limit + (limit / ReserveDivisor);
+
+    private void Admit(ImmutableArray<Payload> messages)
+    {
+        var (data, memory, hasNewKey) = (0L, 0L, false);
+        foreach (var message in messages)
+        {
+            if (message.HeaderOf(LatestHeaders.Key) is not { } key)
+            {
+                continue;
+            }
+
+            var (current, content) = (Find(key), KeyedWrite.ContentOf(message));
+            var isDeletion = KeyedWrite.IsDeletionIn(content);
+
+            // The headers of a deletion can be larger than the value that it removes.
+            if (!isDeletion || current is null)
+            {
+                hasNewKey |= !isDeletion && current is not { IsDeletion: false };
+                data += Math.Max(0, SnapshotCodec.SizeOf(key, content) - (current?.Bytes ?? 0));
+                memory +=
+                    Math.Max(0, KeyedWrite.MemoryOf(key, content) - (current?.MemoryBytes ?? 0));
+            }
+        }
+
+        var refusal = (hasNewKey ? Refusal : null)
+            ?? (data > 0 && LiveBytes + data > WithReserve(LiveBytesMax) ? TooMuchData : null)
+            ?? (memory > 0 && _memory.Used + memory > WithReserve(_memory.Limit)
+                ? TooMuchMemory
+                : null);
+        if (refusal is not null)
+        {
+            throw new GossipException("latest-full", $"{refusal}");
+        }
+    }
+
+    private KeyedWrite? Find(string key)
+    {
+        lock (reader.Gate)
+        {
+            return reader.Table.Find(key);
+        }
+    }
+}

@@ -1,0 +1,41 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata.Internal;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>What differs between the providers of EF Core.</summary>
+internal static class Providers
+{
+    private const string Postgres = "Npgsql.EntityFrameworkCore.PostgreSQL";
+    private const string SqlServer = "Microsoft.EntityFrameworkCore.SqlServer";
+    private const string Sqlite = "Microsoft.EntityFrameworkCore.Sqlite";
+    private const string OracleMySql = "MySql.EntityFrameworkCore";
+
+    /// <summary>Returns a query for the database's time in Unix milliseconds, or null.</summary>
+    public static string? ClockQueryOf(DbContext db) => db.Database.ProviderName switch
+    {
+        Postgres =>
+            "SELECT CAST(extract(epoch FROM clock_timestamp()) * 1000 AS bigint) AS \"Value\"",
+        SqlServer => "SELECT DATEDIFF_BIG(millisecond, '1970-01-01', SYSUTCDATETIME()) AS [Value]",
+        { } name when name.Contains("MySql", StringComparison.Ordinal) =>
+            "SELECT TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(3)) DIV 1000 AS Value",
+        _ => null,
+    };
+
+    /// <summary>Whether a list can be one parameter, which is faster than one for each item.
+    /// </summary>
+    public static bool HasListParameters(DbContext db) =>
+        db.Database.ProviderName is Postgres or SqlServer or Sqlite;
+
+    /// <summary>
+    /// Returns the length of a column without a limit. EF Core defines it as -1, which existing
+    /// migrations contain, but with that length Oracle's provider stores no bytes at all.
+    /// </summary>
+    public static int? UnlimitedLengthIn(ModelBuilder model)
+    {
+#pragma warning disable EF1001 // A model has no public way to its provider.
+        var ofProvider = (model.Model as Model)?.ScopedModelDependencies?.Logger.Definitions;
+#pragma warning restore EF1001
+        return ofProvider?.GetType().Assembly.GetName().Name == OracleMySql ? null : -1;
+    }
+}

@@ -1,0 +1,40 @@
+using Gossip.Actors;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>
+/// Warns once if the node takes a delayed row for the retry of a published message. Its
+/// application has probably meant to set a timer again.
+/// </summary>
+internal sealed class RepeatWatch(Outbox outbox, string topic)
+{
+    private bool _hasWarned;
+
+    public async Task PublishAsync(
+        BatchAttempt attempt, List<OutboxMessage> rows, CancellationToken stop)
+    {
+        var timers = rows.Where(IsTimerWithOwnId).Select(row => row.Id).ToHashSet();
+        var end = _hasWarned || timers.Count == 0
+            ? 0
+            : await FindEndAsync(stop).ConfigureAwait(false);
+        await attempt.PublishAsync(rows, stop).ConfigureAwait(false);
+        if (attempt.Published.Zip(attempt.Receipts)
+            .Any(row => timers.Contains(row.First) && row.Second.Position.Position < end))
+        {
+            _hasWarned = true;
+            outbox.Logger.DelayedRowRepeated(outbox.Name, topic);
+        }
+    }
+
+    private static bool IsTimerWithOwnId(OutboxMessage row) =>
+        row is { NotBefore: > 0, Failures: 0 } && !Guid.TryParseExact(row.MessageId, "N", out _)
+        && !RowContent.InstructionsIn(row.Headers).Replaces;
+
+    private async Task<long> FindEndAsync(CancellationToken stop)
+    {
+        await BatchAttempt.ThrowIfMissingAsync(outbox.Node, topic, stop).ConfigureAwait(false);
+        var end = await outbox.Node.ResolveStartAsync(topic, StartAt.Now, stop)
+            .ConfigureAwait(false);
+        return end.Position.Position;
+    }
+}

@@ -1,0 +1,84 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Gossip.Actors;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>What a row does besides publishing its message, or instead of that.</summary>
+internal sealed record RowInstructions
+{
+    public static readonly RowInstructions None = new();
+
+    /// <summary>The key of a write to a latest-value topic.</summary>
+    public string? LatestKey { get; init; }
+
+    public bool DeletesKey { get; init; }
+
+    /// <summary>Whether it replaces the delayed rows with its name, which is its delay key.
+    /// </summary>
+    public bool Replaces { get; init; }
+
+    /// <summary>Whether it only replaces, and has no message.</summary>
+    public bool Cancels { get; init; }
+}
+
+/// <summary>
+/// The column <see cref="OutboxMessage.Headers"/>. Instructions share it with the headers, so that
+/// applications need no migration. A relay of release 0.3.0 cannot read that form, and leaves the
+/// row to a newer one instead of publishing it as an ordinary message.
+/// </summary>
+internal sealed record RowContent(
+    IReadOnlyDictionary<string, string> Headers, RowInstructions Instructions)
+{
+    private static readonly JsonSerializerOptions Json = new()
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
+
+    /// <exception cref="JsonException">The text was changed in the table.</exception>
+    public static RowContent Parse(string text)
+    {
+        if (!HasInstructions(text))
+        {
+            var all = JsonSerializer.Deserialize<Dictionary<string, string>>(text);
+            return new(Required(all), RowInstructions.None);
+        }
+
+        return JsonSerializer.Deserialize<JsonElement[]>(text) is [var headers, var instructions]
+            ? new(
+                Required(headers.Deserialize<Dictionary<string, string>>()),
+                Required(instructions.Deserialize<RowInstructions>(Json)))
+            : throw new JsonException("The array of headers and instructions has another length.");
+    }
+
+    /// <summary>A malformed row has none. It fails when it is published.</summary>
+    public static RowInstructions InstructionsIn(string text)
+    {
+        try
+        {
+            return HasInstructions(text) ? Parse(text).Instructions : RowInstructions.None;
+        }
+        catch (JsonException)
+        {
+            return RowInstructions.None;
+        }
+    }
+
+    public string ToJson() => Instructions == RowInstructions.None
+        ? JsonSerializer.Serialize(Headers)
+        : JsonSerializer.Serialize<object[]>([Headers, Instructions], Json);
+
+    public LatestWrite ToWrite(byte[] data)
+    {
+        var message = OutgoingMessage.Of(new SerializedMessage(data, Headers));
+        return Instructions.LatestKey is not { } key ? LatestWrite.WithoutKey(message)
+            : Instructions.DeletesKey ? LatestWrite.Delete(key, message)
+            : LatestWrite.Put(key, message);
+    }
+
+    private static bool HasInstructions(string text) => text.StartsWith('[');
+
+    private static T Required<T>(T? value) =>
+        value ?? throw new JsonException("The headers or the instructions are null.");
+}

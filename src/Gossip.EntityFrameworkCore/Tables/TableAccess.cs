@@ -1,0 +1,69 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Storage;
+
+namespace Gossip.EntityFrameworkCore;
+
+/// <summary>
+/// Reads and writes the tables of this package without the rules that an application has for its
+/// own entities: query filters, the change tracker and everything that runs in a save.
+/// </summary>
+internal static class TableAccess
+{
+    public static IQueryable<T> Rows<T>(this DbContext db)
+        where T : class => db.Set<T>().IgnoreQueryFilters().IgnoreAutoIncludes().AsNoTracking();
+
+    public static IQueryable<OutboxMessage> MessagesWithIds(this DbContext db, List<long> ids) =>
+        Providers.HasListParameters(db)
+            ? db.Rows<OutboxMessage>().Where(row => EF.Parameter(ids).Contains(row.Id))
+            : db.Rows<OutboxMessage>().Where(row => ids.Contains(row.Id));
+
+    /// <exception cref="DbException">The key exists, or the database has failed.</exception>
+    public static async Task InsertAsync<T>(this DbContext db, T row, CancellationToken stop)
+        where T : class
+    {
+        if (!db.Database.IsRelational())
+        {
+            // The in-memory provider of unit tests has no other way.
+            var entry = db.Add(row);
+            await db.SaveChangesAsync(stop).ConfigureAwait(false);
+            entry.State = EntityState.Detached;
+            return;
+        }
+
+        var table = db.Model.FindEntityType(typeof(T))!;
+        var columns = table.GetProperties().Where(NeedsValue).ToList();
+        var sql = db.GetService<ISqlGenerationHelper>();
+        using var command = db.Database.GetDbConnection().CreateCommand();
+        var parameters = columns.Select((column, index) => column.GetRelationalTypeMapping()
+            .CreateParameter(
+                command, sql.GenerateParameterName($"p{index}"), ValueOf(column, row),
+                column.IsNullable));
+        var statement =
+            $"INSERT INTO {sql.DelimitIdentifier(table.GetTableName()!, table.GetSchema())} ("
+            + string.Join(", ", columns.Select(c => sql.DelimitIdentifier(c.GetColumnName())))
+            + $") VALUES ({string.Join(", ", columns.Select((_, index) => $"{{{index}}}"))})";
+        await db.Database.ExecuteSqlRawAsync(statement, [.. parameters], stop)
+            .ConfigureAwait(false);
+    }
+
+    private static bool NeedsValue(IProperty column) => column.IsShadowProperty()
+        ? !column.IsNullable && !column.ValueGenerated.HasFlag(ValueGenerated.OnUpdate)
+            && column.GetDefaultValueSql() is null && !column.TryGetDefaultValue(out _)
+        : column.PropertyInfo?.Name != nameof(OutboxMessage.Id);
+
+    /// <summary>A column that the application has added to all tables gets an empty value.
+    /// </summary>
+    private static object? ValueOf(IProperty column, object row)
+    {
+        var type = Nullable.GetUnderlyingType(column.ClrType) ?? column.ClrType;
+        return column.PropertyInfo is { } property ? property.GetValue(row)
+            : type == typeof(string) ? ""
+            : type == typeof(byte[]) ? Array.Empty<byte>()
+            : type == typeof(DateTime) ? DateTime.UnixEpoch
+            : type.IsValueType ? Activator.CreateInstance(type)
+            : null;
+    }
+}
