@@ -200,6 +200,7 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
 
         db.Publish("orders", "tenant");
         await db.SaveChangesAsync();
+        db.Database.SetConnectionString(shop.Connection);
 
         await WaitForHealthAsync(app, $"^Degraded.*saved messages to .*{tenant.PathOf("shop.db")}");
     }

@@ -42,6 +42,9 @@ public sealed class MariaDbServer : IAsyncLifetime
                 "--bind-address=127.0.0.1", $"--port={_port}", "--skip-name-resolve",
                 "--character-set-server=utf8mb4", "--collation-server=utf8mb4_general_ci",
                 "--innodb-log-file-size=16M", "--innodb-flush-log-at-trx-commit=0",
+
+                // Oracle's driver cannot connect otherwise.
+                "--old-mode=NO_NULL_COLLATION_IDS",
                 $"--log-error={Path.Combine(_folder.FullName, "log")}",
             ]));
         await Cluster.UntilAsync(
