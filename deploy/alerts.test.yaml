@@ -414,3 +414,50 @@ tests:
           - exp_labels: {severity: warning, job: gossip, instance: a, topic: t, actor: s}
             exp_annotations:
               summary: "Topic actor s of t on a is behind. Run gossip actor list."
+
+  - name: An overtaken MQTT session is reported for ten minutes
+    interval: 1m
+    input_series:
+      - series: 'gossip_mqtt_sessions_overtaken_total{job="gossip", instance="a"}'
+        values: 0x4 1x15
+    alert_rule_test:
+      - {eval_time: 4m, alertname: GossipMqttSessionOvertaken, exp_alerts: []}
+      - eval_time: 6m
+        alertname: GossipMqttSessionOvertaken
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossip, instance: a}
+            exp_annotations:
+              summary: >-
+                Retention on a deleted messages that an MQTT session had not read.
+                The node's log names the client.
+      - {eval_time: 18m, alertname: GossipMqttSessionOvertaken, exp_alerts: []}
+
+  - name: An outbox is reported once for all instances, and not while it is only busy
+    interval: 1m
+    input_series:
+      - series: 'gossip_outbox_age_seconds{job="shop", instance="a", context="Orders"}'
+        values: 0+60x12
+      - series: 'gossip_outbox_age_seconds{job="shop", instance="b", context="Orders"}'
+        values: 0+60x12
+      - series: 'gossip_outbox_age_seconds{job="shop", instance="a", context="Busy"}'
+        values: 20x12
+      - series: 'gossip_outbox_failing{job="shop", instance="a", context="Orders"}'
+        values: 0x5 1x6
+      - series: 'gossip_outbox_failing{job="shop", instance="b", context="Orders"}'
+        values: 0x5 1x6
+      - series: 'gossip_outbox_failing{job="shop", instance="a", context="Busy"}'
+        values: 0x10 1 1
+    alert_rule_test:
+      - {eval_time: 9m, alertname: GossipOutboxBehind, exp_alerts: []}
+      - eval_time: 12m
+        alertname: GossipOutboxBehind
+        exp_alerts:
+          - exp_labels: {severity: critical, job: shop, context: Orders}
+            exp_annotations:
+              summary: "A row in the outbox of Orders has been due for over 5 minutes."
+      - eval_time: 12m
+        alertname: GossipOutboxRowsFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: shop, context: Orders}
+            exp_annotations:
+              summary: "Rows in the outbox of Orders keep failing. Run gossip status."

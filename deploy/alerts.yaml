@@ -186,3 +186,31 @@ groups:
           summary: >-
             Topic actor {{ $labels.actor }} of {{ $labels.topic }} on {{ $labels.instance }}
             is parked. Run gossip actor list.
+
+  - name: gossip-mqtt
+    rules:
+      # The deleted messages need not have matched the session's filters.
+      - alert: GossipMqttSessionOvertaken
+        expr: increase(gossip_mqtt_sessions_overtaken_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Retention on {{ $labels.instance }} deleted messages that an MQTT session had not read.
+            The node's log names the client.
+
+  # Every instance reports the same table. GossipNodeHasProblem covers one that cannot be read.
+  - name: gossip-outbox
+    rules:
+      - alert: GossipOutboxBehind
+        expr: max by (job, context) (gossip_outbox_age_seconds) > 300
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A row in the outbox of {{ $labels.context }} has been due for over 5 minutes."
+
+      - alert: GossipOutboxRowsFailing
+        expr: max by (job, context) (gossip_outbox_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Rows in the outbox of {{ $labels.context }} keep failing. Run gossip status."

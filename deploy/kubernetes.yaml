@@ -16,6 +16,19 @@ spec:
   ports:
     - { name: peers, port: 7700 }
 ---
+# Draining machines evicts one pod at a time, and waits until it is ready again.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: gossip
+  labels: { app: gossip }
+spec:
+  maxUnavailable: 1
+  # Otherwise pods that never become ready could block a drain. This needs Kubernetes 1.27.
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: { app: gossip }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

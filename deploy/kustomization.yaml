@@ -5,5 +5,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - kubernetes.yaml
+  - kubernetes-api-service.yaml
 patches:
   - path: kubernetes-api.yaml

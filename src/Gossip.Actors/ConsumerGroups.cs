@@ -219,9 +219,9 @@ public sealed class ConsumerGroups
         return result.Unavailable == 0 ? result : throw new GossipException(
             "dead-letter-unavailable",
             $"The message {id} cannot be sent back from this node. It was erased, has not arrived "
-            + "yet, or was deleted and cannot be published again: its dead letter has no copy, or "
-            + "this node or the letter's author may not write to the topic. Try another node, or "
-            + "discard the dead letter.");
+            + "yet, or may have been deleted and cannot be published again: its dead letter has no "
+            + "copy, or this node or the letter's author may not write to the topic. Try another "
+            + "node, try again while a worker runs, or discard the dead letter.");
     }
 
     /// <summary>

@@ -26,7 +26,8 @@ public sealed partial class GossipNode
         {
             await WaitForTopicAsync(topic, stop).ConfigureAwait(false);
         }
-        catch (GossipException e) when (e.Code == GossipErrorCodes.Stopped)
+        catch (GossipException e)
+            when (e.Code == GossipErrorCodes.Stopped && options is not { StopAtEnd: true })
         {
             yield break;
         }

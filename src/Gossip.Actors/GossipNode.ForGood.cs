@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
@@ -70,7 +71,18 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">
     /// entry-unknown, erase-refused, topic-unknown, write-refused, store-…, stopped.
     /// </exception>
-    public async Task EraseAsync(EntryId id, CancellationToken stop = default)
+    [OverloadResolutionPriority(1)] // Otherwise default would be ambiguous as an argument.
+    public Task EraseAsync(EntryId id, CancellationToken stop = default) =>
+        EraseAsync(id, force: false, stop);
+
+    /// <inheritdoc cref="EraseAsync(EntryId, CancellationToken)"/>
+    /// <param name="id">The entry.</param>
+    /// <param name="force">
+    /// Erases messages with the header <c>gossip-key</c>, unless this node keeps latest values for
+    /// the topic. If another node does, their keys can return to older values there.
+    /// </param>
+    /// <param name="stop">Cancels the wait.</param>
+    public async Task EraseAsync(EntryId id, bool force, CancellationToken stop = default)
     {
         var entry = await FindAsync(id, stop).ConfigureAwait(false)
             ?? throw new GossipException(
@@ -99,17 +111,7 @@ public sealed partial class GossipNode
                 $"This node has left the topic of {id}. Join the topic, and then erase the entry.");
         }
 
-        // In another topic, a key may only have been copied with the headers of a message.
-        var keepsLatest = Latest.Find(topic) is not null;
-        if (entry.Payloads.Any(payload => SnapshotPart.IsPart(payload)
-            || (keepsLatest && payload.HeaderOf(LatestHeaders.Key) is not null)))
-        {
-            throw new GossipException(
-                "erase-refused",
-                $"{entry.Dot} contains keys or a snapshot of a latest-value topic. To remove a "
-                + "value, delete its key and force a snapshot.");
-        }
-
+        ThrowIfLatestValue(entry, force);
         var policy = _node.Outputs.Facts.Policies.Of(topic);
         if (await _node.Storage
             .AskAsync(store => _node.Outputs.Holds.IsNeededAsync(entry, policy, store, stop))
@@ -164,6 +166,36 @@ public sealed partial class GossipNode
     /// </exception>
     public Task<KeyRotation> RotateKeyAsync(CancellationToken stop = default) =>
         _node.Replacement.RunAsync(stop);
+
+    /// <summary>
+    /// Erasing a write brings the value before it back. A node that has not opted in cannot tell a
+    /// write from a message that only copies the headers of one, so there the caller decides.
+    /// </summary>
+    private void ThrowIfLatestValue(Entry entry, bool force)
+    {
+        var topic = entry.SignedHeader.Topic;
+        var keyed = entry.Payloads.Where(p => p.HeaderOf(LatestHeaders.Key) is not null).ToList();
+        if (entry.Payloads.Any(SnapshotPart.IsPart)
+            || (keyed.Count > 0 && Latest.Find(topic) is not null))
+        {
+            throw new GossipException(
+                "erase-refused",
+                $"{entry.Dot} contains keys or a snapshot of a latest-value topic. To remove a "
+                + "value, delete its key and force a snapshot.");
+        }
+
+        var name = _node.Topics.NameOf(topic);
+        if (!force && !keyed.TrueForAll(
+            p => p.IsRepublishedIn(topic) || DeadLetterFormat.IsLetterIn(name, p)))
+        {
+            throw new GossipException(
+                "erase-refused",
+                $"{entry.Dot} has the header {LatestHeaders.Key}, so erasing it could bring older "
+                + $"values back on nodes that keep latest values for '{name}'. To remove a value, "
+                + "delete its key and force a snapshot. If no node keeps latest values for this "
+                + "topic, erase the entry with --force, ?force=true or force: true.");
+        }
+    }
 
     /// <summary>Finds a topic by its name or its reference, without joining it.</summary>
     private TopicRef JoinedTopic(string topic)

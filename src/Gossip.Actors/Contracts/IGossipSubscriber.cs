@@ -8,7 +8,8 @@ public interface IGossipSubscriber
 {
     /// <summary>
     /// Returns the stored messages of a topic and then new ones as they arrive, in causal order.
-    /// The sequence ends when the node shuts down.
+    /// The sequence ends when the node shuts down. With the subscriber that a host injects, it ends
+    /// as soon as the application begins to stop.
     /// </summary>
     /// <typeparam name="T">
     /// A registered type or a base type of several, which selects the messages of those types; or

@@ -77,8 +77,11 @@ internal sealed class GossipService : IHostedLifecycleService, IAsyncDisposable
     public Task StopAsync(CancellationToken cancellationToken) =>
         _stopsLast ? Task.CompletedTask : StoppedAsync(cancellationToken);
 
-    public Task StoppedAsync(CancellationToken cancellationToken) =>
-        DisposeAsync().AsTask().WaitAsync(cancellationToken);
+    /// <summary>
+    /// Ignores the token, because another service may have used up the host's time. The node's stop
+    /// timeout limits the wait.
+    /// </summary>
+    public Task StoppedAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 
     public async ValueTask DisposeAsync()
     {

@@ -112,14 +112,17 @@ public static class GossipServiceCollectionExtensions
         // Binding the settings and starting Akka.Hosting would fail before the node can check this.
         Trimming.ThrowIfTrimmed();
         services.AddSingleton(hosted)
-            .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve());
+            .AddSingleton(p => p.GetRequiredService<HostedGossip>().Resolve())
+            .AddSingleton<SubscriberDrain>();
 
         // A fake that a test has registered before stays in place.
         services.TryAddSingleton(p =>
         {
             var node = p.GetRequiredService<HostedGossip>();
             node.IsUsedInAnyOrder = true;
-            return new HostedMessaging(node, p.GetService<IHostApplicationLifetime>());
+            return new HostedMessaging(
+                node, p.GetRequiredService<SubscriberDrain>(),
+                p.GetService<IHostApplicationLifetime>());
         });
         services.TryAddSingleton<IGossipPublisher>(p => p.GetRequiredService<HostedMessaging>());
         services.TryAddSingleton<IGossipSubscriber>(p => p.GetRequiredService<HostedMessaging>());

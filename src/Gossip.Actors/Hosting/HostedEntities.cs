@@ -7,7 +7,8 @@ namespace Gossip.Actors.Hosting;
 /// <summary>
 /// Entities of a class, for services that are created before the host has started; used after it.
 /// </summary>
-internal sealed class HostedEntities<T>(HostedSystem hosted) : IReplicatedEntities<T>
+internal sealed class HostedEntities<T>(HostedSystem hosted, SubscriberDrain drain)
+    : IReplicatedEntities<T>
     where T : ReplicatedEntity
 {
     private ReplicatedEntities<T> Entities => AttachedEntities.In(hosted.System).Get<T>();
@@ -19,7 +20,7 @@ internal sealed class HostedEntities<T>(HostedSystem hosted) : IReplicatedEntiti
         Entities.TryRead(id, out state);
 
     public IAsyncEnumerable<TState> WatchAsync<TState>(string id, CancellationToken stop) =>
-        Entities.WatchAsync<TState>(id, stop);
+        drain.UntilShutdownAsync((_, either) => Entities.WatchAsync<TState>(id, either), stop);
 
     public Task<EntityReport> InspectAsync(string id, CancellationToken stop) =>
         Entities.InspectAsync(id, stop);

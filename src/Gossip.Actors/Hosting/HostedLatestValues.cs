@@ -41,18 +41,9 @@ internal sealed class HostedLatestValues<T>(
         CancellationToken cancellationToken = default) =>
         ReadAsync((open, stop) => open.ListAsync(prefix, after, limit, stop), cancellationToken);
 
-    public async IAsyncEnumerable<LatestChange<T>> WatchAsync(
-        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        var values = await CallAsync(
-            (open, _) => Task.FromResult(open), waitsForTopic: true, cancellationToken)
-            .ConfigureAwait(false);
-        await foreach (var change in
-            values.WatchAsync(prefix, cancellationToken).ConfigureAwait(false))
-        {
-            yield return change;
-        }
-    }
+    public IAsyncEnumerable<LatestChange<T>> WatchAsync(
+        string prefix = "", CancellationToken cancellationToken = default) =>
+        FollowAsync((open, stop) => open.WatchAsync(prefix, stop), cancellationToken);
 
     public ValueTask<bool> IsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
@@ -80,6 +71,26 @@ internal sealed class HostedLatestValues<T>(
             return true;
         },
         cancellationToken);
+
+    /// <summary>Reads a watch until the application begins to stop.</summary>
+    private IAsyncEnumerable<TItem> FollowAsync<TItem>(
+        Func<ILatestValues<T>, CancellationToken, IAsyncEnumerable<TItem>> watch,
+        CancellationToken cancellationToken)
+    {
+        return messaging.UntilShutdownAsync(OpenAndWatchAsync, cancellationToken);
+
+        async IAsyncEnumerable<TItem> OpenAndWatchAsync(
+            [EnumeratorCancellation] CancellationToken stop)
+        {
+            var values = await CallAsync(
+                (open, _) => Task.FromResult(open), waitsForTopic: true, stop)
+                .ConfigureAwait(false);
+            await foreach (var item in watch(values, stop).ConfigureAwait(false))
+            {
+                yield return item;
+            }
+        }
+    }
 
     private Task<TResult> ReadAsync<TResult>(
         Func<ILatestValues<T>, CancellationToken, Task<TResult>> read, CancellationToken stop) =>

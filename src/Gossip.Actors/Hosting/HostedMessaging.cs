@@ -8,11 +8,10 @@ namespace Gossip.Actors.Hosting;
 /// The publisher and subscriber that services get. It exists before the node does, and a call that
 /// the host's shutdown interrupts is canceled, which the host does not log as a failure.
 /// </summary>
-internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifetime? host)
+internal sealed class HostedMessaging(
+    HostedGossip hosted, SubscriberDrain drain, IHostApplicationLifetime? host)
     : IGossipPublisher, IGossipSubscriber, INodeSource
 {
-    private readonly SubscriberDrain _drain = new();
-
     public bool IsShuttingDown => host is { ApplicationStopping.IsCancellationRequested: true };
 
     public Task<GossipNode> WaitForNodeAsync() => hosted.NodeAsync(CancellationToken.None);
@@ -40,23 +39,18 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
         string topic, string messageId, CancellationToken cancellationToken = default) => CallAsync(
         node => node.CancelDelayedAsync(topic, messageId, cancellationToken), cancellationToken);
 
-    public async IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
+    public IAsyncEnumerable<Message<T>> SubscribeAsync<T>(
         string topic, SubscribeOptions? options = null,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
-        where T : notnull
-    {
-        var node = await hosted.StartAsync(cancellationToken).ConfigureAwait(false);
-        using var reader = _drain.Enter(node, cancellationToken);
-        var messages = node.SubscribeAsync<T>(topic, options, reader.Token)
-            .GetAsyncEnumerator(reader.Token);
-        await using (messages.ConfigureAwait(false))
-        {
-            while (await MoveNextAsync(messages).ConfigureAwait(false))
-            {
-                yield return messages.Current;
-            }
-        }
-    }
+        CancellationToken cancellationToken = default)
+        where T : notnull => options is { StopAtEnd: true }
+        ? ReadToEndAsync<T>(topic, options, cancellationToken)
+        : drain.UntilShutdownAsync(
+            (node, stop) => node.SubscribeAsync<T>(topic, options, stop), cancellationToken);
+
+    /// <inheritdoc cref="SubscriberDrain.UntilShutdownAsync"/>
+    public IAsyncEnumerable<T> UntilShutdownAsync<T>(
+        Func<CancellationToken, IAsyncEnumerable<T>> open, CancellationToken stop) =>
+        drain.UntilShutdownAsync((_, either) => open(either), stop);
 
     public async Task<T> CallAsync<T>(Func<GossipNode, Task<T>> call, CancellationToken stop)
     {
@@ -71,15 +65,16 @@ internal sealed class HostedMessaging(HostedGossip hosted, IHostApplicationLifet
         }
     }
 
-    private async ValueTask<bool> MoveNextAsync<T>(IAsyncEnumerator<T> messages)
+    /// <summary>Goes on during the shutdown, and fails if the node stops before the end.</summary>
+    private async IAsyncEnumerable<Message<T>> ReadToEndAsync<T>(
+        string topic, SubscribeOptions options, [EnumeratorCancellation] CancellationToken stop)
+        where T : notnull
     {
-        try
+        var node = await hosted.StartAsync(stop).ConfigureAwait(false);
+        await foreach (var message in
+            node.SubscribeAsync<T>(topic, options, stop).ConfigureAwait(false))
         {
-            return !_drain.HasBegun && await messages.MoveNextAsync().ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (_drain.HasBegun)
-        {
-            return false;
+            yield return message;
         }
     }
 

@@ -1,12 +1,15 @@
+using System.Runtime.CompilerServices;
 using Akka;
 using Akka.Actor;
+using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
 
 /// <summary>
-/// Ends the subscriptions of services before their node stops, so that each can finish and
-/// acknowledge its current message. A hosted service that was registered before <c>AddAkka</c>
-/// needs this, because the host stops it only after the actor system.
+/// Ends the subscriptions and watches of services when the application begins to stop, because a
+/// web server waits for the requests that stream them. An application's actor system also waits for
+/// the readers, so that each can acknowledge its current message: the host stops a service that was
+/// registered before <c>AddAkka</c> only after that system.
 /// </summary>
 #pragma warning disable CA1001 // A source without a timer or a wait handle holds no resources.
 internal sealed class SubscriberDrain
@@ -17,15 +20,91 @@ internal sealed class SubscriberDrain
     /// <summary>The share of the phase's timeout to wait, so that Akka logs no warning.</summary>
     private const double WaitShare = 0.8;
 
+    /// <summary>Keeps a service that subscribes again in a loop from spinning.</summary>
+    private static readonly TimeSpan LateReaderPause = TimeSpan.FromSeconds(1);
+
+    private readonly HostedGossip _hosted;
     private readonly CancellationTokenSource _begun = new();
     private readonly Lock _gate = new();
-    private readonly HashSet<Reader> _readers = [];
+    private readonly HashSet<Task> _readers = [];
     private bool _isRegistered;
 
-    public bool HasBegun => _begun.IsCancellationRequested;
+    public SubscriberDrain(HostedGossip hosted, IHostApplicationLifetime? host = null)
+    {
+        _hosted = hosted;
 
-    /// <summary>Registers a subscription, until the result is disposed of.</summary>
-    public Reader Enter(GossipNode node, CancellationToken cancellationToken)
+        // The code that follows a reader's loop must not run on the thread that stops the host.
+        host?.ApplicationStopping.Register(() => _ = _begun.CancelAsync());
+    }
+
+    private bool HasBegun => _begun.IsCancellationRequested;
+
+    /// <summary>
+    /// Reads an endless sequence, and ends it without an exception when the shutdown begins. A
+    /// finite sequence must not be read in this way, because it would look complete.
+    /// </summary>
+    /// <param name="open">Opens the sequence, with a token that the shutdown also cancels.</param>
+    /// <param name="stop">The caller's token.</param>
+    public async IAsyncEnumerable<T> UntilShutdownAsync<T>(
+        Func<GossipNode, CancellationToken, IAsyncEnumerable<T>> open,
+        [EnumeratorCancellation] CancellationToken stop)
+    {
+        if (HasBegun)
+        {
+            // The host's shutdown follows the real clock, also if the node has another one.
+            stop.ThrowIfCancellationRequested();
+            await Task.Delay(LateReaderPause, TimeProvider.System, stop)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            yield break;
+        }
+
+        using var reader = new Reader(this, stop);
+        if (await StartNodeAsync(reader.Token).ConfigureAwait(false) is not { } node)
+        {
+            yield break;
+        }
+
+        var items = open(node, reader.Token).GetAsyncEnumerator(reader.Token);
+        await using (items.ConfigureAwait(false))
+        {
+            while (await MoveNextAsync(items).ConfigureAwait(false))
+            {
+                yield return items.Current;
+            }
+        }
+    }
+
+    /// <summary>Returns null if the shutdown begins first.</summary>
+    private async Task<GossipNode?> StartNodeAsync(CancellationToken stop)
+    {
+        try
+        {
+            var node = await _hosted.StartAsync(stop).ConfigureAwait(false);
+            JoinShutdownOf(node);
+            return node;
+        }
+        catch (Exception e) when (IsShutdown(e))
+        {
+            return null;
+        }
+    }
+
+    private async ValueTask<bool> MoveNextAsync<T>(IAsyncEnumerator<T> items)
+    {
+        try
+        {
+            return !HasBegun && await items.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsShutdown(e))
+        {
+            return false;
+        }
+    }
+
+    private bool IsShutdown(Exception e) => HasBegun
+        && e is OperationCanceledException or GossipException { Code: GossipErrorCodes.Stopped };
+
+    private void JoinShutdownOf(GossipNode node)
     {
         lock (_gate)
         {
@@ -37,9 +116,6 @@ internal sealed class SubscriberDrain
             }
 
             _isRegistered = true;
-            var reader = new Reader(this, cancellationToken);
-            _readers.Add(reader);
-            return reader;
         }
     }
 
@@ -49,31 +125,38 @@ internal sealed class SubscriberDrain
         Task ended;
         lock (_gate)
         {
-            ended = Task.WhenAll(_readers.Select(reader => reader.Ended));
+            ended = Task.WhenAll(_readers);
         }
 
         await ended.WaitAsync(waitMax, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Done.Instance;
     }
 
-    /// <summary>One subscription. Its token is canceled by its caller or by the drain.</summary>
-    internal sealed class Reader(SubscriberDrain drain, CancellationToken caller) : IDisposable
+    /// <summary>One sequence. Its token is canceled by its caller or by the drain.</summary>
+    private sealed class Reader : IDisposable
     {
-        private readonly CancellationTokenSource _either =
-            CancellationTokenSource.CreateLinkedTokenSource(caller, drain._begun.Token);
-
+        private readonly SubscriberDrain _drain;
+        private readonly CancellationTokenSource _either;
         private readonly TaskCompletionSource _ended =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public CancellationToken Token => _either.Token;
+        public Reader(SubscriberDrain drain, CancellationToken caller)
+        {
+            _drain = drain;
+            _either = CancellationTokenSource.CreateLinkedTokenSource(caller, drain._begun.Token);
+            lock (drain._gate)
+            {
+                drain._readers.Add(_ended.Task);
+            }
+        }
 
-        public Task Ended => _ended.Task;
+        public CancellationToken Token => _either.Token;
 
         public void Dispose()
         {
-            lock (drain._gate)
+            lock (_drain._gate)
             {
-                drain._readers.Remove(this);
+                _drain._readers.Remove(_ended.Task);
             }
 
             _either.Dispose();

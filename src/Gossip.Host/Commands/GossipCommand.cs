@@ -99,7 +99,7 @@ internal static class GossipCommand
             ]),
             ("Messages and topics",
             [
-                PublishCommand.Create(time),
+                PublishCommand.Create(time).RequireUtf8(),
                 TailCommand.Create(time),
                 WorkCommand.Create(time),
                 TopicsCommand.Create(),

@@ -16,6 +16,8 @@ internal sealed class MqttService(IServiceProvider services, MqttOptions options
 {
     private const string NotRunning = "The MQTT listener is not running. Start the host first.";
 
+    private static readonly TimeSpan LateStopMax = TimeSpan.FromSeconds(5);
+
     private volatile MqttListener? _listener;
 
     public MqttListener Listener =>
@@ -31,8 +33,23 @@ internal sealed class MqttService(IServiceProvider services, MqttOptions options
             hasOwnHealthCheck: true, cancellationToken).ConfigureAwait(false);
     }
 
-    public Task StoppingAsync(CancellationToken cancellationToken) =>
-        DisposeAsync().AsTask().WaitAsync(cancellationToken);
+    /// <summary>
+    /// If the host's time is up, the listener still gets a moment to save its sessions before the
+    /// node stops.
+    /// </summary>
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        var stopping = DisposeAsync().AsTask();
+        try
+        {
+            await stopping.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            await stopping.WaitAsync(LateStopMax, TimeProvider.System, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

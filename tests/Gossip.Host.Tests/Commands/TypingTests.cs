@@ -92,6 +92,21 @@ public sealed class TypingTests
     }
 
     /// <summary>A named tail writes to its pipe directly, and others use the console.</summary>
+    [ShellFact("test -e /proc/self/cmdline")]
+    public async Task A_value_in_Latin1_is_refused_but_a_real_replacement_character_is_stored()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var put = $"dotnet '{Path.Combine(AppContext.BaseDirectory, "gossip.dll")}' latest put "
+            + $"--api {rig.Server.Address} prices";
+        var script = $"{put} valid \uFFFD; {put} latin $(printf 'caf\\351') 2>&1";
+        using var shell = Process.Start(
+            new ProcessStartInfo("sh", ["-c", script]) { RedirectStandardOutput = true })!;
+
+        Assert.Contains("is not valid UTF-8", await shell.StandardOutput.ReadToEndAsync());
+        var values = await rig.Node.OpenLatestAsync<string>("prices");
+        Assert.Equal("valid", Assert.Single(await values.ListAsync()).Key);
+    }
+
     [ShellFact("true")]
     public async Task Output_is_UTF8_whatever_the_locale_is()
     {

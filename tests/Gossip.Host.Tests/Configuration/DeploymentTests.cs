@@ -27,17 +27,28 @@ public sealed partial class DeploymentTests
             is { MembersOnly: true, MemberSecretFile: [_, ..] });
 
     [Fact]
-    public void Kustomize_finds_both_files_and_the_target_of_the_patch()
+    public void Kustomize_finds_its_files_and_the_target_of_the_patch()
     {
         var files = SourceTree.Read("deploy/kustomization.yaml").Split("resources:")[1]
             .Split(' ', '\n')
             .Where(word => word.EndsWith(".yaml", StringComparison.Ordinal)).ToList();
 
+        Assert.True(files.Remove("kubernetes-api-service.yaml"));
         Assert.Equal(2, files.Count);
         Assert.All(files, file => Assert.Contains(
             "apiVersion: apps/v1\nkind: StatefulSet\nmetadata:\n  name: gossip\n",
             SourceTree.Read($"deploy/{file}"),
             StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void The_service_of_the_API_leads_to_the_ready_pods_only()
+    {
+        var service = SourceTree.Read("deploy/kubernetes-api-service.yaml");
+
+        Assert.DoesNotContain("publishNotReadyAddresses", service);
+        Assert.Contains("targetPort: api }", service);
+        Assert.Contains("name: api, containerPort", SourceTree.Read("deploy/kubernetes-api.yaml"));
     }
 
     [Fact]

@@ -109,10 +109,34 @@ public sealed class FleetCommandTests : IAsyncLifetime
             SitesPath, text.Replace("<1>", nodes[0]).Replace("<2>", nodes[1]),
             Encoding.GetEncoding(encoding));
 
-        var site = Assert.Single(SiteFile.Read(SitesPath).Sites);
+        var site = Assert.Single(SiteFile.Read(SitesPath, new(null, TextWriter.Null, false)).Sites);
 
         Assert.Equal("007", site.Name);
         Assert.Equal(nodes, site.Nodes);
+    }
+
+    [Fact]
+    public async Task Headings_skipped_nodes_similar_names_and_too_many_sites_are_explained()
+    {
+        await using var hub = await ServedHub.StartAsync(_cluster);
+        string[] sites = [$"Oslo;{NewDid()}", $"#12;{NewDid()}", $"oslo;{NewDid()} # new"];
+
+        Assert.Matches("line 1: .*looks like a heading", await AddAsync(["Shop;DID", .. sites]));
+        Assert.Empty(await hub.Node.Fleet.ListAsync());
+        Assert.Matches(
+            "^.*line 2: A DID is skipped.*\n.*line 3: 'oslo' differs .*'Oslo' in line 1.*\n$",
+            await AddAsync(sites));
+        Assert.Equal(2, (await hub.Node.Fleet.ListAsync()).Count);
+
+        // A site may repeat its node, which makes a large file without thousands of keys.
+        var many = string.Join(' ', Enumerable.Repeat(NewDid(), 20_000));
+        Assert.Contains("Split the file", await AddAsync([$"bergen {many}"]));
+
+        async Task<string> AddAsync(string[] lines)
+        {
+            await File.WriteAllLinesAsync(SitesPath, lines);
+            return (await hub.RunAsync($"fleet add --file {SitesPath}")).Error;
+        }
     }
 
     [Fact]

@@ -56,6 +56,7 @@ internal static class Parameters
         ["public"] = "Join the public topic, although an owned topic has this label.",
         ["force"] = "Proceed even if no connected peer or reader has some of the messages.",
         ["enableLatest force"] = "Proceed although the topic has messages without a key.",
+        ["eraseEntry force"] = "Proceed although a message has the header gossip-key.",
         ["accept-gap"] = "Proceed although this node lacks entries, whose values are then lost.",
         ["version"] = "The version in Unix microseconds. The highest one wins. Default: now.",
         ["wait"] = "First wait until the node has caught up with the topic once.",

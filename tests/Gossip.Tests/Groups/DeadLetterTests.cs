@@ -205,6 +205,50 @@ public sealed class DeadLetterTests
         Assert.Empty(await ListAsync(member));
     }
 
+    [Theory]
+    [InlineData("a")]
+    [InlineData("other")]
+    public async Task A_copy_is_published_if_a_node_that_may_run_the_next_worker_is_offline(
+        string offline)
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var member = await cluster.StartAsync("b", null);
+        var node = await cluster.StartAsync("a", null, member);
+        var other = await cluster.StartAsync("other", null, member);
+        await FailWithoutWorkerAsync(node, member, other);
+        await cluster.StopAsync(offline == "a" ? node : other);
+
+        Assert.Equal(new(1, 0, false) { Republished = 1 }, await RetryAllAsync(member));
+
+        await _rig.JoinAsync(member, "b");
+        await _rig.FinishedAsync(1, member);
+        Assert.Equal(["x1"], _rig.Messages);
+    }
+
+    [Fact]
+    public async Task No_copy_is_published_if_every_member_holds_the_message_or_lacks_the_topic()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var member = await cluster.StartAsync("b", null);
+        var node = await cluster.StartAsync("a", null, member);
+        await cluster.StartAsync("other", options => options with { Topics = [] }, member);
+        await FailWithoutWorkerAsync(node, member);
+
+        Assert.Equal(new(1, 0, false), await RetryAllAsync(member));
+    }
+
+    [Fact]
+    public async Task A_copy_is_published_if_retention_may_be_faster_than_the_next_worker()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var node = await cluster.StartAsync("a", null);
+        await _rig.PublishAsync(node, "old");
+        await node.PurgeTopicAsync("news", force: true);
+        await FailWithoutWorkerAsync(node);
+
+        Assert.Equal(new(1, 0, false) { Republished = 1 }, await RetryAllAsync(node));
+    }
+
     [Fact]
     public async Task A_reset_keeps_the_letter_of_a_message_that_no_worker_holds()
     {
@@ -414,6 +458,26 @@ public sealed class DeadLetterTests
         await PurgeAsync(node);
         _isBroken = false;
         return (node, member, worker);
+    }
+
+    /// <summary>Lets a worker on the first node give up on x1, and leave.</summary>
+    private async Task FailWithoutWorkerAsync(params GossipNode[] nodes)
+    {
+        var id = EntryOf((await nodes[0].PublishAsync("news", "x1")).Id);
+        await using (await _rig.JoinAsync(nodes[0], "a", OneAttempt))
+        {
+            await _rig.UntilAsync(nodes[0], status => status is { DeadLetters: 1, Lag: 0 });
+        }
+
+        foreach (var node in nodes)
+        {
+            await Cluster.UntilAsync(
+                async () => await node.FindAsync(id) is not null, () => "x1 has not arrived");
+            await _rig.UntilAsync(
+                node, status => status is { DeadLetters: 1, Lag: 0, Workers.Count: 0 });
+        }
+
+        _isBroken = false;
     }
 
     /// <summary>Lets the owner give up on x1 and x2. A purge keeps x2, the last entry.</summary>

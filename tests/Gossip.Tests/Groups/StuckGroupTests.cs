@@ -54,6 +54,26 @@ public sealed class StuckGroupTests
     }
 
     [Fact]
+    public async Task A_missing_message_is_not_reported_as_blocking_all_buckets()
+    {
+        await using var cluster = new Cluster(onDisk: false);
+        var a = await cluster.StartAsync("a", null);
+        var b = await cluster.StartAsync("b", null, a);
+        await (await _rig.JoinAsync(a, "a", Options)).DisposeAsync();
+        await _rig.PublishAsync(a, "deleted");
+        await Cluster.ConvergeAsync(1, a, b);
+        await a.PurgeTopicAsync("news", force: true);
+
+        await _rig.JoinAsync(a, "a", Options);
+
+        foreach (var node in new[] { a, b })
+        {
+            await _rig.UntilAsync(node, status => status.Problems.Any(p => p.Contains("stuck")));
+            Assert.Contains(_rig.StatusOf(node)!.Problems, p => p.Contains("stuck for some"));
+        }
+    }
+
+    [Fact]
     public async Task A_fetched_message_that_is_never_settled_degrades_the_node()
     {
         await using var cluster = new Cluster(onDisk: false);

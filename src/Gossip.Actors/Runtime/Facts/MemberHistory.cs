@@ -37,6 +37,9 @@ internal sealed class MemberHistory
     public KeyValuePair<Did, long>[] All =>
         [.. _seen.Where(row => !_expired.Contains((row.Key, row.Value)))];
 
+    /// <summary>The nodes of those rows that have not come back as strangers.</summary>
+    public IEnumerable<Did> Remembered => All.Where(row => row.Value > 0).Select(row => row.Key);
+
     /// <summary>Whether a node was a member when it published something at a time.</summary>
     public bool Includes(Did author, long time) => _seen.GetValueOrDefault(author) is > 0 and var at
         && time <= at + Grace.TotalMilliseconds;

@@ -45,7 +45,6 @@ internal sealed class ExpectedPeers(NodeContext node, MemberHistory members)
         }
 
         var present = trusted.Select(link => link.Peer).Append(node.Self.Did).ToHashSet();
-        var remembered = members.All.Where(row => row.Value > 0).Select(row => row.Key);
-        return present.IsSupersetOf(remembered.Concat(node.Options.Members));
+        return present.IsSupersetOf(members.Remembered.Concat(node.Options.Members));
     }
 }

@@ -18,14 +18,15 @@ internal sealed class DeadLetterOriginals(
 
     /// <summary>
     /// Returns a message with its copies, because a copy that counts as handled would hide it.
-    /// Returns null if this node or the workers do not hold the message, or it was erased.
+    /// Returns null if this node lacks the message, the workers may lack it, or it was erased.
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<List<MessageRange>?> FindAsync(MessageReference id, CancellationToken stop)
+    public async Task<List<MessageRange>?> FindAsync(FailedMessage failed, CancellationToken stop)
     {
+        var id = failed.Id;
         if (await EntryOfAsync(id, stop).ConfigureAwait(false) is not { } entry
             || !HasMessage(entry, id)
-            || !await workers.CanReadAsync(entry.Dot, stop).ConfigureAwait(false))
+            || !await CanWorkersReadAsync(entry, failed, stop).ConfigureAwait(false))
         {
             return null;
         }
@@ -41,21 +42,27 @@ internal sealed class DeadLetterOriginals(
     }
 
     /// <summary>
-    /// Publishes the copy in a dead letter for the group, if retention has deleted the original.
+    /// Whether retention may delete a message before it runs, because no worker runs and retention
+    /// is at work in the topic. A copy is new, so it is kept for as long as any new message.
+    /// </summary>
+    public async Task<bool> MayDeleteBeforeRunAsync(CancellationToken stop) =>
+        !workers.HasWorkers && await HasDeletedAnyAsync(stop).ConfigureAwait(false);
+
+    /// <summary>
+    /// Publishes the copy in a dead letter for the group, if the workers may not get the original.
     /// Returns false if the original was erased or has yet to arrive, if the letter has no copy, or
     /// if this node or the letter's author may not write to the topic.
     /// </summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
     public async Task<bool> TryRepublishAsync(FailedMessage failed, CancellationToken stop)
     {
-        if (!await IsDeletedAsync(failed.Id, stop).ConfigureAwait(false))
+        if (!await NeedsCopyAsync(failed, stop).ConfigureAwait(false))
         {
             return false;
         }
 
-        var page = await storage.AskAsync(store => store.ReadDeliveredAsync(
-            group.DeadLetterTopic.Id, failed.Position - 1, 1, 1, stop)).ConfigureAwait(false);
-        if (page is not [{ Payloads: [var letter, ..] } entry] || entry.Position != failed.Position
+        if (await LetterOfAsync(failed, stop).ConfigureAwait(false)
+                is not { Payloads: [var letter, ..] } entry
             || !MayWrite(entry.Entry.Header.Log.Author)
             || DeadLetterFormat.MessageOf(letter, group) is not { } message)
         {
@@ -88,13 +95,30 @@ internal sealed class DeadLetterOriginals(
     private bool HasMessage(Entry entry, MessageReference id) =>
         entry.SignedHeader.Topic == group.Topic && id.Index < entry.PayloadCount;
 
-    /// <summary>Whether this node has deleted a message, or the workers' nodes have.</summary>
-    private async Task<bool> IsDeletedAsync(MessageReference id, CancellationToken stop)
+    private async Task<DeliveredEntry?> LetterOfAsync(FailedMessage failed, CancellationToken stop)
     {
-        var isDeletedByWorkers = await EntryOfAsync(id, stop).ConfigureAwait(false) is { } entry
+        var page = await storage.AskAsync(store => store.ReadDeliveredAsync(
+            group.DeadLetterTopic.Id, failed.Position - 1, 1, 1, stop)).ConfigureAwait(false);
+        return page is [var entry] && entry.Position == failed.Position ? entry : null;
+    }
+
+    /// <summary>The author of the dead letter has run a worker, and may do so again.</summary>
+    private async Task<bool> CanWorkersReadAsync(
+        Entry entry, FailedMessage failed, CancellationToken stop) => workers.HasWorkers
+        ? await workers.CanAnyWorkerReadAsync(entry.Dot, stop).ConfigureAwait(false)
+        : await LetterOfAsync(failed, stop).ConfigureAwait(false) is { } letter
+            && await workers.CanNextWorkerReadAsync(entry.Dot, letter.Entry.Header.Log.Author, stop)
+                .ConfigureAwait(false);
+
+    /// <summary>Whether this node has deleted a message, or the workers may not get it.</summary>
+    private async Task<bool> NeedsCopyAsync(FailedMessage failed, CancellationToken stop)
+    {
+        var id = failed.Id;
+        var isAtRisk = await EntryOfAsync(id, stop).ConfigureAwait(false) is { } entry
             && HasMessage(entry, id)
-            && !await workers.CanReadAsync(entry.Dot, stop).ConfigureAwait(false);
-        if (!isDeletedByWorkers && !await HasDeletedAnyAsync(stop).ConfigureAwait(false))
+            && (await MayDeleteBeforeRunAsync(stop).ConfigureAwait(false)
+                || !await CanWorkersReadAsync(entry, failed, stop).ConfigureAwait(false));
+        if (!isAtRisk && !await HasDeletedAnyAsync(stop).ConfigureAwait(false))
         {
             return false;
         }
@@ -114,7 +138,7 @@ internal sealed class DeadLetterOriginals(
             (_erased, _removals) = (await ReadErasedAsync(stop).ConfigureAwait(false), removals);
         }
 
-        return (isDeletedByWorkers || !isHeld) && !_erased.Contains(id.Entry);
+        return (isAtRisk || !isHeld) && !_erased.Contains(id.Entry);
     }
 
     /// <summary>

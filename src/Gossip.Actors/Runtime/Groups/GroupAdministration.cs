@@ -24,7 +24,7 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
                 List<FailedMessage> repeated = [];
                 foreach (var failed in await ListAnyAsync(id, stop).ConfigureAwait(false))
                 {
-                    var ranges = await originals.FindAsync(failed.Id, stop).ConfigureAwait(false);
+                    var ranges = await originals.FindAsync(failed, stop).ConfigureAwait(false);
                     if (ranges?.Exists(range => progress.Contains(range.Log, range.From)) == false)
                     {
                         repeated.Add(failed);
@@ -142,14 +142,18 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
             while (next < selected.Count && messages.Count + republished.Count < SentBackMax)
             {
                 var failed = selected[next++];
-                if (await originals.FindAsync(failed.Id, stop).ConfigureAwait(false) is { } ranges)
+                var ranges = await originals.FindAsync(failed, stop).ConfigureAwait(false);
+                var prefersCopy = ranges is null
+                    || await originals.MayDeleteBeforeRunAsync(stop).ConfigureAwait(false);
+                if (prefersCopy
+                    && await originals.TryRepublishAsync(failed, stop).ConfigureAwait(false))
+                {
+                    republished.Add(failed);
+                }
+                else if (ranges is not null)
                 {
                     messages.AddRange(ranges);
                     reopened.Add(failed);
-                }
-                else if (await originals.TryRepublishAsync(failed, stop).ConfigureAwait(false))
-                {
-                    republished.Add(failed);
                 }
             }
         }

@@ -9,12 +9,17 @@ internal static class GroupProblemText
     /// <summary>More numbers would hide the rest of the sentence.</summary>
     private const int BucketsNamedMax = 8;
 
+    /// <summary>
+    /// A node cannot know the bucket of a message that it lacks, and goes on with all others.
+    /// </summary>
+    private const string AtMissingMessages = "for some messages";
+
     public static IEnumerable<string> Describe(GroupView view, Did self) =>
     [
         .. view.Stalls.Select(Describe),
         .. view.Workers.Where(worker => worker.Stuck != 0 && worker.Node != self).Select(worker =>
-            $"Worker '{worker.WorkerName}' is stuck in {NameOf(worker.Stuck)}. For the cause, read "
-            + "the log of its node or run 'gossip group show' there."),
+            $"Worker '{worker.WorkerName}' is stuck {PlaceOf(worker, view.State)}. For the cause, "
+            + "read the log of its node or run 'gossip group show' there."),
         .. GroupLog.Describe(view.Problems),
         .. view.Workers.Where(worker => worker.Condition != TopicCondition.Current)
             .Select(DescribeCondition),
@@ -78,7 +83,8 @@ internal static class GroupProblemText
                 + "handler of another group is slow.",
                 "Check the node's other groups."),
             StallCause.MessagesMissing => (
-                "This node has deleted, or could not get, messages that another member may hold.",
+                "This node has deleted, or could not get, messages that another member may hold. "
+                + "The other messages do not wait for them.",
                 "Start a worker on that member."),
             StallCause.NodeUnfit => (
                 "This node does not receive the topic's messages, and no other worker can take "
@@ -89,8 +95,16 @@ internal static class GroupProblemText
                 "Start every worker that PinnedWorkers names, give all workers the same options, "
                 + "and look for one that is joining or leaving."),
         };
-        return ($"Work is stuck in {NameOf(stall.Buckets)}. {cause}", remedy);
+        var place = stall.Cause == StallCause.MessagesMissing
+            ? AtMissingMessages
+            : $"in {NameOf(stall.Buckets)}";
+        return ($"Work is stuck {place}. {cause}", remedy);
     }
+
+    private static string PlaceOf(GroupStatus worker, GroupState state) =>
+        (worker.Stuck & ~worker.Missing.Except(state.Lost).Buckets) == 0
+            ? AtMissingMessages
+            : $"in {NameOf(worker.Stuck)}";
 
     private static string NameOf(ulong buckets)
     {

@@ -12,8 +12,10 @@ internal sealed class WorkerHoldings(TopicId topic, Did self, Did[] workers, IPe
     private readonly Dictionary<(Did, LogId), long> _floors = [];
     private readonly HashSet<Did> _silent = [];
 
+    public bool HasWorkers => workers.Length > 0;
+
     /// <summary>One worker is enough, because the others leave the bucket to it.</summary>
-    public async Task<bool> CanReadAsync(Dot entry, CancellationToken stop)
+    public async Task<bool> CanAnyWorkerReadAsync(Dot entry, CancellationToken stop)
     {
         if (workers.Contains(self))
         {
@@ -22,28 +24,36 @@ internal sealed class WorkerHoldings(TopicId topic, Did self, Did[] workers, IPe
 
         foreach (var worker in workers)
         {
-            if (await FloorOfAsync(worker, entry.Log, stop).ConfigureAwait(false) <= entry.Seq)
-            {
-                return true;
-            }
-        }
-
-        // While no worker runs, the next one may start on any member.
-        return workers.Length == 0
-            && !await HasAnyMemberDeletedAsync(entry, stop).ConfigureAwait(false);
-    }
-
-    private async Task<bool> HasAnyMemberDeletedAsync(Dot entry, CancellationToken stop)
-    {
-        foreach (var member in peers.KeepersOf(topic))
-        {
-            if (await FloorOfAsync(member, entry.Log, stop).ConfigureAwait(false) > entry.Seq)
+            var floor = await FloorOfAsync(worker, entry.Log, stop).ConfigureAwait(false);
+            if (floor > 0 && floor <= entry.Seq)
             {
                 return true;
             }
         }
 
         return false;
+    }
+
+    /// <summary>
+    /// Whether every node that may run the next worker confirms that it has not deleted an entry.
+    /// </summary>
+    /// <param name="entry">The entry.</param>
+    /// <param name="lastWorker">The node of an earlier worker, which need not be a member.</param>
+    /// <param name="stop">Cancels the questions.</param>
+    public async Task<bool> CanNextWorkerReadAsync(
+        Dot entry, Did lastWorker, CancellationToken stop)
+    {
+        foreach (var node in peers.KeepersOf(topic).Union(peers.KnownMembers).Union([lastWorker]))
+        {
+            if (node != self
+                && (await FloorOfAsync(node, entry.Log, stop).ConfigureAwait(false) is not { } floor
+                    || floor > entry.Seq))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private async Task<long?> FloorOfAsync(Did peer, LogId log, CancellationToken stop)

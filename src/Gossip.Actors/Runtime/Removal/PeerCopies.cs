@@ -11,6 +11,8 @@ internal sealed class PeerCopies(
     NodeContext node, NodeFacts facts, CarriedTopics topics, EntryTracer tracer, MachineCalls calls)
     : IPeerFloors
 {
+    public IEnumerable<Did> KnownMembers => facts.Members.Remembered.Concat(node.Options.Members);
+
     /// <summary>The slots of each log that are delivered and still stored.</summary>
     public static Dictionary<LogId, IntervalSet> SlotsOf(StatusView.Delivery? delivery) =>
         (delivery?.Clock ?? VectorClock.Zero).Components.ToDictionary(
@@ -45,6 +47,11 @@ internal sealed class PeerCopies(
             if (trace.IsReport)
             {
                 return trace.Log?.Holdings.Floor ?? 1;
+            }
+
+            if (trace.State is EntryState.NotShared or EntryState.OutOfScope && through is null)
+            {
+                return 0;
             }
         }
 

@@ -33,7 +33,8 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
             .ReadsQuery("slot")
             .Needs(Scope.Admin);
         routes.MapGet("/entries/{id}", Json(FindAsync)).Needs(Scope.Read);
-        routes.MapPost("/entries/{id}/erase", Json(EraseAsync)).Needs(Scope.Admin);
+        routes.MapPost("/entries/{id}/erase", Json(EraseAsync)).ReadsQuery("force")
+            .Needs(Scope.Admin);
     }
 
     private async Task<TopicsShape> ListAsync(HttpContext context) =>
@@ -125,7 +126,7 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
     {
         RefuseWhenStopping();
         var id = Id(context);
-        await node.EraseAsync(id, CancellationToken.None);
+        await node.EraseAsync(id, RequestParameters.Flag(context, "force"), CancellationToken.None);
         return new(id.ToString(), true);
     }
 

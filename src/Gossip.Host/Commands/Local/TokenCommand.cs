@@ -44,8 +44,8 @@ internal static class TokenCommand
             "Write the token to a new file for --token-file, readable only by you, instead of "
             + "printing it.");
         var names = Option<string?>("--names", "FILE",
-            "Create a token for each name in this file, which has one on each line, and print "
-            + "each name with its token.");
+            "Create a token for each name in this text or CSV file, which has one on each line, "
+            + "and print each name with its token. Names that have a token already keep it.");
         var filters = new MqttFilterOptions();
         var command = new Command("create", CommandHelp.Of(
             "Creates a token and prints it once.",
@@ -72,13 +72,22 @@ internal static class TokenCommand
                     throw CommandException.Usage("--names cannot be used with --name or --out.");
                 }
 
-                CreateAll(ReadNames(list), rights, file, terminal);
+                var missing = TokenNameFile.ReadNew(list, rights, file, terminal);
+                CreateAll(missing, rights, file, terminal);
                 return Task.FromResult(ExitCode.Done);
             }
 
             var (token, text) = Draw(Name(result.GetValue(name), file), rights);
             Keep(path, text, () => file.Add(token));
-            Print(terminal, token, path is null ? text : null, file.Path, path);
+            if (path is null)
+            {
+                ShowOrRevoke([token.Name], file, () => Print(terminal, token, text, file, null));
+            }
+            else
+            {
+                Print(terminal, token, null, file, path);
+            }
+
             return Task.FromResult(ExitCode.Done);
         });
     }
@@ -90,38 +99,43 @@ internal static class TokenCommand
     }
 
     private static void CreateAll(
-        string[] names, AccessToken rights, TokenFile file, Terminal terminal)
+        List<string> names, AccessToken rights, TokenFile file, Terminal terminal)
     {
-        var drawn = Array.ConvertAll(names, name => Draw(name, rights));
+        var drawn = names.ConvertAll(name => Draw(name, rights));
         file.AddAll([.. drawn.Select(one => one.Token)]);
-        foreach (var (token, text) in drawn)
+        ShowOrRevoke([.. names], file, () =>
         {
-            terminal.Print(
-                terminal.IsJson ? CommandJson.Text(Shape(token, text)) : $"{token.Name} {text}");
-        }
+            var pipe = terminal.OpenPipe();
+            Action<string> print = pipe is null ? terminal.Print : pipe.WriteLine;
+            foreach (var (token, text) in drawn)
+            {
+                print(terminal.IsJson
+                    ? CommandJson.Text(Shape(token, text))
+                    : $"{token.Name} {text}");
+            }
+
+            if (pipe is not null && OutputPipe.IsClosed && pipe.Taken < pipe.Offered)
+            {
+                throw Terminal.CannotWrite("Its reader has ended");
+            }
+        });
     }
 
-    private static string[] ReadNames(string path)
+    /// <summary>A token is shown only once, so one that was not shown only blocks its name.
+    /// </summary>
+    private static void ShowOrRevoke(HashSet<string> names, TokenFile file, Action show)
     {
         try
         {
-            string[] names = [.. File.ReadLines(path)
-                .Select(line => line.Trim()).Where(line => line.Length > 0).Distinct()
-                .Select(name => CheckName(name, $"Each name in {path}"))];
-            return names.Length > 0 ? names : throw CommandException.Usage($"{path} has no names.");
+            show();
         }
-        catch (Exception e) when (
-            e is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (CommandException e) when (e.Code == Terminal.Unwritable)
         {
-            throw CommandException.Usage($"The file of --names cannot be read: {e.Message}");
+            file.RemoveAll(names);
+            throw CommandException.Failed(
+                e.Code, $"{e.Message} No token was created, and any that was printed is invalid.");
         }
     }
-
-    private static string CheckName(string name, string source) => AccessToken.IsName(name)
-        ? name
-        : throw CommandException.Usage(
-            $"{source} must have 1 to {AccessToken.NameCharactersMax} letters, digits, '.', "
-            + $"'_' or '-', not '{name}'.");
 
     private static Command List()
     {
@@ -196,7 +210,9 @@ internal static class TokenCommand
     {
         if (asked is not null)
         {
-            return CheckName(asked, "--name");
+            return AccessToken.RefusalOfName(asked, "--name") is { } refusal
+                ? throw CommandException.Usage(refusal)
+                : asked;
         }
 
         var taken = File.Exists(file.Path) ? file.Read().Select(token => token.Name) : [];
@@ -234,7 +250,7 @@ internal static class TokenCommand
     }
 
     private static void Print(
-        Terminal terminal, AccessToken token, string? text, string tokens, string? output)
+        Terminal terminal, AccessToken token, string? text, TokenFile file, string? output)
     {
         if (terminal.IsJson)
         {
@@ -251,7 +267,7 @@ internal static class TokenCommand
             $"token '{token.Name}' allows {Scopes.Show(token.Scopes)} "
             + (token.Topics is null ? "" : $"in {string.Join(", ", token.Topics)} ")
             + (token.Mqtt is null ? "" : $"({token.FormatFilters()}) ")
-            + $"on nodes that run with --tokens {tokens}; "
+            + $"on nodes that run with --tokens {file.Path}; "
             + (output is null
                 ? "it is shown only once, so save it in a file that only you can read (0600)"
                 : token.Scopes == Scope.Mqtt ? $"the client's password is in {output}"

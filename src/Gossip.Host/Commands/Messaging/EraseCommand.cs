@@ -13,6 +13,9 @@ internal static class EraseCommand
             "ENTRY-ID",
                 "The entry's id of 64 hexadecimal digits, as publish and tail print it with "
                 + "--json.");
+        var force = Flag("--force",
+            "Erase messages with the header gossip-key. Use it only if no node keeps latest values "
+            + "for the topic.");
         return new Command("erase",
             CommandHelp.Of(
                 "Erases the messages of an entry on all nodes.",
@@ -20,10 +23,12 @@ internal static class EraseCommand
                 + "place in the log, without its messages.",
                 "gossip erase ENTRY-ID"))
         {
-            id,
+            id, force,
         }.Asks<ErasedShape>(
             result => new(
-                HttpMethod.Post, $"/entries/{Uri.EscapeDataString(result.GetValue(id)!)}/erase"),
+                HttpMethod.Post,
+                $"/entries/{Uri.EscapeDataString(result.GetValue(id)!)}/erase"
+                + (result.GetValue(force) ? "?force=true" : "")),
             erased => $"erased {erased.Entry}");
     }
 }

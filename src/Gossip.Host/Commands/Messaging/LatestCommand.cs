@@ -19,7 +19,7 @@ internal static class LatestCommand
             + "disconnected.",
             "gossip latest put prices apple 1.20"))
     {
-        Put(), Get(), Delete(), List(), Watch(time),
+        Put().RequireUtf8(), Get(), Delete(), List(), Watch(time),
         LatestTopicCommands.Enable(), LatestTopicCommands.Status(), LatestTopicCommands.Snapshot(),
     };
 

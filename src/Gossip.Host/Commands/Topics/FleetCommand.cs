@@ -36,7 +36,7 @@ internal static class FleetCommand
         return command.Asks(call => (call.Result.GetValue(name), call.Result.GetValue(path)) switch
         {
             ({ } site, null) => AddAsync([new(site, call.Result.GetValue(nodes) ?? [])], call),
-            (null, { Length: > 0 } file) => AddFileAsync(SiteFile.Read(file), call),
+            (null, { Length: > 0 } file) => AddFileAsync(SiteFile.Read(file, call.Terminal), call),
             _ => throw CommandException.Usage("Specify either a name and its DIDs, or --file."),
         });
     }
@@ -50,6 +50,10 @@ internal static class FleetCommand
         catch (CommandException e) when (e.Code == GossipErrorCodes.SiteInvalid)
         {
             throw new CommandException(e.ExitCode, e.Code, file.Locate(e.Message), e);
+        }
+        catch (CommandException e) when (e.Code == "body-too-large")
+        {
+            throw new CommandException(e.ExitCode, e.Code, file.TooLarge, e);
         }
     }
 

@@ -19,7 +19,8 @@ internal static class KeyValueCommand
             + "checkpoints.",
             "gossip kv put settings theme dark"))
     {
-        Get(), Put(), Delete(), List(), Watch(time), Count(), Members(),
+        Get(), Put().RequireUtf8(), Delete(), List(), Watch(time), Count().RequireUtf8(),
+        Members().RequireUtf8(),
     };
 
     private static Argument<string> Topic() =>

@@ -37,6 +37,12 @@ internal sealed record AccessToken(string Name, Scope Scopes, byte[] Hash)
     public static bool IsName(string name) => name.Length is >= 1 and <= NameCharactersMax
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');
 
+    /// <summary>Says what is wrong with a name from this source; null if nothing is.</summary>
+    public static string? RefusalOfName(string name, string source) => IsName(name)
+        ? null
+        : $"{source} must have 1 to {NameCharactersMax} letters, digits, '.', '_' or '-', not "
+            + $"'{name}'.";
+
     /// <summary>
     /// Parses <c>name scope[,scope] sha256-in-hex</c>, followed by lists such as
     /// <c>topics=topic[,topic]</c>; null when malformed. An unknown scope or list is malformed, so

@@ -86,13 +86,17 @@ internal sealed class TokenFile(string path)
 
     /// <summary>Removes a token; false when the file has none of this name.</summary>
     /// <exception cref="CommandException">tokens-unusable.</exception>
-    public bool Remove(string name)
+    public bool Remove(string name) => RemoveAll([name]);
+
+    /// <summary>Removes tokens; false when the file has none of these names.</summary>
+    /// <exception cref="CommandException">tokens-unusable.</exception>
+    public bool RemoveAll(HashSet<string> names)
     {
-        var isThere = Read().Any(token => token.Name == name);
+        var isThere = Read().Any(token => names.Contains(token.Name));
         if (isThere)
         {
             Write(string.Join('\n', Lines().Where(line =>
-                !IsToken(line) || AccessToken.Parse(line)!.Name != name)).TrimEnd());
+                !IsToken(line) || !names.Contains(AccessToken.Parse(line)!.Name))).TrimEnd());
         }
 
         return isThere;

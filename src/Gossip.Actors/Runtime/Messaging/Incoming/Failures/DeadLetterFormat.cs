@@ -71,6 +71,13 @@ internal static class DeadLetterFormat
     public static MessageReference? ReferenceIn(Payload letter) =>
         letter.HeaderOf(IdHeader) is { } id ? MessageReference.Parse(id) : null;
 
+    /// <summary>
+    /// Whether a message of a topic is a dead letter. One that was published to its original topic
+    /// again, with all its headers, is an ordinary message there.
+    /// </summary>
+    public static bool IsLetterIn(TopicName topic, Payload message) =>
+        message.HeaderOf(TopicHeader) is { } source && source != topic.Value;
+
     public static GroupDeadLetter Describe(
         MessageReference id, Message<ReadOnlyMemory<byte>> letter)
     {
