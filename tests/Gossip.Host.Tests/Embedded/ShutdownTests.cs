@@ -58,7 +58,7 @@ public sealed class ShutdownTests
         await Get<IGossipPublisher>(app).PublishManyAsync("news", ["one", "two"]);
         var stored = subscriber.SubscribeAsync<string>("news", new() { StopAtEnd = true });
         await using var finite = stored.GetAsyncEnumerator();
-        await using var named = subscriber.SubscribeAsync<string>("news", new() { Name = "billing" })
+        await using var named = subscriber.SubscribeAsync<string>("news", new() { Name = "bills" })
             .GetAsyncEnumerator();
         Assert.True(await finite.MoveNextAsync() && await named.MoveNextAsync());
 
