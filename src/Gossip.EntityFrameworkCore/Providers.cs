@@ -27,6 +27,9 @@ internal static class Providers
     public static bool HasListParameters(DbContext db) =>
         db.Database.ProviderName is Postgres or SqlServer or Sqlite;
 
+    /// <summary>Oracle's provider writes a DELETE with an alias, which MariaDB refuses.</summary>
+    public static bool TranslatesDeletions(DbContext db) => db.Database.ProviderName != OracleMySql;
+
     /// <summary>
     /// Returns the length of a column without a limit. EF Core defines it as -1, which existing
     /// migrations contain, but with that length Oracle's provider stores no bytes at all.

@@ -45,18 +45,9 @@ internal sealed class HostedLatestValues<T>(
         string prefix = "", CancellationToken cancellationToken = default) =>
         FollowAsync((open, stop) => open.WatchAsync(prefix, stop), cancellationToken);
 
-    public async IAsyncEnumerable<IReadOnlyList<LatestChange<T>>> WatchBatchesAsync(
-        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        var values = await CallAsync(
-            (open, _) => Task.FromResult(open), waitsForTopic: true, cancellationToken)
-            .ConfigureAwait(false);
-        await foreach (var batch in
-            values.WatchBatchesAsync(prefix, cancellationToken).ConfigureAwait(false))
-        {
-            yield return batch;
-        }
-    }
+    public IAsyncEnumerable<IReadOnlyList<LatestChange<T>>> WatchBatchesAsync(
+        string prefix = "", CancellationToken cancellationToken = default) =>
+        FollowAsync((open, stop) => open.WatchBatchesAsync(prefix, stop), cancellationToken);
 
     public ValueTask<bool> IsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)

@@ -38,8 +38,8 @@ internal sealed class InboxCleaner(Outbox outbox)
         var last = await db.Rows<InboxRecord>().Where(record => record.HandledAt < limit)
             .OrderBy(record => record.HandledAt).Take(RecordsPerStatement)
             .MaxAsync(record => (long?)record.HandledAt, stop).ConfigureAwait(false);
-        return last is not null
-            && await db.Rows<InboxRecord>().Where(record => record.HandledAt <= last)
-                .ExecuteDeleteAsync(stop).ConfigureAwait(false) >= RecordsPerStatement;
+        return last is { } time
+            && await db.DeleteRecordsUpToAsync(time, stop).ConfigureAwait(false)
+                >= RecordsPerStatement;
     }
 }

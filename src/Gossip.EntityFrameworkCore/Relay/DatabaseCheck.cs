@@ -52,12 +52,13 @@ internal sealed class DatabaseCheck(Outbox outbox)
             await transaction.RollbackAsync(stop).ConfigureAwait(false);
         }
 
-        if (!await Own(db).AnyAsync(stop).ConfigureAwait(false))
+        var left = await Own(db).Select(row => row.Id).ToListAsync(stop).ConfigureAwait(false);
+        if (left.Count == 0)
         {
             return refusal;
         }
 
-        await Own(db).ExecuteDeleteAsync(stop).ConfigureAwait(false);
+        await db.DeleteMessagesAsync(left, stop).ConfigureAwait(false);
         return new(
             "has a table that keeps rows after a rollback, so it would publish their messages. Use "
             + "a storage engine with transactions.");
@@ -89,7 +90,7 @@ internal sealed class DatabaseCheck(Outbox outbox)
         }
 
         await new TopicRows(outbox, _topic).ReadBatchAsync(db, stop).ConfigureAwait(false);
-        return await TopicRows.DeleteAsync(db, [read[0].Id], stop).ConfigureAwait(false) == 1
+        return await db.DeleteMessagesAsync([read[0].Id], stop).ConfigureAwait(false) == 1
             ? null
             : new("cannot delete the rows that it has published. Allow it to delete them.");
     }

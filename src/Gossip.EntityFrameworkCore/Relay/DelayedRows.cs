@@ -21,10 +21,7 @@ internal sealed class DelayedRows(Outbox outbox, string topic)
 
         var rivals = await ReadRivalsAsync(db, replacing, stop).ConfigureAwait(false);
         var obsolete = rivals.GroupBy(rival => rival.Name).SelectMany(FindObsolete).ToHashSet();
-        if (obsolete.Count > 0)
-        {
-            await db.MessagesWithIds([.. obsolete]).ExecuteDeleteAsync(stop).ConfigureAwait(false);
-        }
+        await db.DeleteMessagesAsync([.. obsolete], stop).ConfigureAwait(false);
 
         var now = outbox.Clock.DueBy;
         var early = replacing.Where(row => row.DueAt > now).Select(row => row.Id).ToList();

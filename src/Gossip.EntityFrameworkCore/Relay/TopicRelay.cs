@@ -142,7 +142,7 @@ internal sealed class TopicRelay(
         // If another relay was faster, the remaining rows are repeated with their message ids.
         if (await _lease.TryAdvanceAsync(db, previous, token, stop).ConfigureAwait(false))
         {
-            var deleted = await TopicRows.DeleteAsync(db, attempt.Published, stop)
+            var deleted = await db.DeleteMessagesAsync(attempt.Published, stop)
                 .ConfigureAwait(false);
             outbox.Monitor.CountPublished(deleted);
             await _rows.PostponeAsync(db, attempt.Failed, stop).ConfigureAwait(false);

@@ -23,9 +23,6 @@ internal sealed class TopicRows(Outbox outbox, string topic)
     /// </summary>
     private int _foreign;
 
-    public static Task<int> DeleteAsync(DbContext db, List<long> ids, CancellationToken stop) =>
-        ids.Count == 0 ? Task.FromResult(0) : db.MessagesWithIds(ids).ExecuteDeleteAsync(stop);
-
     /// <summary>
     /// Reads the first rows that are due. It leaves out those behind a failed row of their key, so
     /// that they cannot fill the batch. It has no offset, which would skip a late commit.

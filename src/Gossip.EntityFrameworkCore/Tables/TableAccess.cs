@@ -20,6 +20,19 @@ internal static class TableAccess
             ? db.Rows<OutboxMessage>().Where(row => EF.Parameter(ids).Contains(row.Id))
             : db.Rows<OutboxMessage>().Where(row => ids.Contains(row.Id));
 
+    public static Task<int> DeleteMessagesAsync(
+        this DbContext db, List<long> ids, CancellationToken stop) =>
+        ids.Count == 0 ? Task.FromResult(0)
+        : Providers.TranslatesDeletions(db) ? db.MessagesWithIds(ids).ExecuteDeleteAsync(stop)
+        : DeleteAsync<OutboxMessage>(
+            db, nameof(OutboxMessage.Id), $"IN ({string.Join(',', ids)})", stop);
+
+    public static Task<int> DeleteRecordsUpToAsync(
+        this DbContext db, long time, CancellationToken stop) => Providers.TranslatesDeletions(db)
+        ? db.Rows<InboxRecord>().Where(record => record.HandledAt <= time).ExecuteDeleteAsync(stop)
+        : DeleteAsync<InboxRecord>(
+            db, nameof(InboxRecord.HandledAt), FormattableString.Invariant($"<= {time}"), stop);
+
     /// <exception cref="DbException">The key exists, or the database has failed.</exception>
     public static async Task InsertAsync<T>(this DbContext db, T row, CancellationToken stop)
         where T : class
@@ -47,6 +60,17 @@ internal static class TableAccess
             + $") VALUES ({string.Join(", ", columns.Select((_, index) => $"{{{index}}}"))})";
         await db.Database.ExecuteSqlRawAsync(statement, [.. parameters], stop)
             .ConfigureAwait(false);
+    }
+
+    private static Task<int> DeleteAsync<T>(
+        DbContext db, string property, string condition, CancellationToken stop)
+    {
+        var table = db.Model.FindEntityType(typeof(T))!;
+        var sql = db.GetService<ISqlGenerationHelper>();
+        var statement =
+            $"DELETE FROM {sql.DelimitIdentifier(table.GetTableName()!, table.GetSchema())} WHERE "
+            + $"{sql.DelimitIdentifier(table.FindProperty(property)!.GetColumnName())} {condition}";
+        return db.Database.ExecuteSqlRawAsync(statement, stop);
     }
 
     private static bool NeedsValue(IProperty column) => column.IsShadowProperty()

@@ -68,6 +68,7 @@ public sealed class OtherProviderTests(MariaDbServer server) : IClassFixture<Mar
         var prices = await app.Node.OpenLatestAsync<string>("prices");
         Assert.Equal("1.20", (await prices.GetAsync("apple"))?.Value);
         await DatabaseTests.WaitForHealthAsync(app, "^Healthy");
+        Assert.Equal(1, await db.DeleteRecordsUpToAsync(long.MaxValue, default));
     }
 
     [Theory, OnEach(HasSqlServer = false)]
