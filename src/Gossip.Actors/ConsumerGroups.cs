@@ -116,6 +116,29 @@ public sealed class ConsumerGroups
             : null;
 
     /// <summary>
+    /// Returns a cursor after the messages that a group has finished in all its buckets, as far as
+    /// this node knows. Another group that starts there gets every message that this one has not
+    /// finished. It also repeats those that only the faster buckets have reached.
+    /// </summary>
+    /// <returns>Null if the group does not exist.</returns>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<string?> GetCursorAsync(
+        string topic, string group, CancellationToken cancellationToken = default)
+    {
+        if (ViewOf(topic, group) is not { State: { Exists: true } state })
+        {
+            return null;
+        }
+
+        var finished = MessageFrontier.Of(
+            state.Progress.Ranges.Where(range => range.Buckets == MessageRange.AllBuckets));
+        var start = await _node
+            .ResolveStartAsync(topic, new StartAt.AfterMessages(finished), cancellationToken)
+            .ConfigureAwait(false);
+        return await start.GetCursorAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
     /// Waits until a group has finished all messages that this node holds, on any of its workers.
     /// A message is finished when it was handled or has become a dead letter.
     /// </summary>

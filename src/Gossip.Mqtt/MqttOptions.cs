@@ -57,6 +57,12 @@ public sealed record MqttOptions
     /// </summary>
     public MqttAcks Acks { get; init; } = MqttAcks.Available;
 
+    /// <summary>
+    /// The partition key of clients' messages and wills. By default, a consumer group handles the
+    /// messages to each name in order.
+    /// </summary>
+    public MqttPartitioning PartitionBy { get; init; } = MqttPartitioning.Name;
+
     /// <summary>The most clients. By default, 10,000 can join 10,000 when a node fails.</summary>
     public int MaxConnections { get; init; } = 20_000;
 

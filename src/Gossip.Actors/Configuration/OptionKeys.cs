@@ -12,13 +12,17 @@ internal static class OptionKeys
 {
     public const int KiB = 1024;
     public const int MiB = 1024 * KiB;
+
+    /// <summary>The section whose keys belong to the package Gossip.Mqtt.</summary>
+    public const string MqttSection = "mqtt";
+
     private const int GiB = 1024 * MiB;
     private const long PiB = 1L << 50;
     private const int PointsMax = 1_000_000;
 
     /// <summary>Top-level keys that only the gossip command has.</summary>
     public static readonly IReadOnlyList<string> OfCommandOnly =
-        ["api", "actors", "log-level", "collector", "http", "mqtt"];
+        ["api", "actors", "log-level", "collector", "http"];
 
     /// <summary>It sets other options, so it has to be applied before them.</summary>
     public static readonly OptionKey Preset = new("preset", OneOf(

@@ -3,33 +3,38 @@ using System.Globalization;
 namespace Gossip.Actors.Configuration;
 
 /// <summary>
-/// Reads <see cref="GossipOptions"/> from an application's configuration. Nothing is ignored: every
-/// unknown key and every invalid value is reported, all in one exception.
+/// Reads <see cref="GossipOptions"/>, or the settings of another package, from an application's
+/// configuration. Every unknown key and every invalid value is reported, all in one exception.
 /// </summary>
 internal sealed class OptionsBinder
 {
     /// <summary>More errors than these mean that the wrong section was passed.</summary>
     private const int ErrorsShown = 20;
 
-    private static readonly Dictionary<string, OptionKey> Keys =
-        OptionKeys.All.ToDictionary(key => Normalize(key.Name));
-
-    private static readonly HashSet<string> Sections =
-    [
-        .. Keys.Keys.Select(key => key.Split('.')).Where(path => path.Length > 1)
-            .Select(path => path[0]),
-    ];
-
     private readonly bool _isHocon;
     private readonly SettingNode _root;
+    private readonly Dictionary<string, OptionKey> _keys;
+    private readonly HashSet<string> _sections;
+    private readonly IReadOnlyList<string> _ofCommandOnly;
     private readonly Dictionary<OptionKey, (string Path, string Value)> _set = [];
+    private readonly List<(OptionKey Key, object? Value)> _values = [];
     private readonly List<string> _errors = [];
     private readonly List<string> _warnings = [];
-    private GossipOptions _options;
 
-    private OptionsBinder(SettingNode root, bool isHocon, GossipOptions defaults) =>
-        (_root, _isHocon, _options) = (root, isHocon, defaults);
+    private OptionsBinder(
+        SettingNode root, bool isHocon, IEnumerable<OptionKey> keys,
+        IReadOnlyList<string> ofCommandOnly)
+    {
+        (_root, _isHocon, _ofCommandOnly) = (root, isHocon, ofCommandOnly);
+        _keys = keys.ToDictionary(key => Normalize(key.Name));
+        _sections =
+        [
+            .. _keys.Keys.Select(key => key.Split('.')).Where(path => path.Length > 1)
+                .Select(path => path[0]),
+        ];
+    }
 
+    /// <summary>Reads the node's options. It leaves the section for MQTT to its package.</summary>
     /// <param name="root">The section with the settings.</param>
     /// <param name="isHocon">Whether it is HOCON, and not a .NET configuration.</param>
     /// <param name="defaults">
@@ -39,7 +44,7 @@ internal sealed class OptionsBinder
     /// <exception cref="GossipException">options-invalid.</exception>
     public static BoundOptions Bind(SettingNode root, bool isHocon, GossipOptions? defaults)
     {
-        var binder = new OptionsBinder(root, isHocon, defaults ?? new());
+        var binder = new OptionsBinder(root, isHocon, OptionKeys.All, OptionKeys.OfCommandOnly);
         if (defaults is null && root.Children.Count == 0)
         {
             binder._errors.Add(isHocon
@@ -48,16 +53,23 @@ internal sealed class OptionsBinder
                     + "and that appsettings.json is in the application's content root.");
         }
 
-        binder.BindSection(root, "");
-        var errors = binder._errors;
-        return errors.Count == 0
-            ? new(binder._options, binder._warnings)
-            : throw new GossipException("options-invalid", string.Join('\n', errors
-                .Take(ErrorsShown)
-                .Concat(errors.Count > ErrorsShown
-                    ? [$"There are {errors.Count - ErrorsShown} more errors."]
-                    : [])));
+        binder.BindSection(root with { Children = [.. root.Children.Where(n => !IsMqtt(n))] }, "");
+        return new(binder.ApplyTo(defaults ?? new()), binder._warnings);
     }
+
+    /// <summary>Reads the settings of another package from its section.</summary>
+    /// <exception cref="GossipException">options-invalid.</exception>
+    public static (T Settings, IReadOnlyList<string> Warnings) Bind<T>(
+        SettingNode section, bool isHocon, T defaults, IEnumerable<OptionKey> keys,
+        IReadOnlyList<string> ofCommandOnly)
+        where T : class
+    {
+        var binder = new OptionsBinder(section, isHocon, keys, ofCommandOnly);
+        binder.BindSection(section, "");
+        return (binder.ApplyTo(defaults), binder._warnings);
+    }
+
+    public static bool IsMqtt(SettingNode node) => Normalize(node.Key) == OptionKeys.MqttSection;
 
     /// <summary>Writes a key as in appsettings.json: <c>Times:RoundInterval</c>.</summary>
     public static string DotNetName(string key) =>
@@ -66,6 +78,16 @@ internal sealed class OptionsBinder
     /// <summary>DataDirectory, data-directory and DATA_DIRECTORY are the same key.</summary>
     private static string Normalize(string key) =>
         string.Concat(key.Where(c => c is not ('-' or '_'))).ToLowerInvariant();
+
+    private T ApplyTo<T>(T defaults)
+        where T : class => _errors.Count == 0
+        ? _values.Aggregate(
+            defaults, (all, next) => new SettingProperty<T>(next.Key.Name).With(all, next.Value))
+        : throw new GossipException("options-invalid", string.Join('\n', _errors
+            .Take(ErrorsShown)
+            .Concat(_errors.Count > ErrorsShown
+                ? [$"There are {_errors.Count - ErrorsShown} more errors."]
+                : [])));
 
     private void BindSection(SettingNode section, string prefix)
     {
@@ -78,15 +100,15 @@ internal sealed class OptionsBinder
             .OrderByDescending(child => Normalize(child.Key) == OptionKeys.Preset.Name))
         {
             var name = prefix + Normalize(child.Key);
-            if (Keys.TryGetValue(name, out var key))
+            if (_keys.TryGetValue(name, out var key))
             {
                 Set(key, child);
             }
-            else if (Sections.Contains(name))
+            else if (_sections.Contains(name))
             {
                 BindSection(child, $"{name}.");
             }
-            else if (OptionKeys.OfCommandOnly.Any(only => Normalize(only) == name))
+            else if (_ofCommandOnly.Any(only => Normalize(only) == name))
             {
                 _errors.Add($"{child.Path} is a setting of the gossip command and has no effect in "
                     + "an application. Remove it.");
@@ -100,13 +122,14 @@ internal sealed class OptionsBinder
 
     private string Suggest(string name)
     {
+        var names = _keys.Keys.Concat(_sections);
         if (_errors.Count >= ErrorsShown
-            || SpellingSuggestions.Nearest(name, Keys.Keys.Concat(Sections)) is not { } nearest)
+            || SpellingSuggestions.Nearest(name, names) is not { } nearest)
         {
             return "";
         }
 
-        var key = Keys.GetValueOrDefault(nearest)?.Name ?? Keys
+        var key = _keys.GetValueOrDefault(nearest)?.Name ?? _keys
             .First(known => known.Key.StartsWith($"{nearest}.", StringComparison.Ordinal))
             .Value.Name.Split('.')[0];
         var path = _isHocon ? $"{_root.Path}.{key}" : $"{_root.Path}:{DotNetName(key)}";
@@ -132,7 +155,7 @@ internal sealed class OptionsBinder
                     + "values. Use one spelling everywhere.");
             }
 
-            _options = new SettingProperty<GossipOptions>(key.Name).With(_options, value);
+            _values.Add((key, value));
         }
         catch (FormatException e)
         {

@@ -31,6 +31,8 @@ public sealed class MessageTypes
     private readonly ConcurrentDictionary<string, MessageType> _byContentType =
         new(StringComparer.Ordinal);
 
+    private readonly ConcurrentDictionary<Type, MessageType> _untyped = new();
+
     private ImmutableArray<Func<object, string?>> _partitionKeys = [];
 
     /// <summary>Null until a node uses these types.</summary>
@@ -94,6 +96,23 @@ public sealed class MessageTypes
         return this;
     }
 
+    /// <summary>
+    /// Lets the readers of exactly this type also read messages that name no type, such as the
+    /// plain JSON of a device. Such a message is unreadable if the type's serializer refuses it.
+    /// Call it before those readers start.
+    /// </summary>
+    /// <typeparam name="T">A registered type.</typeparam>
+    /// <exception cref="GossipException">message-type-unknown.</exception>
+    public MessageTypes AcceptUntyped<T>()
+        where T : notnull
+    {
+        _untyped[typeof(T)] = _byType.GetValueOrDefault(typeof(T)) ?? throw new GossipException(
+            "message-type-unknown",
+            $"AcceptUntyped needs a registered type. Register {typeof(T)} with "
+            + $"AddMessage<{typeof(T).Name}>(name), or add it to GossipDependencies.Messages.");
+        return this;
+    }
+
     /// <summary>Logs the members that JSON loses, of these types and of later ones.</summary>
     internal void WarnThrough(ILogger logger)
     {
@@ -118,6 +137,10 @@ public sealed class MessageTypes
         ? null
         : _byContentType.GetValueOrDefault(contentType)
             ?? Find(ContentTypes.TypeNameIn(contentType));
+
+    /// <summary>The type as which a reader gets messages that name none; null if it does not.
+    /// </summary>
+    internal MessageType? FindUntyped(Type reader) => _untyped.GetValueOrDefault(reader);
 
     internal bool Contains(Type type) => _byType.ContainsKey(type);
 
@@ -165,11 +188,11 @@ public sealed class MessageTypes
             ?? throw error!;
     }
 
-    internal static GossipException Unknown(string? contentType) => new(
+    internal static GossipException Unknown(string? contentType, string advice = "") => new(
         "message-type-unknown",
         contentType is null
-            ? "The message has no content type."
-            : $"The content type '{contentType}' does not name a registered message type.");
+            ? $"The message has no content type.{advice}"
+            : $"The content type '{contentType}' does not name a registered message type.{advice}");
 
     private ImmutableArray<KeyValuePair<string, string>> WithPartitionKey(
         ImmutableArray<KeyValuePair<string, string>> headers, object message)

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
 
@@ -52,6 +53,8 @@ public abstract record StartAt
     internal sealed record AfterPosition(MessagePosition Position) : StartAt;
 
     internal sealed record AfterCursor(string Cursor) : StartAt;
+
+    internal sealed record AfterMessages(MessageFrontier Seen) : StartAt;
 
     internal sealed record AtTime(DateTimeOffset Since) : StartAt;
 

@@ -10,6 +10,7 @@ public sealed class GossipBuilder
 {
     private readonly List<Func<GossipNode, IServiceProvider, CancellationToken, Task>> _actors = [];
     private readonly List<Action<MessageTypes>> _messages = [];
+    private readonly List<Action<MessageTypes>> _untyped = [];
     private readonly List<HostedOutbox> _outboxes = [];
     private Func<IServiceProvider, GossipDependencies> _parts = _ => new();
 
@@ -49,6 +50,18 @@ public sealed class GossipBuilder
         Services?.AddGossipLatest<T>(topic, options);
         _actors.Add((node, _, stop) => DeferredStart.RunAsync(
             node, topic, "latest", later => node.OpenLatestAsync<T>(topic, options, later), stop));
+        return this;
+    }
+
+    /// <summary>
+    /// Lets the readers of exactly this type also read messages that name no type, such as the
+    /// plain JSON of a device. Such a message is unreadable if the type's serializer refuses it.
+    /// </summary>
+    /// <typeparam name="T">A type that is registered, before or after this call.</typeparam>
+    public GossipBuilder AcceptUntyped<T>()
+        where T : notnull
+    {
+        _untyped.Add(messages => messages.AcceptUntyped<T>());
         return this;
     }
 
@@ -172,6 +185,7 @@ public sealed class GossipBuilder
     {
         var parts = _parts(services);
         _messages.ForEach(add => add(parts.Messages));
+        _untyped.ForEach(accept => accept(parts.Messages));
         return parts;
     }
 }

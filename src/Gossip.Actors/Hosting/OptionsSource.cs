@@ -37,10 +37,15 @@ internal sealed class OptionsSource
     public static OptionsSource Of(Config hocon, GossipBuilder builder) =>
         Bind(SettingNode.Of(hocon), isHocon: true, builder);
 
-    /// <summary>Returns warnings about settings that have no effect.</summary>
+    /// <summary>
+    /// Passes the section for MQTT to its package, and returns warnings about settings that have no
+    /// effect.
+    /// </summary>
     /// <param name="services">The application's services.</param>
     /// <param name="hocon">The configuration of the application's actor system, if any.</param>
-    /// <exception cref="GossipException">options-invalid: HOCON was added too late.</exception>
+    /// <exception cref="GossipException">
+    /// options-invalid: HOCON was added too late, or the section for MQTT is invalid or unread.
+    /// </exception>
     public List<string> Review(IServiceProvider services, Config? hocon)
     {
         List<string> warnings = [.. _bound.Warnings];
@@ -71,9 +76,32 @@ internal sealed class OptionsSource
                     + $"{own.Replace(":", "__", StringComparison.Ordinal)}.");
         }
 
+        warnings.AddRange(ReadMqtt(services));
         return warnings;
     }
 
     private static OptionsSource Bind(SettingNode section, bool isHocon, GossipBuilder builder) =>
         new(OptionsBinder.Bind(section, isHocon, builder.Defaults), section, isHocon);
+
+    private IEnumerable<string> ReadMqtt(IServiceProvider services)
+    {
+        var reader = services.GetService<PackageSection>();
+        if (_section is null || (_isHocon && !_section.Children.Any(OptionsBinder.IsMqtt)))
+        {
+            return reader is not null
+                && services.GetService<IConfiguration>()?.GetSection("Gossip:Mqtt").Exists() == true
+                ? [
+                    "The section Gossip:Mqtt is ignored, because the node's options come from "
+                    + "elsewhere. To use it, pass the section Gossip to AddGossip or WithGossip.",
+                ]
+                : [];
+        }
+
+        return _section.Children.Where(OptionsBinder.IsMqtt).SelectMany(section =>
+            reader?.Read(section, _isHocon) ?? throw new GossipException(
+                "options-invalid",
+                $"Nothing reads the section {section.Path}. Add the package Gossip.Mqtt and call "
+                + "AddGossipMqtt() without MqttOptions, or remove the section. To combine it with "
+                + "code, call AddGossipMqtt((services, options) => options with { … })."));
+    }
 }

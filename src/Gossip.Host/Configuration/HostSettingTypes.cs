@@ -1,7 +1,6 @@
 using Gossip.Actors.Configuration;
 using Gossip.AspNetCore.Api;
 using Gossip.Mqtt;
-using Gossip.Mqtt.Transport;
 using static Gossip.Actors.Configuration.SettingTypes;
 
 namespace Gossip.Host.Configuration;
@@ -38,22 +37,10 @@ internal static class HostSettingTypes
         text => WebOrigin.Parse(text) is null ? null : text,
         Quote);
 
-    public static readonly SettingType MqttListenAddress = Of<ListenAddress>(
-        "an address of this machine \"127.0.0.1:PORT\", alone or after mqtts://, ws:// or wss://",
-        ListenAddress.TryParse,
-        address => Quote($"{address}"));
-
     public static readonly SettingType MqttFilter = Of<string>(
         "an MQTT filter, such as \"sensors/+/#\"",
         text => MqttRights.IsValidFilter(text) ? text : null,
         Quote);
-
-    public static readonly SettingType MqttAnswers = OneOf(
-        "local, available or always",
-        ("local", MqttAcks.Local), ("available", MqttAcks.Available), ("always", MqttAcks.Always));
-
-    public static readonly SettingType TopicText = Of<string>(
-        Topic.Expected, text => $"{Topic.Parse(text)}", Quote);
 
     public static readonly SettingType Actor = Of<TopicActorReference>(
         $"a topic actor \"{TopicActorReference.Form}\"",

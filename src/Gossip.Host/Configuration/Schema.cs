@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using Gossip.Actors.Configuration;
-using Gossip.Mqtt.Transport;
+using Gossip.Mqtt.Hosting;
 using static Gossip.Actors.Configuration.OptionKeys;
 using static Gossip.Actors.Configuration.SettingTypes;
 using static Gossip.Host.Configuration.HostSettingTypes;
@@ -8,8 +8,8 @@ using static Gossip.Host.Configuration.HostSettingTypes;
 namespace Gossip.Host.Configuration;
 
 /// <summary>
-/// All configuration keys: the library's <see cref="OptionKeys"/> and the command's own. A new one
-/// is one line there or here, and one in reference.conf; tests name what is missing.
+/// All configuration keys: <see cref="OptionKeys"/>, <see cref="ListenerKeys"/> and the command's
+/// own. A new one is one line there or here, and one in reference.conf; tests name what is missing.
 /// </summary>
 internal static class Schema
 {
@@ -41,33 +41,13 @@ internal static class Schema
         new("http.rate-grace", Duration("2 s", "1 h")),
         new("http.requests-per-second", Count(1, MiB)),
         new("http.requests-burst", Count(1, MiB)),
-        new("mqtt.listen", ListOf<ListenAddress>(MqttListenAddress)),
-        new("mqtt.certificate", FileName.OrNull("that of the API")),
-        new("mqtt.certificate-key", FileName.OrNull("that of the API")),
+        .. ListenerKeys.All.Select(setting =>
+            new SettingKey($"{MqttSection}.{setting.Key.Name}", setting.Key.Type)),
         new("mqtt.tls-version", TlsVersions),
-        new("mqtt.allow-plaintext", Switch),
-        new("mqtt.allow-anonymous", Switch),
         new("mqtt.anonymous.publish", ListOf<string>(MqttFilter)),
         new("mqtt.anonymous.subscribe", ListOf<string>(MqttFilter)),
         new("mqtt.anonymous.deny-publish", ListOf<string>(MqttFilter)),
         new("mqtt.anonymous.deny-subscribe", ListOf<string>(MqttFilter)),
-        new("mqtt.origins", ListOf<string>(PageOrigin)),
-        new("mqtt.topic", TopicText),
-        new("mqtt.clients-topic", TopicText),
-        new("mqtt.acks", MqttAnswers),
-        new("mqtt.keep", Duration("1 s", "3650 d")),
-        new("mqtt.keep-bytes", Bytes(MiB, 1024L * 1024 * MiB)),
-        new("mqtt.connections-max", Count(1, MiB)),
-        new("mqtt.payload-bytes-max", Bytes(1, MiB)),
-        new("mqtt.name-bytes-max", Count(1, KiB)),
-        new("mqtt.subscriptions-max", Count(1, 10_000)),
-        new("mqtt.shared-subscriptions-max", Count(1, KiB)),
-        new("mqtt.session-expiry-max", Duration("1 s", "3650 d")),
-        new("mqtt.keep-alive-max", Duration("1 s", "18 h").OrNull("no maximum")),
-        new("mqtt.connect-timeout", Duration("100 ms", "1 h")),
-        new("mqtt.node-timeout", Duration("1 s", "1 h")),
-        new("mqtt.shared-ack-timeout", Duration("1 s", "1 h")),
-        new("mqtt.start-timeout", Duration("100 ms", "1 h")),
     ];
 
     public static readonly FrozenDictionary<string, SettingKey> ByPath =

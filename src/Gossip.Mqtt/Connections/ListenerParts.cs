@@ -72,6 +72,7 @@ internal sealed class ListenerParts
         var retention = new LatestOptions { Keep = options.Keep, KeepBytes = options.KeepBytes };
         var messages =
             await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false);
+        node.NoteMqttTopic(messages.Topic);
         var expiry = new LatestOptions { KeepDeletions = SessionStore.KeepExpired };
         var records =
             await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false);

@@ -40,7 +40,7 @@ internal sealed class PublishBatcher(
 
         var write = (message is { IsRetained: true }
             ? message.From(session.Record.Connection)
-            : message)?.ToWrite();
+            : message)?.ToWrite(parts.Context.Options.PartitionBy);
         using var scope = session.Gate.EnterScope();
         var batch = _waiting ??= new();
         var isRepeat = message is not null

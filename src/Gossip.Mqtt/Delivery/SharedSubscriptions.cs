@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Gossip.Actors;
 using Gossip.Mqtt.Storage;
 
@@ -8,9 +6,6 @@ namespace Gossip.Mqtt.Delivery;
 /// <summary>Runs a worker for each shared subscription with a member here. Thread-safe.</summary>
 internal sealed class SharedSubscriptions(ListenerContext context, string topic, PeerWatch peers)
 {
-    private const string GroupPrefix = "mqtt-share-";
-    private const int HashBytes = 16;
-
     private readonly Lock _gate = new();
     private readonly Dictionary<string, SharedWorker> _workers = [];
 
@@ -21,16 +16,17 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
 
     public int Count => _workers.Count;
 
-    private IEnumerable<ConsumerGroupStatus> Groups => context.Node.Groups.List().Where(group =>
-        group.Topic == topic && group.Name.Length == GroupPrefix.Length + (2 * HashBytes)
-        && group.Name.StartsWith(GroupPrefix, StringComparison.Ordinal));
+    private IEnumerable<(SharedGroup Of, ConsumerGroupStatus Status)> Groups =>
+        from status in context.Node.Groups.List()
+        let shared = SharedGroup.Parse(status.Name)
+        where status.Topic == topic && shared is not null
+        select (shared.Value, status);
 
-    public static string GroupOf(string filter) => GroupPrefix
-        + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(filter)), 0, HashBytes);
+    public static string GroupOf(string filter) => SharedGroup.Of(filter).Name;
 
     public bool HasRoomFor(string filter)
     {
-        var groups = Groups.Select(group => group.Name).ToHashSet();
+        var groups = Groups.Select(group => group.Of.Name).ToHashSet();
         using var scope = _gate.EnterScope();
         groups.UnionWith(_workers.Keys);
         return groups.Count < context.Options.MaxSharedSubscriptions
@@ -44,7 +40,7 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
         if (!_workers.TryGetValue(group, out var worker))
         {
             var start = session.State.Subscriptions.Find(filter)!.GroupStart;
-            worker = _workers[group] = new(context, group, filter, start);
+            worker = _workers[group] = new(context, filter, start);
             worker.Start(_endings.Remove(group, out var ending) ? ending : Task.CompletedTask);
         }
 
@@ -73,16 +69,12 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
     }
 
     /// <summary>
-    /// Deletes the groups that had no worker and no stored session at this call and the previous
-    /// one. It deletes none while a peer may have sessions that this node does not know yet.
+    /// Deletes the groups that were unused at this call and the previous one. It deletes none while
+    /// a peer may have sessions that this node does not know yet.
     /// </summary>
     public Task DeleteUnusedAsync(IEnumerable<string> storedFilters, CancellationToken stop)
     {
-        string[] unused =
-        [
-            .. Groups.Where(group => group.Workers.Count == 0).Select(group => group.Name)
-                .Except(storedFilters.Distinct().Select(GroupOf)),
-        ];
+        var unused = FindUnused([.. storedFilters.Distinct().Select(SharedGroup.Of)]);
         var due = peers.MayLackRecords() ? [] : unused.Intersect(_unused);
         _unused = unused;
 
@@ -100,6 +92,28 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
         }
 
         return Task.WhenAll(deletions);
+    }
+
+    /// <summary>
+    /// Finds the groups without workers that no stored session needs. A session needs the keyed
+    /// group only until the other one has taken over its progress.
+    /// </summary>
+    private string[] FindUnused(HashSet<SharedGroup> stored)
+    {
+        var groups = Groups.ToList();
+        var replaced = (
+            from known in groups
+            let workers = known.Status.Workers
+            where known.Status.Name == known.Of.Name
+                && (workers.Count == 0 || workers.Any(SharedGroup.HasJoined))
+            select known.Of.KeyedName).ToHashSet();
+        return
+        [
+            .. from known in groups
+               where known.Status.Workers.Count == 0
+                   && (!stored.Contains(known.Of) || replaced.Contains(known.Status.Name))
+               select known.Status.Name,
+        ];
     }
 
     private async Task DeleteAsync(string group, CancellationToken stop)

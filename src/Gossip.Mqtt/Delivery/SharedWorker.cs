@@ -8,8 +8,7 @@ using Gossip.Mqtt.Topics;
 namespace Gossip.Mqtt.Delivery;
 
 /// <summary>This node's worker in the consumer group of one shared subscription.</summary>
-internal sealed class SharedWorker(
-    ListenerContext context, string group, string filter, string startCursor)
+internal sealed class SharedWorker(ListenerContext context, string filter, string startCursor)
 {
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
@@ -24,6 +23,7 @@ internal sealed class SharedWorker(
         MaxAttempts = int.MaxValue,
     };
 
+    private readonly SharedGroup _group = SharedGroup.Of(filter);
     private readonly string _names = TopicFilter.WithoutShare(filter);
     private readonly CancellationTokenSource _leaving = new();
 
@@ -56,18 +56,24 @@ internal sealed class SharedWorker(
         await previous.ConfigureAwait(
             ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
         var (node, options, _, _) = context;
-        _existed = node.Groups.Find(options.Topic, group) is { Workers: [] };
+        _existed = node.Groups.Find(options.Topic, _group.Name) is { Workers: [] };
         var start = await FindStartAsync().ConfigureAwait(false);
-        return await node.Groups.JoinAsync(options.Topic, group, Options with { Start = start })
+        return await node.Groups
+            .JoinAsync(options.Topic, _group.Name, Options with { Start = start })
             .ConfigureAwait(false);
     }
 
-    /// <summary>Returns where the group begins if it does not exist.</summary>
+    /// <summary>
+    /// Returns where the group begins if it does not exist. It takes over the messages that still
+    /// wait in the keyed group of the same subscription.
+    /// </summary>
     private async Task<StartAt> FindStartAsync()
     {
         try
         {
-            var start = StartAt.After(startCursor);
+            var inherited = await context.Node.Groups
+                .GetCursorAsync(context.Options.Topic, _group.KeyedName).ConfigureAwait(false);
+            var start = StartAt.After(inherited ?? startCursor);
             await context.Node.ResolveStartAsync(context.Options.Topic, start)
                 .ConfigureAwait(false);
             return start;
@@ -78,17 +84,14 @@ internal sealed class SharedWorker(
         }
     }
 
-    /// <summary>A new group exists only once a worker has finished joining it.</summary>
     private async Task WaitForGroupAsync(Task<ConsumerGroupWorker> joining)
     {
         var topic = (await joining.ConfigureAwait(false)).Topic;
-        while (!_existed
-            && context.Node.Groups.Find(topic, group)?.Workers.Any(HasJoined) != true)
+        while (!_existed && context.Node.Groups.Find(topic, _group.Name)?.Workers
+            .Any(SharedGroup.HasJoined) != true)
         {
             await Task.Delay(PollInterval, context.Time, _leaving.Token).ConfigureAwait(false);
         }
-
-        static bool HasJoined(GroupWorkerStatus worker) => worker.State != "joining";
     }
 
     private async Task RunAsync(Task<ConsumerGroupWorker> joining)
@@ -119,7 +122,7 @@ internal sealed class SharedWorker(
 
             // A stalled member is left alone if nobody else could take its messages.
             if (Members.Count > 1 || (page.Count == 0
-                && context.Node.Groups.Find(worker.Topic, group) is { Workers.Count: > 1 }))
+                && context.Node.Groups.Find(worker.Topic, _group.Name) is { Workers.Count: > 1 }))
             {
                 Members.CloseStalled();
             }

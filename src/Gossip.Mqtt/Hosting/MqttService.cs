@@ -11,7 +11,9 @@ namespace Gossip.Mqtt.Hosting;
 /// Starts a listener after all other services and stops it before them, so that the order in which
 /// it and the node are registered does not matter.
 /// </summary>
-internal sealed class MqttService(IServiceProvider services, MqttOptions options)
+/// <param name="services">The application's services.</param>
+/// <param name="options">It is called once the node has read its configuration.</param>
+internal sealed class MqttService(IServiceProvider services, Func<MqttOptions> options)
     : IHostedLifecycleService, IHealthCheck, IAsyncDisposable
 {
     private const string NotRunning = "The MQTT listener is not running. Start the host first.";
@@ -26,7 +28,7 @@ internal sealed class MqttService(IServiceProvider services, MqttOptions options
         var gossip = services.GetService<HostedGossip>() ?? throw new InvalidOperationException(
             "AddGossipMqtt needs a node. Also call AddGossip or AddGossipNode.");
         _listener = await MqttListener.StartAsync(
-            await gossip.NodeAsync(cancellationToken).ConfigureAwait(false), options,
+            await gossip.NodeAsync(cancellationToken).ConfigureAwait(false), options(),
             services.GetService<ILoggerFactory>(), services.GetService<TimeProvider>(),
             hasOwnHealthCheck: true, cancellationToken).ConfigureAwait(false);
     }

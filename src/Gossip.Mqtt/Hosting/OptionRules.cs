@@ -13,6 +13,7 @@ internal static class OptionRules
         Require(o.Listen.Count > 0, "Listen must have an address."),
         Require(o.Topic != o.ClientsTopic, "Topic and ClientsTopic must differ."),
         Require(Enum.IsDefined(o.Acks), "Acks must be local, available or always."),
+        Require(Enum.IsDefined(o.PartitionBy), "PartitionBy must be name, client or none."),
         Require(o.Keep > TimeSpan.Zero, "Keep must be positive."),
         Require(o.KeepBytes > 0, "KeepBytes must be positive."),
         Require(o.MaxConnections > 0, "MaxConnections must be positive."),

@@ -48,7 +48,7 @@ internal sealed record ClientMessage(
     public ClientMessage From(long connection) =>
         With(MqttHeaders.Connection, connection.ToString(CultureInfo.InvariantCulture));
 
-    public LatestWrite ToWrite(string? messageId = null)
+    public LatestWrite ToWrite(MqttPartitioning partitioning, string? messageId = null)
     {
         var subject = MqttNames.ToSubject(Name);
         var message = OutgoingMessage.Of(Payload) with
@@ -57,6 +57,12 @@ internal sealed record ClientMessage(
             Headers = subject is null ? With(MqttHeaders.Name, Name).Headers : Headers,
             TimeToLive = TimeToLive,
             MessageId = messageId,
+            PartitionKey = partitioning switch
+            {
+                MqttPartitioning.Name => Name,
+                MqttPartitioning.Client => MqttHeaders.PublisherIn(Headers)?.ToString(),
+                _ => null,
+            },
         };
         return !IsRetained ? LatestWrite.WithoutKey(message)
             : Payload.IsEmpty ? LatestWrite.Delete(Name, message)

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 using Gossip.Actors;
-using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -36,7 +35,7 @@ internal sealed class Publication(
 
     /// <summary>Returns null for a message without a valid MQTT name.</summary>
     public static Publication? Of<T>(Message<T> message, ReadOnlyMemory<byte> payload)
-        where T : notnull => NameOf(message.Subject, message.Headers) is { } name
+        where T : notnull => MqttNames.Of(message) is { } name
         ? new(name, payload, message.Headers)
         {
             IsRetained = message.Headers.GetValueOrDefault(LatestHeaders.Key) == name,
@@ -46,7 +45,7 @@ internal sealed class Publication(
 
     /// <summary>Returns null for a value whose key is not its MQTT name.</summary>
     public static Publication? Of(LatestValue<ReadOnlyMemory<byte>>? value) =>
-        value is not null && NameOf(value.Subject, value.Headers) == value.Key
+        value is not null && MqttNames.Of(value.Subject, value.Headers) == value.Key
             ? new(value.Key, value.Value, value.Headers)
             {
                 IsRetained = true,
@@ -87,12 +86,6 @@ internal sealed class Publication(
 
     private static int SizeOf(int payloadBytes, IReadOnlyDictionary<string, string> headers) =>
         payloadBytes + headers.Sum(header => header.Key.Length + header.Value.Length);
-
-    private static string? NameOf(string? subject, IReadOnlyDictionary<string, string> headers) =>
-        subject is not null ? MqttNames.FromSubject(subject)
-        : headers.TryGetValue(MqttHeaders.Name, out var name)
-            && TopicFilter.IsValidName(name) && PropertyHeaders.FitsPacket(name) ? name
-        : null;
 
     private ReadOnlySpan<byte> EncodeHead(PublishFields fields, bool isVersion5, DateTimeOffset now)
     {

@@ -76,6 +76,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
         var message = after.Last!;
         if (Publication.Of(message, message.Value) is not { } content)
         {
+            context.Reports.ReportNameless(message.Id, message.Subject);
             return null;
         }
 

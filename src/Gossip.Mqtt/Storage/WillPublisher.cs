@@ -46,7 +46,7 @@ internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic
     private async Task WriteAsync(ClientMessage will, SessionRecord record, CancellationToken stop)
     {
         var write = will.From(record.Connection).With(MqttHeaders.Will, "true")
-            .ToWrite(MessageIdOf(record));
+            .ToWrite(context.Options.PartitionBy, MessageIdOf(record));
         if (will.IsRetained)
         {
             var current = await topic.Values.GetAsync(will.Name, stop).ConfigureAwait(false);

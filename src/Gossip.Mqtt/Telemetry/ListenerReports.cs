@@ -18,6 +18,7 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     private readonly ConcurrentDictionary<string, long> _refusals = new();
     private readonly ConcurrentDictionary<string, long> _warnedAt = new();
     private readonly ConcurrentDictionary<string, (long At, Exception Error)> _failures = new();
+    private int _hasReportedNameless;
 
     public ILogger Logger => logger;
 
@@ -47,6 +48,17 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
         _refusals.AddOrUpdate(name, 1, static (_, count) => count + 1);
         var level = MayWarn(name) ? LogLevel.Warning : LogLevel.Debug;
         logger.Refused(level, client, name, detail, error);
+    }
+
+    /// <summary>Logs the first message whose subject is not that of an MQTT name.</summary>
+    public void ReportNameless(string message, string? subject)
+    {
+        if (subject is not null && Interlocked.Exchange(ref _hasReportedNameless, 1) == 0)
+        {
+            // An author can put anything into the header.
+            var shown = subject.Take(MqttNames.SubjectBytesMax).Where(c => !char.IsControl(c));
+            logger.SubjectIsNoName(message, string.Concat(shown));
+        }
     }
 
     /// <summary>Makes a failure one of the node's problems, which the node logs.</summary>

@@ -30,4 +30,10 @@ internal static partial class MqttLog
     [LoggerMessage(1025, LogLevel.Information,
         "The MQTT listener waits up to {timeout} for a peer that may have newer sessions.")]
     public static partial void WaitingForPeers(this ILogger logger, TimeSpan timeout);
+
+    [LoggerMessage(1026, LogLevel.Warning,
+        "The message {message} reaches no MQTT client, because its subject '{subject}' is not that "
+        + "of an MQTT name. To publish to an MQTT name, use MqttNames.ToPublishOptions(name). "
+        + "Further such messages are not logged.")]
+    public static partial void SubjectIsNoName(this ILogger logger, string message, string subject);
 }

@@ -31,7 +31,9 @@ public sealed partial class ReferenceTests
 
         AssertNone(options.Except(keys), "has no line in OptionKeys.cs or Schema.cs");
         AssertNone(keys.Except(options), "is a key and sets no option");
-        Assert.Equal(OptionKeys.OfCommandOnly, HostKeys.Select(k => k.Split('.')[1]).Distinct());
+        Assert.Equal(
+            [.. OptionKeys.OfCommandOnly, OptionKeys.MqttSection],
+            HostKeys.Select(k => k.Split('.')[1]).Distinct());
         AssertNone(keys.GroupBy(k => k).Where(k => k.Count() > 1).Select(k => k.Key), "is twice");
     }
 

@@ -31,8 +31,8 @@ public sealed class MqttDashboardTests(Browser browser) : IClassFixture<Browser>
         Assert.False(await stranger.TryConnectAsync(address));
         Assert.True(await pump.TryConnectAsync(address));
         await pump.SubscribeAsync("commands/pump-7");
-        await pump.PublishAsync("sensors/pump-7/temperature", "20"u8);
-        await pump.PublishAsync("sensors/pump-7/temperature", "95"u8);
+        await pump.PublishAsync("sensors/pump-7/temperature", """{"degrees":20}"""u8);
+        await pump.PublishAsync("sensors/pump-7/temperature", """{"degrees":95}"""u8);
         var page = await browser.OpenAsync($"{application.Address}/gossip/dashboard/");
 
         Assert.Equal("stop", await command.Task.WaitAsync(GossipProcess.Deadline));
@@ -47,8 +47,12 @@ public sealed class MqttDashboardTests(Browser browser) : IClassFixture<Browser>
 
     private static void AddServices(IServiceCollection services)
     {
-        services.AddGossip(Application.Options).WithConsumerGroup<Thermostat, string>(
-            "mqtt", "thermostats", new() { Filter = new() { Subject = "sensors.*.temperature" } });
+        services.AddGossip(Application.Options)
+            .AddMessage<Temperature>("temperature").AcceptUntyped<Temperature>()
+            .WithConsumerGroup<Thermostat, Temperature>("mqtt", "thermostats", new()
+            {
+                Filter = MqttNames.ToSelector("sensors/+/temperature"),
+            });
         services.AddGossipMqtt(new MqttOptions
         {
             Listen = ["127.0.0.1:0"],

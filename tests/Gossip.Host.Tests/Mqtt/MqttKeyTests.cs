@@ -38,6 +38,7 @@ public sealed class MqttKeyTests : IDisposable
     private static readonly Dictionary<string, (string Value, MqttOptions Options)> PassedOn = new()
     {
         ["mqtt.acks"] = ("always", new() { Acks = MqttAcks.Always }),
+        ["mqtt.partition-by"] = ("client", new() { PartitionBy = MqttPartitioning.Client }),
         ["mqtt.keep"] = ("1 h", new() { Keep = TimeSpan.FromHours(1) }),
         ["mqtt.keep-bytes"] = ("8 GiB", new() { KeepBytes = 8L << 30 }),
         ["mqtt.connections-max"] = ("7", new() { MaxConnections = 7 }),

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -110,5 +111,101 @@ public sealed class SharedSubscriptionTests
 
         await Brokers.UntilAsync(() => groups.List().Count == 1);
         await (await brokers.ConnectAsync(0, "sleeper")).ExpectTextsAsync("kept");
+    }
+
+    [Fact]
+    public async Task A_new_group_takes_over_what_waits_in_the_group_of_the_previous_release()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(1, Brokers.Defaults with { MaxSharedSubscriptions = 2 });
+        var node = brokers.Cluster[0].Node;
+        var (keyed, current) = (SharedGroup.Of(Filter).KeyedName, SharedGroup.Of(Filter).Name);
+        await brokers.PublishAsync(0, "jobs/a", "done");
+        await brokers.PublishAsync(0, "jobs/b", "waiting");
+        await brokers.PublishAsync(0, "jobs/a", "overtook");
+        var previous = await node.Groups.JoinAsync(
+            "mqtt", keyed,
+            new() { JoinTimeout = TimeSpan.Zero, AckTimeout = Timeout.InfiniteTimeSpan });
+        List<FetchedMessage> fetched = [];
+        while (fetched.Count < 3)
+        {
+            fetched.AddRange(await previous.FetchAsync(3, Brokers.Patience));
+        }
+
+        var byName = fetched.ToLookup(job => MqttNames.Of(job.Message), job => job.Token);
+        await previous.AcknowledgeAsync([.. byName["jobs/a"]]);
+        await Brokers.UntilAsync(async () =>
+            await node.Groups.FindAsync("mqtt", keyed) is { Backlog.Messages: 1 });
+
+        var member = await brokers.SubscriberAsync(0, "member", Filter);
+
+        MqttPublishPacket[] got = [await member.ReceiveAsync(), await member.ReceiveAsync()];
+        Assert.Equal(["overtook", "waiting"], got.Select(RawClient.TextOf).Order());
+        await brokers.Cluster.WaitForGroupAsync("mqtt", current);
+        await brokers.SubscriberAsync(0, "second", "$share/second/x");
+
+        var shared = CreateCleaner(node);
+        await DeleteUnusedAsync(shared);
+        Assert.NotNull(node.Groups.Find("mqtt", keyed));
+        await previous.ReleaseAsync([.. byName["jobs/b"]]);
+        await previous.DisposeAsync();
+        await Brokers.UntilAsync(() => node.Groups.Find("mqtt", keyed) is null or { Workers: [] });
+        await DeleteUnusedAsync(shared);
+        Assert.Null(node.Groups.Find("mqtt", keyed));
+    }
+
+    [Fact]
+    public async Task The_group_of_the_previous_release_is_kept_for_a_session_that_sleeps()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        await brokers[0].DisposeAsync();
+        var node = brokers.Cluster[0].Node;
+        await node.Groups.ResetAsync("mqtt", SharedGroup.Of(Filter).KeyedName, StartAt.Now);
+
+        await DeleteUnusedAsync(CreateCleaner(node));
+
+        Assert.Single(node.Groups.List());
+    }
+
+    [Fact]
+    public async Task The_backlog_of_a_shared_group_is_counted_without_keys()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        await brokers[0].DisposeAsync();
+        var node = brokers.Cluster[0].Node;
+        var group = SharedGroup.Of(Filter).Name;
+        await node.PublishManyAsync(
+            "mqtt", Enumerable.Repeat("job", 40), MqttNames.ToPublishOptions("jobs/a"));
+        await using var worker = await node.Groups.JoinAsync(
+            "mqtt", group,
+            new() { JoinTimeout = TimeSpan.Zero, AckTimeout = Timeout.InfiniteTimeSpan });
+        List<FetchedMessage> fetched = [];
+        while (fetched.Count < 40)
+        {
+            fetched.AddRange(await worker.FetchAsync(40, Brokers.Patience));
+        }
+
+        // The last message is also the last of its bucket, so it holds up no other.
+        var tokens = fetched.OrderBy(job => job.Message.Position.Index).Select(job => job.Token);
+        await worker.AcknowledgeAsync([.. tokens.SkipLast(1)]);
+
+        await Brokers.UntilAsync(async () =>
+            await node.Groups.FindAsync("mqtt", group) is { Backlog.Messages: 1 });
+        await worker.AcknowledgeAsync([tokens.Last()]);
+    }
+
+    private static SharedSubscriptions CreateCleaner(GossipNode node)
+    {
+        var time = TimeProvider.System;
+        var context =
+            new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
+        return new(context, "mqtt", new(context));
+    }
+
+    /// <summary>A group is deleted at the second pass that finds it unused.</summary>
+    private static async Task DeleteUnusedAsync(SharedSubscriptions shared)
+    {
+        await shared.DeleteUnusedAsync([Filter], default);
+        await shared.DeleteUnusedAsync([Filter], default);
     }
 }

@@ -1,12 +1,15 @@
 using System.Runtime.CompilerServices;
 using Gossip.Actors;
 using Gossip.TestKit;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>Real nodes, each with a listener on a free loopback port, and their clients.</summary>
-internal sealed class Brokers(TestCluster cluster, MqttOptions options) : IAsyncDisposable
+internal sealed class Brokers(TestCluster cluster, MqttOptions options, ILoggerFactory logs)
+    : IAsyncDisposable
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(40);
 
@@ -25,15 +28,18 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options) : IAsync
     public MqttListener this[int node] => _listeners[node];
 
     public static async Task<Brokers> StartAsync(
-        int nodes, MqttOptions? options = null, GossipRetentionOptions? retention = null)
+        int nodes, MqttOptions? options = null, GossipRetentionOptions? retention = null,
+        ILoggerFactory? logs = null)
     {
+        logs ??= NullLoggerFactory.Instance;
         var cluster = await TestCluster.StartAsync(nodes, null, new()
         {
             Topics = ["mqtt", "mqtt.clients"],
+            LoggerFactory = logs,
             ConfigureNode = (_, node) =>
                 node with { MembersOnly = true, Retention = retention ?? node.Retention },
         });
-        var brokers = new Brokers(cluster, options ?? Defaults);
+        var brokers = new Brokers(cluster, options ?? Defaults, logs);
         await brokers.WaitForPeersAsync(nodes - 1);
         for (var node = 0; node < nodes; node++)
         {
@@ -60,7 +66,7 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options) : IAsync
 
     public async Task StartListenerAsync(
         int node, MqttOptions? own = null, TimeProvider? time = null) => _listeners[node] =
-        await MqttListener.StartAsync(cluster[node].Node, own ?? options, null, time);
+        await MqttListener.StartAsync(cluster[node].Node, own ?? options, logs, time);
 
     public Task PartitionAsync()
     {

@@ -16,6 +16,7 @@ internal sealed class PayloadFilter
         IEnumerable<string> subjects, IEnumerable<KeyValuePair<string, string>> headers)
     {
         string[] patterns = [.. subjects.Distinct().Order(StringComparer.Ordinal)];
+        Patterns = patterns;
         _subjects = [.. patterns.Select(pattern => new SubjectPattern(pattern))];
         _headers = [.. headers.OrderBy(header => header.Key, StringComparer.Ordinal)];
         if (_headers.Any(header => header.Key.Length == 0 || header.Value is null))
@@ -29,6 +30,8 @@ internal sealed class PayloadFilter
             .Prepend(patterns.Length == 0 ? null : $"subject={string.Join(" or ", patterns)}")
             .OfType<string>());
     }
+
+    public IReadOnlyList<string> Patterns { get; }
 
     /// <summary>Whether two names differ at most in case and surrounding white space.</summary>
     public static bool IsSpellingOf(string one, string other) =>

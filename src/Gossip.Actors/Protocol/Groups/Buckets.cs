@@ -19,11 +19,24 @@ internal static class Buckets
     /// <summary>The payload header that holds the partition key.</summary>
     public const string KeyHeader = "partition-key";
 
+    private const string KeylessPrefix = "mqtt-spread-";
+    private const int KeylessDigits = 32;
+
+    /// <summary>
+    /// Whether a group ignores partition keys, as those of MQTT's shared subscriptions do. It
+    /// follows from the name, so that the workers of a group cannot disagree about it.
+    /// </summary>
+    public static bool AreKeylessIn(string group) =>
+        group.Length == KeylessPrefix.Length + KeylessDigits
+        && group.StartsWith(KeylessPrefix, StringComparison.Ordinal)
+        && group[KeylessPrefix.Length..].All(char.IsAsciiHexDigitLower);
+
     /// <summary>The copies of a message share a bucket, so that one worker sees them all.</summary>
-    public static int Of(EntryId entry, int index, Payload payload) =>
-        (payload.HeaderOf(KeyHeader) ?? payload.HeaderOf(Payload.MessageIdHeader)) is { } key
-            ? (int)(HashOf(key) % Count)
-            : (int)(Mix(entry.Hash.A + (ulong)index) % Count);
+    public static int Of(EntryId entry, int index, Payload payload, bool isKeyless = false) =>
+        isKeyless ? WithoutKey(entry, index, payload)
+        : (payload.HeaderOf(KeyHeader) ?? payload.HeaderOf(Payload.MessageIdHeader)) is { } key
+            ? OfKey(key)
+            : OfPlace(new(entry, index));
 
     /// <summary>
     /// Rendezvous hashing: the worker with the highest weight gets the bucket. So a worker that
@@ -61,6 +74,20 @@ internal static class Buckets
             yield return BitOperations.TrailingZeroCount(buckets);
         }
     }
+
+    /// <summary>
+    /// The id that was given to the copy of a withdrawn message leads to the original's bucket only
+    /// together with the key, so such a copy is placed by the original that its id names.
+    /// </summary>
+    private static int WithoutKey(EntryId entry, int index, Payload payload) =>
+        payload.HeaderOf(Payload.MessageIdHeader) is not { } id ? OfPlace(new(entry, index))
+        : WithdrawnCopy.OriginalNamedBy(id) is { } original ? OfPlace(original)
+        : OfKey(id);
+
+    private static int OfKey(string key) => (int)(HashOf(key) % Count);
+
+    private static int OfPlace(MessageReference place) =>
+        (int)(Mix(place.Entry.Hash.A + (ulong)place.Index) % Count);
 
     /// <summary>The finalizer of SplitMix64.</summary>
     private static ulong Mix(ulong value)

@@ -22,14 +22,15 @@ internal sealed class GroupEntry
     private readonly byte[] _buckets;
 
     public GroupEntry(
-        long position, LogKey log, Entry entry, ImmutableArray<Payload>? payloads = null)
+        long position, LogKey log, Entry entry, ImmutableArray<Payload>? payloads = null,
+        bool isKeyless = false)
     {
         (Position, Log, Entry) = (position, log, entry);
         Payloads = payloads ?? entry.Payloads;
         _buckets = new byte[Payloads.Length];
         for (var i = 0; i < _buckets.Length; i++)
         {
-            _buckets[i] = (byte)Buckets.Of(entry.Id, i, Payloads[i]);
+            _buckets[i] = (byte)Buckets.Of(entry.Id, i, Payloads[i], isKeyless);
         }
     }
 

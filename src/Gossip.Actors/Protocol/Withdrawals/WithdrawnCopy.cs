@@ -38,6 +38,14 @@ internal static class WithdrawnCopy
             ? MessageReference.Parse(id)
             : null;
 
+    /// <summary>Returns the original in an id that was given to a copy; null for other ids.
+    /// </summary>
+    public static MessageReference? OriginalNamedBy(string messageId) =>
+        messageId.StartsWith(IdPrefix, StringComparison.Ordinal)
+        && messageId.Split('/') is [_, var original, _]
+            ? MessageReference.Parse(original)
+            : null;
+
     /// <summary>Returns a copy as its original was published.</summary>
     public static Payload OriginalOf(Payload copy, MessageReference id)
     {

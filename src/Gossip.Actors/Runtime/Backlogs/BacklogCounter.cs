@@ -55,7 +55,7 @@ internal sealed class BacklogCounter(
                 (mayRead, token) =>
                     Recall<GroupBacklog>(
                         group.Topic, $"group {group.Name}",
-                        () => new(storage.Store, facts, group.Topic))
+                        () => new(storage.Store, facts, group))
                     .CountAsync(waiting, mayRead, token),
                 stop);
 

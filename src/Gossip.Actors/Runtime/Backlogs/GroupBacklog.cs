@@ -4,11 +4,12 @@ using Gossip.Actors.Storage;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>Finds the pages of each log that wait for a consumer group. Not thread-safe.</summary>
-internal sealed class GroupBacklog(IEntryStore store, NodeFacts facts, TopicId topic)
+internal sealed class GroupBacklog(IEntryStore store, NodeFacts facts, GroupId group)
 {
     /// <summary>Decoding this many bytes of small messages takes about a millisecond.</summary>
     private const int PageBytes = 256 * 1024;
 
+    private readonly bool _isKeyless = Buckets.AreKeylessIn(group.Name);
     private Dictionary<LogKey, CountedPages> _logs = [];
     private MessageFrontier _waiting = MessageFrontier.Empty;
 
@@ -16,7 +17,7 @@ internal sealed class GroupBacklog(IEntryStore store, NodeFacts facts, TopicId t
         MessageFrontier waiting, Func<bool> mayRead, CancellationToken stop)
     {
         ForgetChangedPages(waiting);
-        var ids = (facts.DeliveryOf(topic)?.Clock ?? VectorClock.Zero).Components.Keys
+        var ids = (facts.DeliveryOf(group.Topic)?.Clock ?? VectorClock.Zero).Components.Keys
             .ToDictionary(LogKey.Of);
         var uncounted = 0L;
         foreach (var log in waiting.Logs.Where(log => ids.ContainsKey(log.Log)))
@@ -34,10 +35,10 @@ internal sealed class GroupBacklog(IEntryStore store, NodeFacts facts, TopicId t
     private static IntervalSet SlotsOf(LogFrontier log) =>
         IntervalSet.Of(log.Ranges.Select(range => range.Entries));
 
-    private static int CountWaiting(Entry entry, LogFrontier waiting) =>
+    private int CountWaiting(Entry entry, LogFrontier waiting) =>
         entry.Payloads.Index().Count(message => Buckets.Has(
             waiting.BucketsAt(new(entry.Header.Seq, message.Index)),
-            Buckets.Of(entry.Id, message.Index, message.Item)));
+            Buckets.Of(entry.Id, message.Index, message.Item, _isKeyless)));
 
     private void ForgetChangedPages(MessageFrontier waiting)
     {
@@ -67,13 +68,13 @@ internal sealed class GroupBacklog(IEntryStore store, NodeFacts facts, TopicId t
             && range.To.Seq > slots.First)
         {
             var whole = new SeqRange(slots.First, Math.Min(slots.Last, range.To.Seq - 1));
-            var page = await IOrderIndex.Of(store).CountPageAsync(topic, log, whole, stop)
+            var page = await IOrderIndex.Of(store).CountPageAsync(group.Topic, log, whole, stop)
                 .ConfigureAwait(false);
             return MessageTally.Of(whole, page);
         }
 
         var entries = await store
-            .ReadAsync(topic, log, slots, MessageTally.PageOf(slots), PageBytes, stop)
+            .ReadAsync(group.Topic, log, slots, MessageTally.PageOf(slots), PageBytes, stop)
             .ConfigureAwait(false);
         return MessageTally.Of(slots, entries.Select(entry =>
             new EntryCount(entry.Header.Seq, CountWaiting(entry, waiting), entry.Header.Time)));

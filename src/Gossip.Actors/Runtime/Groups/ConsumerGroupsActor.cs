@@ -63,7 +63,7 @@ internal sealed class ConsumerGroupsActor(
                 Read(id, async () => new GroupSignal.PageRead(
                     id,
                     request,
-                    await reader.ReadAsync(id.Topic, after, stop).ConfigureAwait(false)));
+                    await reader.ReadAsync(id, after, stop).ConfigureAwait(false)));
                 break;
             case GroupEffect.Watch(var id, var after):
                 Read(id, async () => new GroupSignal.Grown(

@@ -146,6 +146,7 @@ internal sealed class WorkerStarter(
         if (worker.Settings.Filter is { } filter)
         {
             context.Logger.GroupHasFilter(id.Name, name, filter);
+            groups.Reader.Patterns.Check(name, filter);
         }
 
         if (!groups.Directory.IsDurable)

@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Mqtt;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Samples.Manual;
@@ -11,23 +12,53 @@ public static class MqttPage
     public static void Register(IHostApplicationBuilder builder)
     {
         builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
-            .WithConsumerGroup<Thermostat, string>("mqtt", "thermostats", new()
+            .AddMessage<Temperature>("temperature")
+            .AcceptUntyped<Temperature>()
+            .WithConsumerGroup<Thermostat, Temperature>("mqtt", "thermostats", new()
             {
-                Filter = new() { Subject = "sensors.*.temperature" },
+                Filter = MqttNames.ToSelector("sensors/+/temperature"),
             });
         builder.Services.AddGossipMqtt();
     }
+
+    public static void RegisterWithPasswords(IHostApplicationBuilder builder)
+    {
+        builder.Services.AddGossipMqtt((services, options) => options with
+        {
+            Authenticate = async (client, cancellationToken) =>
+            {
+                var devices = services.GetRequiredService<IDeviceRegistry>();
+                return client.UserName is { } name
+                    && await devices.HasPasswordAsync(name, client.Password, cancellationToken)
+                        ? new MqttAccess(name)
+                        {
+                            Publish = new() { Allow = ["sensors/{name}/#"] },
+                            Subscribe = new() { Allow = ["commands/{name}"] },
+                        }
+                        : null;
+            },
+        });
+    }
 }
 
-public sealed class Thermostat(IGossipPublisher publisher) : IMessageHandler<string>
+public interface IDeviceRegistry
 {
-    public async Task HandleAsync(Message<string> message, CancellationToken cancellationToken)
+    Task<bool> HasPasswordAsync(
+        string name, ReadOnlyMemory<byte> password, CancellationToken cancellationToken);
+}
+
+public sealed record Temperature(double Degrees);
+
+public sealed class Thermostat(IGossipPublisher publisher) : IMessageHandler<Temperature>
+{
+    public async Task HandleAsync(Message<Temperature> message, CancellationToken cancellationToken)
     {
-        if (int.TryParse(message.Value, out var degrees) && degrees > 80)
+        if (message.Value.Degrees > 80)
         {
-            var device = message.Subject!.Split('.')[1];
+            var device = MqttNames.Of(message)!.Split('/')[1];
             await publisher.PublishAsync(
-                "mqtt", "stop", new() { Subject = $"commands.{device}" }, cancellationToken);
+                "mqtt", "stop", MqttNames.ToPublishOptions($"commands/{device}"),
+                cancellationToken);
         }
     }
 }

@@ -15,6 +15,8 @@ internal sealed class IncomingPipeline(
 {
     public ExpiryCheck Expiry { get; } = new(node.Clock);
 
+    public PatternReview Patterns { get; } = new(node.Logger);
+
     /// <summary>The last position of a topic that can be read.</summary>
     public long NewestOf(TopicName topic) => watermarks.Of(topics.IdOf(topic));
 
@@ -49,6 +51,7 @@ internal sealed class IncomingPipeline(
         CancellationToken stop)
     {
         var topic = new TopicRef(topics.IdOf(name), name);
+        Patterns.Check(name, policy.Filter);
         if (progress is not null)
         {
             watch.Add(progress, topic, start.Offset);

@@ -13,6 +13,9 @@ namespace Gossip.Actors.Runtime;
 internal sealed class MessageReader<T>(MessageTypes types)
     where T : notnull
 {
+    private const string UntypedAdvice =
+        " To read messages that name no type, call AcceptUntyped<T>() for the reader's type.";
+
     private readonly bool _isRaw = !types.Contains(typeof(T)) && (typeof(T) == typeof(string)
         || typeof(T) == typeof(byte[]) || typeof(T) == typeof(ReadOnlyMemory<byte>));
 
@@ -64,8 +67,9 @@ internal sealed class MessageReader<T>(MessageTypes types)
             where MayMatch(registered.Type)
             let isWhole = typeof(T).IsAssignableFrom(registered.Type)
             select ((string?)registered.Name, isWhole ? null : typeof(T).Name);
+        var readsUntyped = typeof(T) == typeof(object) || types.FindUntyped(typeof(T)) is not null;
         return _isRaw ? TypeSelection.All
-            : TypeSelection.Of(typeof(T) == typeof(object) ? selected.Append(default) : selected);
+            : TypeSelection.Of(readsUntyped ? selected.Append(default) : selected);
     }
 
     /// <summary>Makes the message with an index below <c>entry.Entry.PayloadCount</c>.</summary>
@@ -181,16 +185,26 @@ internal sealed class MessageReader<T>(MessageTypes types)
     private object? ReadUnregistered(
         Payload payload, string? contentType, out GossipException? reason)
     {
-        if (typeof(T) == typeof(object) && OnIncomplete is null
-            && ContentTypes.TypeNameIn(contentType) is null)
+        var isUntyped = ContentTypes.TypeNameIn(contentType) is null;
+        if (typeof(T) == typeof(object) && OnIncomplete is null && isUntyped)
         {
             var isText = ContentTypes.IsText(contentType) && Utf8.IsValid(payload.Data.Span);
             return ReadRaw(payload, isText ? typeof(string) : typeof(byte[]), out reason);
         }
 
         // The deletion of a key usually has no body, and so no type.
-        var isBareDeletion = payload.Data.IsEmpty && KeyedWrite.IsDeletionIn(payload);
-        reason = isBareDeletion ? null : MessageTypes.Unknown(contentType);
+        if (payload.Data.IsEmpty && KeyedWrite.IsDeletionIn(payload))
+        {
+            reason = null;
+            return null;
+        }
+
+        if (isUntyped && types.FindUntyped(typeof(T)) is { } type)
+        {
+            return type.TryRead(type.Read, payload.Data, out reason);
+        }
+
+        reason = MessageTypes.Unknown(contentType, isUntyped ? UntypedAdvice : "");
         return null;
     }
 }

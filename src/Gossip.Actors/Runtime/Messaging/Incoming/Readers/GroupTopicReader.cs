@@ -12,31 +12,17 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
 
     public ExpiryCheck Expiry => incoming.Expiry;
 
-    /// <exception cref="GossipException">store-…, stopped.</exception>
-    public async Task<GroupPage> ReadAsync(TopicId topic, long after, CancellationToken stop)
-    {
-        var removals = watermarks.RemovalsOf(topic);
-        var page = await incoming.ReaderOf(topic, PageBytes)
-            .ReadPageAsync(after, watermarks.DisturbancesOf(topic), stop).ConfigureAwait(false);
-        var keys = page.Entries.Select(delivered => delivered.Entry.Header.Log).Distinct()
-            .ToDictionary(log => log, LogKey.Of);
-        var selection = incoming.SelectionOf(topic, ReadPolicy.Group);
-        var entries = ImmutableArray.CreateBuilder<GroupEntry>(page.Entries.Length);
-        foreach (var delivered in page.Entries)
-        {
-            var (position, entry) = delivered;
-            var selected = await selection.SelectAsync(delivered, stop).ConfigureAwait(false);
-            entries.Add(new(position, keys[entry.Header.Log], entry, selected.Payloads)
-            {
-                IsLate = delivered.IsLate,
-                Removals = removals,
-                Copies = selected.Copies,
-                Originals = selected.Originals,
-            });
-        }
+    public PatternReview Patterns => incoming.Patterns;
 
-        return new(after, page.Through, entries.MoveToImmutable());
-    }
+    /// <summary>Reads a page with the buckets that its messages have in a group.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task<GroupPage> ReadAsync(GroupId group, long after, CancellationToken stop) =>
+        ReadAsync(group.Topic, after, Buckets.AreKeylessIn(group.Name), stop);
+
+    /// <summary>Reads a page for a caller that does not use the buckets.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public Task<GroupPage> ReadAsync(TopicId topic, long after, CancellationToken stop) =>
+        ReadAsync(topic, after, isKeyless: false, stop);
 
     /// <summary>Returns the copies of a message that this node can read.</summary>
     /// <exception cref="GossipException">store-…, stopped.</exception>
@@ -101,5 +87,31 @@ internal sealed class GroupTopicReader(IncomingPipeline incoming, DeliveryWaterm
         return found.Cursor?.Seen
             ?? (await incoming.FrontiersOf(topic.Id).BeforeAsync(found.Offset, stop)
                 .ConfigureAwait(false)).Intersect(Readable(topic.Id));
+    }
+
+    private async Task<GroupPage> ReadAsync(
+        TopicId topic, long after, bool isKeyless, CancellationToken stop)
+    {
+        var removals = watermarks.RemovalsOf(topic);
+        var page = await incoming.ReaderOf(topic, PageBytes)
+            .ReadPageAsync(after, watermarks.DisturbancesOf(topic), stop).ConfigureAwait(false);
+        var keys = page.Entries.Select(delivered => delivered.Entry.Header.Log).Distinct()
+            .ToDictionary(log => log, LogKey.Of);
+        var selection = incoming.SelectionOf(topic, ReadPolicy.Group);
+        var entries = ImmutableArray.CreateBuilder<GroupEntry>(page.Entries.Length);
+        foreach (var delivered in page.Entries)
+        {
+            var (position, entry) = delivered;
+            var selected = await selection.SelectAsync(delivered, stop).ConfigureAwait(false);
+            entries.Add(new(position, keys[entry.Header.Log], entry, selected.Payloads, isKeyless)
+            {
+                IsLate = delivered.IsLate,
+                Removals = removals,
+                Copies = selected.Copies,
+                Originals = selected.Originals,
+            });
+        }
+
+        return new(after, page.Through, entries.MoveToImmutable());
     }
 }

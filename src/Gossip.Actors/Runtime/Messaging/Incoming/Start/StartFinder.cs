@@ -30,6 +30,9 @@ internal sealed class StartFinder(
                 // What is already deleted is not reported as missed, because it may be older.
                 return await AfterAsync(new(earlier, frontiers.Deleted), stop)
                     .ConfigureAwait(false);
+            case StartAt.AfterMessages(var seen):
+                return await AfterAsync(new(seen, MessageFrontier.Empty), stop)
+                    .ConfigureAwait(false);
             case StartAt.AfterCursor(var text):
                 return await (CursorFormat.Decode(topic.Id, text) switch
                 {

@@ -1,0 +1,60 @@
+using System.ComponentModel;
+using Gossip.Actors.Configuration;
+
+namespace Gossip.Actors.Hosting;
+
+/// <summary>
+/// A key of a <see cref="PackageSection{T}"/>, and its allowed values. The key
+/// <c>keep-bytes</c> sets the property <c>KeepBytes</c>. Applications do not need this class.
+/// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class PackageSetting
+{
+    private PackageSetting(string name, SettingType type) => Key = new(name, type);
+
+    internal OptionKey Key { get; }
+
+    /// <summary>A <see cref="bool"/>.</summary>
+    public static PackageSetting Switch(string name) => new(name, SettingTypes.Switch);
+
+    /// <summary>An <see cref="int"/> in a range.</summary>
+    public static PackageSetting Count(string name, int min, int max) =>
+        new(name, SettingTypes.Count(min, max));
+
+    /// <summary>A number of bytes, such as <c>2 GiB</c>, in a range.</summary>
+    public static PackageSetting Size(string name, long min, long max) =>
+        new(name, SettingTypes.Bytes(min, max));
+
+    /// <summary>A <see cref="TimeSpan"/> between two durations, such as <c>1 s</c>.</summary>
+    public static PackageSetting Duration(string name, string min, string max) =>
+        new(name, SettingTypes.Duration(min, max));
+
+    /// <summary>The path of a file.</summary>
+    public static PackageSetting File(string name) => new(name, SettingTypes.FileName);
+
+    /// <summary>The name or the reference of a topic, as text.</summary>
+    public static PackageSetting Topic(string name) => new(name, SettingTypes.Of<string>(
+        SettingTypes.Topic.Expected, text => $"{SettingTypes.Topic.Parse(text)}",
+        SettingTypes.Quote));
+
+    /// <summary>A member of an enumeration, by its name.</summary>
+    public static PackageSetting Choice<T>(string name)
+        where T : struct, Enum
+    {
+        var words = Array.ConvertAll(Enum.GetNames<T>(), word => word.ToLowerInvariant());
+        return new(name, SettingTypes.OneOf(
+            $"{string.Join(", ", words[..^1])} or {words[^1]}",
+            [.. words.Zip(Enum.GetValues<T>())]));
+    }
+
+    /// <summary>A read-only list.</summary>
+    /// <param name="name">The key.</param>
+    /// <param name="expected">Describes an element in an error message.</param>
+    /// <param name="parse">Returns null for an invalid element.</param>
+    public static PackageSetting List<T>(string name, string expected, Func<string, T?> parse)
+        where T : class => new(name, SettingTypes.ListOf<T>(
+        SettingTypes.Of<T>(expected, parse, element => SettingTypes.Quote($"{element}"))));
+
+    /// <summary>Also allows null, and says what it means.</summary>
+    public PackageSetting OrNull(string meaning) => new(Key.Name, Key.Type.OrNull(meaning));
+}

@@ -1,0 +1,53 @@
+using Gossip.Actors.Hosting;
+using Gossip.Mqtt.Transport;
+using static Gossip.Actors.Hosting.PackageSetting;
+
+namespace Gossip.Mqtt.Hosting;
+
+/// <summary>
+/// The keys of <see cref="ListenerSettings"/>, for applications and for the gossip command. A new
+/// one is one line here and one in reference.conf.
+/// </summary>
+internal static class ListenerKeys
+{
+    private const int KiB = 1024;
+    private const int MiB = 1024 * KiB;
+    private const string NoCertificate = "no certificate of its own";
+
+    /// <summary>An application has the callbacks of <see cref="MqttOptions"/> instead.</summary>
+    public static readonly IReadOnlyList<string> OfCommandOnly = ["tls-version", "anonymous"];
+
+    public static readonly IReadOnlyList<PackageSetting> All =
+    [
+        List(
+            "listen",
+            "an address of this machine \"127.0.0.1:PORT\", alone or after mqtts://, ws:// or "
+            + "wss://",
+            ListenAddress.TryParse),
+        PackageSetting.File("certificate").OrNull(NoCertificate),
+        PackageSetting.File("certificate-key").OrNull(NoCertificate),
+        Switch("allow-plaintext"),
+        Switch("allow-anonymous"),
+        List(
+            "origins",
+            "an origin \"https://HOST\" or \"http://HOST:PORT\", without a path",
+            text => ListenerSettings.OriginIn(text) is null ? null : text),
+        Topic("topic"),
+        Topic("clients-topic"),
+        Choice<MqttAcks>("acks"),
+        Choice<MqttPartitioning>("partition-by"),
+        Duration("keep", "1 s", "3650 d"),
+        Size("keep-bytes", MiB, 1024L * 1024 * MiB),
+        Count("connections-max", 1, MiB),
+        Size("payload-bytes-max", 1, MiB),
+        Count("name-bytes-max", 1, KiB),
+        Count("subscriptions-max", 1, 10_000),
+        Count("shared-subscriptions-max", 1, KiB),
+        Duration("session-expiry-max", "1 s", "3650 d"),
+        Duration("keep-alive-max", "1 s", "18 h").OrNull("no maximum"),
+        Duration("connect-timeout", "100 ms", "1 h"),
+        Duration("node-timeout", "1 s", "1 h"),
+        Duration("shared-ack-timeout", "1 s", "1 h"),
+        Duration("start-timeout", "100 ms", "1 h"),
+    ];
+}

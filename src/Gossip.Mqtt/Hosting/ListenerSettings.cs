@@ -1,0 +1,93 @@
+using Gossip.Mqtt.Transport;
+
+namespace Gossip.Mqtt.Hosting;
+
+/// <summary>
+/// The section <c>mqtt</c> of an application or of the gossip command. reference.conf describes
+/// each setting, and <see cref="ListenerKeys"/> has the ranges.
+/// </summary>
+internal record ListenerSettings
+{
+    private static readonly MqttOptions Defaults = new();
+
+    /// <summary>Without an address, the command's listener is off.</summary>
+    public IReadOnlyList<ListenAddress> Listen { get; init; } = [];
+
+    /// <summary>If this is null, the command uses the certificate of its API.</summary>
+    public string? Certificate { get; init; }
+
+    public string? CertificateKey { get; init; }
+
+    public bool AllowPlaintext { get; init; }
+
+    public bool AllowAnonymous { get; init; }
+
+    public IReadOnlyList<string> Origins { get; init; } = [];
+
+    public string Topic { get; init; } = Defaults.Topic;
+
+    public string ClientsTopic { get; init; } = Defaults.ClientsTopic;
+
+    public MqttAcks Acks { get; init; } = Defaults.Acks;
+
+    public MqttPartitioning PartitionBy { get; init; } = Defaults.PartitionBy;
+
+    public TimeSpan Keep { get; init; } = Defaults.Keep;
+
+    public long KeepBytes { get; init; } = Defaults.KeepBytes;
+
+    public int ConnectionsMax { get; init; } = Defaults.MaxConnections;
+
+    public int PayloadBytesMax { get; init; } = Defaults.MaxPayloadBytes;
+
+    public int NameBytesMax { get; init; } = Defaults.MaxNameBytes;
+
+    public int SubscriptionsMax { get; init; } = Defaults.MaxSubscriptions;
+
+    public int SharedSubscriptionsMax { get; init; } = Defaults.MaxSharedSubscriptions;
+
+    public TimeSpan SessionExpiryMax { get; init; } = Defaults.MaxSessionExpiry;
+
+    public TimeSpan? KeepAliveMax { get; init; } = Defaults.MaxKeepAlive;
+
+    public TimeSpan ConnectTimeout { get; init; } = Defaults.ConnectTimeout;
+
+    public TimeSpan NodeTimeout { get; init; } = Defaults.NodeTimeout;
+
+    public TimeSpan StartTimeout { get; init; } = Defaults.StartTimeout;
+
+    public TimeSpan SharedAckTimeout { get; init; } = Defaults.SharedAckTimeout;
+
+    /// <summary>Returns an origin as browsers send it, or null if the text is none.</summary>
+    public static string? OriginIn(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var uri)
+        && uri is { Scheme: "http" or "https", UserInfo: "", PathAndQuery: "/", Fragment: "" }
+            ? uri.GetLeftPart(UriPartial.Authority)
+            : null;
+
+    /// <summary>Returns the listener's options, without TLS and authentication.</summary>
+    public MqttOptions ToOptions() => new()
+    {
+        Listen = [.. Listen.Select(address => $"{address}")],
+        AllowPlaintext = AllowPlaintext,
+        AllowAnonymous = AllowAnonymous,
+        AllowedOrigins = [.. Origins.Select(text => OriginIn(text)!)],
+        Topic = Topic,
+        ClientsTopic = ClientsTopic,
+        Acks = Acks,
+        PartitionBy = PartitionBy,
+        Keep = Keep,
+        KeepBytes = KeepBytes,
+        MaxConnections = ConnectionsMax,
+        MaxPayloadBytes = PayloadBytesMax,
+        MaxNameBytes = NameBytesMax,
+        MaxSubscriptions = SubscriptionsMax,
+        MaxSharedSubscriptions = SharedSubscriptionsMax,
+        MaxSessionExpiry = SessionExpiryMax,
+        MaxKeepAlive = KeepAliveMax,
+        ConnectTimeout = ConnectTimeout,
+        NodeTimeout = NodeTimeout,
+        StartTimeout = StartTimeout,
+        SharedAckTimeout = SharedAckTimeout,
+    };
+}
