@@ -11,6 +11,9 @@ public sealed class SharedSubscriptionTests
 {
     private const string Filter = "$share/workers/jobs/+";
 
+    private static readonly ConsumerGroupOptions Fetching =
+        new() { JoinTimeout = TimeSpan.Zero, AckTimeout = Timeout.InfiniteTimeSpan };
+
     [Fact]
     public async Task Members_at_two_nodes_divide_the_messages_from_the_present_on()
     {
@@ -120,18 +123,13 @@ public sealed class SharedSubscriptionTests
             await Brokers.StartAsync(1, Brokers.Defaults with { MaxSharedSubscriptions = 2 });
         var node = brokers.Cluster[0].Node;
         var (keyed, current) = (SharedGroup.Of(Filter).KeyedName, SharedGroup.Of(Filter).Name);
+        var previous = await node.Groups.JoinAsync("mqtt", keyed, Fetching);
         await brokers.PublishAsync(0, "jobs/a", "done");
+        await previous.AcknowledgeAsync([(await FetchAsync(previous, 1))[0].Token]);
+        await brokers.Cluster.WaitForGroupAsync("mqtt", keyed);
         await brokers.PublishAsync(0, "jobs/b", "waiting");
         await brokers.PublishAsync(0, "jobs/a", "overtook");
-        var previous = await node.Groups.JoinAsync(
-            "mqtt", keyed,
-            new() { JoinTimeout = TimeSpan.Zero, AckTimeout = Timeout.InfiniteTimeSpan });
-        List<FetchedMessage> fetched = [];
-        while (fetched.Count < 3)
-        {
-            fetched.AddRange(await previous.FetchAsync(3, Brokers.Patience));
-        }
-
+        var fetched = await FetchAsync(previous, 2);
         var byName = fetched.ToLookup(job => MqttNames.Of(job.Message), job => job.Token);
         await previous.AcknowledgeAsync([.. byName["jobs/a"]]);
         await Brokers.UntilAsync(async () =>
@@ -176,14 +174,8 @@ public sealed class SharedSubscriptionTests
         var group = SharedGroup.Of(Filter).Name;
         await node.PublishManyAsync(
             "mqtt", Enumerable.Repeat("job", 40), MqttNames.ToPublishOptions("jobs/a"));
-        await using var worker = await node.Groups.JoinAsync(
-            "mqtt", group,
-            new() { JoinTimeout = TimeSpan.Zero, AckTimeout = Timeout.InfiniteTimeSpan });
-        List<FetchedMessage> fetched = [];
-        while (fetched.Count < 40)
-        {
-            fetched.AddRange(await worker.FetchAsync(40, Brokers.Patience));
-        }
+        await using var worker = await node.Groups.JoinAsync("mqtt", group, Fetching);
+        var fetched = await FetchAsync(worker, 40);
 
         // The last message is also the last of its bucket, so it holds up no other.
         var tokens = fetched.OrderBy(job => job.Message.Position.Index).Select(job => job.Token);
@@ -192,6 +184,20 @@ public sealed class SharedSubscriptionTests
         await Brokers.UntilAsync(async () =>
             await node.Groups.FindAsync("mqtt", group) is { Backlog.Messages: 1 });
         await worker.AcknowledgeAsync([tokens.Last()]);
+    }
+
+    private static async Task<List<FetchedMessage>> FetchAsync(
+        ConsumerGroupWorker worker, int count)
+    {
+        List<FetchedMessage> fetched = [];
+        while (fetched.Count < count)
+        {
+            var page = await worker.FetchAsync(count, Brokers.Patience);
+            Assert.NotEmpty(page);
+            fetched.AddRange(page);
+        }
+
+        return fetched;
     }
 
     private static SharedSubscriptions CreateCleaner(GossipNode node)
