@@ -81,7 +81,7 @@ internal static class Buckets
     /// </summary>
     private static int WithoutKey(EntryId entry, int index, Payload payload) =>
         payload.HeaderOf(Payload.MessageIdHeader) is not { } id ? OfPlace(new(entry, index))
-        : WithdrawnCopy.OriginalNamedBy(id) is { } original ? OfPlace(original)
+        : MessageReference.OriginalNamedBy(id) is { } original ? OfPlace(original)
         : OfKey(id);
 
     private static int OfKey(string key) => (int)(HashOf(key) % Count);

@@ -8,8 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal static class WithdrawnCopy
 {
-    /// <summary>Begins the message id of a copy whose original has none.</summary>
-    private const string IdPrefix = "withdrawn/";
+    private const string IdPrefix = MessageReference.CopyIdPrefix;
 
     private static readonly byte[] HeaderName = Encoding.UTF8.GetBytes(Payload.OriginalHeader);
 
@@ -36,14 +35,6 @@ internal static class WithdrawnCopy
         message.HeaderOf(Payload.OriginalHeader)?.Split('/') is [var id, var check]
         && check == CheckOf(message, topic)
             ? MessageReference.Parse(id)
-            : null;
-
-    /// <summary>Returns the original in an id that was given to a copy; null for other ids.
-    /// </summary>
-    public static MessageReference? OriginalNamedBy(string messageId) =>
-        messageId.StartsWith(IdPrefix, StringComparison.Ordinal)
-        && messageId.Split('/') is [_, var original, _]
-            ? MessageReference.Parse(original)
             : null;
 
     /// <summary>Returns a copy as its original was published.</summary>
