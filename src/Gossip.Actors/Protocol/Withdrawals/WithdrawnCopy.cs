@@ -8,8 +8,7 @@ namespace Gossip.Actors.Protocol;
 /// </summary>
 internal static class WithdrawnCopy
 {
-    /// <summary>Begins the message id of a copy whose original has none.</summary>
-    private const string IdPrefix = "withdrawn/";
+    private const string IdPrefix = MessageReference.CopyIdPrefix;
 
     private static readonly byte[] HeaderName = Encoding.UTF8.GetBytes(Payload.OriginalHeader);
 
