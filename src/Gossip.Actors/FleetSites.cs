@@ -20,8 +20,9 @@ public sealed class FleetSites
     }
 
     /// <summary>
-    /// Creates a site's topic, and invites its nodes to that topic and to the common one. An
-    /// existing site keeps its other nodes. Repeat the call to complete one that was interrupted.
+    /// Creates a site's topic and its sets of values, and invites its nodes to these and to the
+    /// common topics. An existing site keeps its other nodes. Repeat the call to complete one that
+    /// was interrupted.
     /// </summary>
     /// <param name="name">See <see cref="FleetSite.Name"/>.</param>
     /// <param name="nodes">The DIDs of the site's nodes.</param>
@@ -42,7 +43,7 @@ public sealed class FleetSites
         _enrolment.AddAsync([.. sites], cancellationToken);
 
     /// <summary>
-    /// Revokes a site's nodes in its topic and in the common one. The messages that this node has
+    /// Revokes a site's nodes in all topics of the fleet. The messages that this node has
     /// received stay, and all others are withdrawn. The node logs a warning if the site is offline.
     /// </summary>
     /// <param name="name">The name of the site.</param>
@@ -69,6 +70,32 @@ public sealed class FleetSites
     /// <exception cref="GossipException">policy-refused, store-…, stopped.</exception>
     public Task<int> TakeOverAsync(CancellationToken cancellationToken = default) =>
         _enrolment.TakeOverAsync(cancellationToken);
+
+    /// <summary>
+    /// Returns the latest values that each site has in a set. The first node of the hub gives the
+    /// set to all sites, also to later ones. A site opens <see cref="FleetTopics.OwnValues"/>.
+    /// </summary>
+    /// <typeparam name="T">A registered type, <see cref="string"/> or bytes.</typeparam>
+    /// <param name="set">See <see cref="FleetTopics.OwnValues"/>.</param>
+    /// <param name="options">
+    /// Apply to the topic of each site. Reads of all sites never wait for a catch-up.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the wait, but not the creation of the set.</param>
+    /// <exception cref="ArgumentException">The text is not the name of a set.</exception>
+    /// <exception cref="GossipException">
+    /// options-invalid, also if the node lacks the preset <c>hub</c>; message-type-unknown.
+    /// </exception>
+    public async Task<ISiteValues<T>> OpenValuesAsync<T>(
+        string set, LatestOptions? options = null, CancellationToken cancellationToken = default)
+        where T : notnull
+    {
+        ValuesLabel.CheckSet(set);
+        options?.Check();
+        new MessageReader<T>(_node.Messages).ThrowIfSelectsNothing();
+        await _node.SiteValueSets.OpenAsync(set, options).WaitAsync(cancellationToken)
+            .ConfigureAwait(false);
+        return new SiteValues<T>(_node, set, options ?? new());
+    }
 
     /// <summary>Lists the sites by name. The list is empty unless this is a node of the hub.
     /// </summary>

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
@@ -11,12 +12,22 @@ public sealed partial class GossipNode
 
     internal HubTopics HubTopics => _node.HubTopics;
 
+    internal SiteValueSets SiteValueSets => _node.SiteValueSets;
+
     /// <inheritdoc cref="HubTopics.Resolve"/>
     internal TopicText Resolve(string topic) => HubTopics.Resolve(topic);
 
     /// <inheritdoc cref="HubTopics.WaitAsync(string, CancellationToken)"/>
     internal Task WaitForTopicAsync(string topic, CancellationToken stop) =>
         HubTopics.WaitAsync(topic, stop);
+
+    /// <inheritdoc cref="TopicAdministration.WaitForRenameAsync"/>
+    internal Task<bool> WaitForRenameAsync(TopicName topic, CancellationToken stop) =>
+        _node.TopicAdministration.WaitForRenameAsync(topic, stop);
+
+    private Task CreateFleetTopicAsync(TopicName topic) => ValuesLabel.Of(topic) is { } values
+        ? SiteValueSets.CreateAsync(values)
+        : _node.SiteEnrolment.CreateCommonTopicAsync(topic.Label);
 
     private async IAsyncEnumerable<Message<T>> SubscribeWhenReceivedAsync<T>(
         string topic, SubscribeOptions? options, [EnumeratorCancellation] CancellationToken stop)

@@ -34,7 +34,9 @@ public sealed partial class GossipNode
         var open = await Latest.OpenAsync(GetTopic(name), options, cancellationToken)
             .ConfigureAwait(false);
         await open.Follower.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        return new LatestValues<T>(this, open, options.WaitForCatchUp);
+        return HubTopics.IsValues(name)
+            ? new OneSiteValues<T>(this, name.Value, options, open)
+            : new LatestValues<T>(this, open, options.WaitForCatchUp);
     }
 
     /// <summary>As <see cref="OpenLatestAsync{T}"/>, with all values as bytes.</summary>

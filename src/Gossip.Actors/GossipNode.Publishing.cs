@@ -153,8 +153,7 @@ public sealed partial class GossipNode : IGossipPublisher
         _node.Topics.IsReady(topic.Name) && (topic.Id is not { } id || id == IdOf(topic.Name))
             ? Task.CompletedTask
             : topic.Id is { } given ? JoinAsync(new(given, topic.Name), stop)
-            : HubTopics.CreatesOnUse(topic.Name)
-                ? _node.SiteEnrolment.CreateCommonTopicAsync(topic.Name.Label).WaitAsync(stop)
+            : HubTopics.CreatesOnUse(topic.Name) ? CreateFleetTopicAsync(topic.Name).WaitAsync(stop)
             : JoinByNameAsync(topic.Name, stop);
 
     private async Task<PublishReceipt[]> JoinAndPublishAsync(

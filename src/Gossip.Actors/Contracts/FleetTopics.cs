@@ -23,6 +23,7 @@ public static class FleetTopics
     internal const string CommonLabel = "fleet";
     internal const string OwnSiteLabel = "site";
     internal const string SitePrefix = "site/";
+    internal const string ValuesPrefix = "values/";
     internal const string HubSuffix = "@hub";
 
     /// <summary>Returns the name of one site's topic.</summary>
@@ -38,6 +39,30 @@ public static class FleetTopics
         && topic.IndexOf('@', StringComparison.Ordinal) is var end && end > SitePrefix.Length
             ? topic[SitePrefix.Length..end]
             : null;
+
+    /// <summary>
+    /// On a site, returns the name of its own latest values in a set. Only the site and the hub can
+    /// read and write them.
+    /// </summary>
+    /// <param name="set">
+    /// 1 to 32 ASCII letters, digits, dots, hyphens and underscores, beginning with a letter or a
+    /// digit.
+    /// </param>
+    /// <exception cref="ArgumentException">The text is not the name of a set.</exception>
+    public static string OwnValues(string set) =>
+        ValuesPrefix + ValuesLabel.CheckSet(set) + HubSuffix;
+
+    /// <summary>Returns the name of one site's latest values in a set.</summary>
+    /// <param name="set">See <see cref="OwnValues"/>.</param>
+    /// <param name="site">The site. Both names together can have 56 characters.</param>
+    /// <exception cref="ArgumentException">A name is invalid, or both are too long.</exception>
+    public static string SiteValues(string set, string site)
+    {
+        var label = new ValuesLabel(ValuesLabel.CheckSet(set), site);
+        return (FleetSite.RefusalOf(site) ?? label.LengthRefusal) is { } reason
+            ? throw new ArgumentException(reason, nameof(site))
+            : label + HubSuffix;
+    }
 
     internal static bool IsCommon(string label) =>
         label == CommonLabel || label.StartsWith(CommonLabel + "/", StringComparison.Ordinal);

@@ -48,11 +48,12 @@ internal sealed class SchedulePermissions(CarriedTopics topics, NodeFacts facts)
                 || WasReplacedAfter(topic, key, schedule.Version / 1000)));
 
     /// <summary>
-    /// A take-over replaces the owner, and a revocation in a site's topic replaces one of its
+    /// A take-over replaces the owner, and a revocation in a site's topics replaces one of its
     /// nodes. Any other revocation is meant to silence its subject.
     /// </summary>
     private bool WasReplacedAfter(TopicRef topic, Did key, long time) =>
         (facts.Policies.Of(topic.Id)?.FormerWriters ?? []).Any(former => former.Did == key
             && time <= former.RevokedAt + ClockJudge.Tolerance
-            && (former.WasOwner || FleetTopics.SiteOf(topic.Name.Value) is not null));
+            && (former.WasOwner || FleetTopics.SiteOf(topic.Name.Value) is not null
+                || ValuesLabel.Of(topic.Name) is not null));
 }

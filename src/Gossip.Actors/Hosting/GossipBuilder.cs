@@ -52,6 +52,21 @@ public sealed class GossipBuilder
         return this;
     }
 
+    /// <summary>
+    /// On a hub, gives each site a set of latest values of its own, and lets services inject
+    /// <see cref="ISiteValues{T}"/>. Inside <c>WithGossip</c>, injection also needs
+    /// <see cref="GossipServiceCollectionExtensions.AddGossipSiteValues{T}"/>. See
+    /// <see cref="FleetSites.OpenValuesAsync{T}"/>.
+    /// </summary>
+    public GossipBuilder AddSiteValues<T>(string set, LatestOptions? options = null)
+        where T : notnull
+    {
+        ValuesLabel.CheckSet(set);
+        Services?.AddGossipSiteValues<T>(set, options);
+        _actors.Add((node, _, stop) => node.Fleet.OpenValuesAsync<T>(set, options, stop));
+        return this;
+    }
+
     /// <inheritdoc cref="MessageTypes.PartitionBy{T}"/>
     public GossipBuilder PartitionBy<T>(Func<T, string?> key)
         where T : notnull

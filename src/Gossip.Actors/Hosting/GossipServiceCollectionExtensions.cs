@@ -71,6 +71,22 @@ public static class GossipServiceCollectionExtensions
         return services;
     }
 
+    /// <summary>
+    /// Lets services on a hub inject <see cref="ISiteValues{T}"/>, which opens its set at the first
+    /// call. If several sets have the same type, inject it with the set as the service key.
+    /// </summary>
+    public static IServiceCollection AddGossipSiteValues<T>(
+        this IServiceCollection services, string set, LatestOptions? options = null)
+        where T : notnull
+    {
+        ValuesLabel.CheckSet(set);
+        services.TryAddKeyedSingleton<ISiteValues<T>>(set, (p, _) => new HostedSiteValues<T>(
+            p.GetRequiredService<HostedMessaging>(), p.GetService<IHostApplicationLifetime>(), set,
+            options));
+        services.TryAddSingleton(p => p.GetRequiredKeyedService<ISiteValues<T>>(set));
+        return services;
+    }
+
     private static ActorSystem SystemOf(IServiceProvider provider) =>
         provider.GetService<ActorSystem>() ?? throw new GossipException(
             "system-unfit",

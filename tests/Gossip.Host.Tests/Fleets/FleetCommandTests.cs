@@ -22,6 +22,21 @@ public sealed class FleetCommandTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
+    public async Task Putting_a_value_for_a_site_creates_the_set()
+    {
+        await using var hub = await ServedHub.StartAsync(_cluster);
+        var oslo = await _cluster.EnrolAsync("oslo", hub.Node);
+
+        var put = await hub.RunAsync("latest put values/limits/oslo@hub t1 8");
+
+        Assert.Equal((0, ""), (put.Code, put.Error));
+        Assert.Equal(["8"], await oslo.ReadTextsAsync(FleetTopics.OwnValues("limits"), 1));
+        Assert.Contains(
+            "there is no site 'olso'",
+            (await hub.RunAsync("latest put values/limits/olso@hub t1 8")).Error);
+    }
+
+    [Fact]
     public async Task A_site_is_added_addressed_listed_and_removed()
     {
         await using var hub = await ServedHub.StartAsync(_cluster);

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Tests.Nodes;
+using static Gossip.Tests.Fleets.SiteValuesChecks;
 using static Gossip.Tests.Nodes.HubAndSites;
 
 namespace Gossip.Tests.Accidents;
@@ -155,6 +156,52 @@ public sealed class FleetAccidentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_set_of_values_that_a_restored_hub_has_created_again_is_merged_as_it_runs()
+    {
+        var hub = await RestoreWithoutSetAsync();
+        var readings = await hub.Fleet.OpenValuesAsync<string>(Readings);
+        var inHub = readings.ForSite("oslo");
+        await inHub.PutAsync("limit", "8");
+        var seen = Task.WhenAll(
+            readings.WatchAsync("t1").FirstAsync().AsTask(),
+            inHub.WatchAsync("t1").FirstAsync().AsTask());
+
+        // The merge copies no message of this age.
+        await inHub.WriteAsync([LatestWrite.Put("old", "1") with { Version = 1 }]);
+        var site = await _cluster.StartSiteAsync("oslo", hub);
+
+        var inSite = await OpenOwnAsync(site);
+        await ExpectAsync(inSite, "limit=8", "old=1", "t1=4");
+        await seen.WaitAsync(Deadline);
+        await inHub.PutAsync("limit", "9");
+        await ExpectAsync(inSite, "limit=9", "old=1", "t1=4");
+        await ExpectAsync(readings, "oslo limit=9", "oslo old=1", "oslo t1=4");
+        await UntilAsync(
+            () => hub.Status().Problems.IsEmpty && site.Status().Problems.IsEmpty,
+            "no node has a problem");
+    }
+
+    [Fact]
+    public async Task A_set_of_values_that_a_restored_hub_lacks_is_reported_and_taken_back()
+    {
+        var hub = await RestoreWithoutSetAsync();
+        var site = await _cluster.StartAsync("oslo", given => FleetNodes.SiteOptions(hub) with
+        {
+            DataDirectory = given.DataDirectory,
+            Times = GossipOptions.Site.Times with { CatchUpTimeout = TimeSpan.FromMilliseconds(1) },
+        });
+        await UntilAsync(() => Has(hub, NodeProblemCodes.TopicForgotten), "the hub is degraded");
+        await UntilAsync(
+            () => site.Status().Problems.Any(problem =>
+                problem.Message.Contains("share the topic 'values/", StringComparison.Ordinal)),
+            "the site is degraded");
+
+        await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);
+
+        await UntilAsync(() => hub.LatestTopics is [{ Keys: 1 }], "the hub has the value");
+    }
+
+    [Fact]
     public async Task The_delayed_messages_of_a_lost_hub_node_are_published_after_a_take_over()
     {
         var first = await _cluster.StartHubAsync();
@@ -211,6 +258,22 @@ public sealed class FleetAccidentTests : IAsyncLifetime
 
     private Task<GossipNode> StartHubAsync(string name = "hub") =>
         _cluster.StartHubAsync(name, options => options with { Listen = _hubAddress });
+
+    /// <summary>Restores a hub from before its first set. The site has a value, and is stopped.
+    /// </summary>
+    private async Task<GossipNode> RestoreWithoutSetAsync()
+    {
+        var hub = await StartHubAsync();
+        var site = await _cluster.EnrolAsync("oslo", hub);
+        await _cluster.StopAsync(hub);
+        Copy("hub", "restored");
+        hub = await StartHubAsync();
+        await hub.Fleet.OpenValuesAsync<string>(Readings);
+        await (await OpenOwnAsync(site)).PutAsync("t1", "4");
+        await _cluster.StopAsync(site);
+        await _cluster.StopAsync(hub);
+        return await StartHubAsync("restored");
+    }
 
     private void Copy(string source, string target)
     {

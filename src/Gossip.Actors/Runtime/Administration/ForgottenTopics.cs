@@ -30,6 +30,11 @@ internal sealed class ForgottenTopics(NodeContext node, CarriedTopics topics, No
     /// <summary>Returns the topic with this name that this node's key has founded.</summary>
     public OfferedTopic? Find(TopicName name) => _seen.GetValueOrDefault(name)?.Offered;
 
+    /// <summary>The values topics that this node's key has founded.</summary>
+    public IEnumerable<ValuesLabel> Values =>
+        _seen.Keys.Where(name => name.Owner == node.Self.Did).Select(ValuesLabel.Of)
+            .OfType<ValuesLabel>();
+
     public void Remove(TopicName name) => _seen.TryRemove(name, out _);
 
     public IEnumerable<NodeProblem> FindProblems() =>
@@ -46,7 +51,7 @@ internal sealed class ForgottenTopics(NodeContext node, CarriedTopics topics, No
     private static NodeProblem DescribeForgotten(Sighting seen)
     {
         var name = seen.Offered.Topic.Name;
-        var command = FleetTopics.SiteOf(name.Value) is { } site
+        var command = (FleetTopics.SiteOf(name.Value) ?? ValuesLabel.Of(name)?.Site) is { } site
             ? ShellCommand.Format("gossip fleet add", [site, $"{seen.Holder}"])
             : FleetTopics.IsCommon(name.Label) ? "gossip fleet add NAME DID"
             : ShellCommand.Format("gossip topic create", [name.Label]);

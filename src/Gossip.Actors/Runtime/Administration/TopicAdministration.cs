@@ -114,6 +114,26 @@ internal sealed class TopicAdministration(
         return topic;
     }
 
+    /// <summary>
+    /// Waits for the topic that is getting a name from another one. In between, only the store has
+    /// the name. Returns false if no topic has it.
+    /// </summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<bool> WaitForRenameAsync(TopicName name, CancellationToken stop)
+    {
+        if (!topics.IsReady(name) && topics.Labels.WasLabel(new(name.Label))
+            && (await storage.AskAsync(store => store.TopicsAsync(stop)).ConfigureAwait(false))
+                .Any(topic => topic.Name == name))
+        {
+            await topics.WaitUntilJoinedAsync(name, stop).WaitAsync(node.Stopping)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.ThrowIfCancellationRequested();
+            storage.ThrowIfStopping();
+        }
+
+        return topics.IsReady(name);
+    }
+
     /// <summary>Changes a topic's policy; durable here when the task completes.</summary>
     public Task GovernAsync(TopicName topic, PolicyCommand wish, CancellationToken stop)
     {

@@ -23,22 +23,17 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
     public IEnumerable<TopicName> Common =>
         Names.Where(topic => FleetTopics.IsCommon(topic.Label) && Contains(topic));
 
+    /// <summary>The topics with the latest values of single sites.</summary>
+    public IEnumerable<TopicName> Values => Names.Where(IsValues);
+
     /// <summary>Whether this node begins the fleet, or has taken it over.</summary>
     public bool IsOwner => IsFirstHubNode || Sites.Concat(Common).Any(Governs);
 
     /// <summary>What an operator must do for a site that has not received its topics.</summary>
     public string EnrolmentAdvice =>
-        "A site receives only its own topic and the common ones. It must connect to the hub once, "
+        "A site receives only its own topics and the common ones. It must connect to the hub once, "
         + "after this command has run there with the site's own name: "
         + $"gossip fleet add NAME {node.Self.Did}";
-
-    /// <summary>What to check if a node that belongs to the fleet lacks one of its topics.
-    /// </summary>
-    public string MissingTopicAdvice => IsSite
-        ? "Check the name, and that the hub has used the topic and is reachable. A site receives "
-            + "only its own topic and the common ones."
-        : "The first node of the hub must have used that topic, and must name this node in "
-            + "fleet.second-hub.";
 
     /// <summary>The names that have been awaited for longer than the catch-up timeout.</summary>
     public IEnumerable<string> OverdueTopics
@@ -74,20 +69,66 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
         Array.Exists(_ownerSuffixes, end => topic.Value.EndsWith(end, StringComparison.Ordinal))
         || PolicyOf(topic)?.Owner == node.Self.Did;
 
+    /// <summary>
+    /// Whether a topic has the latest values of a site. Without that site, it is an ordinary topic.
+    /// </summary>
+    public bool IsValues(TopicName topic) =>
+        ValuesLabel.Of(topic) is { } label && Contains(topic) && HasSite(label.Site);
+
+    /// <summary>Returns the topics of a site's name; normally one.</summary>
+    public TopicName[] FindSite(string site) => FindAll(FleetTopics.SitePrefix + site);
+
+    /// <summary>Returns the values topics by the names of their sites.</summary>
+    public ILookup<string, TopicName> ValuesBySite() =>
+        Values.ToLookup(topic => ValuesLabel.Of(topic)!.Site);
+
+    /// <summary>What to check if a node that belongs to the fleet lacks one of its topics.
+    /// </summary>
+    /// <param name="label">The label in <c>label@hub</c>.</param>
+    public string AdviceForMissing(string label) =>
+        (IsSite, ValuesLabel.OwnSetIn(label) ?? ValuesLabel.Parse(label)?.Set) switch
+        {
+            (true, null) =>
+                "Check the name, and that the hub has used the topic and is reachable. A site "
+                + "receives only its own topics and the common ones.",
+            (true, var set) => OwnValuesIn(set).Select(own => own.LengthRefusal).FirstOrDefault()
+                ?? $"The hub must be reachable and must have used the set '{set}', for example "
+                + "with AddSiteValues. If it has, repeat gossip fleet add there. A site receives "
+                + "only its own values.",
+            (false, null) =>
+                "The first node of the hub must have used that topic, and must name this node in "
+                + "fleet.second-hub.",
+            (false, var set) =>
+                "Check the site's name with gossip fleet list. The first node of the hub must have "
+                + $"used the set '{set}', and must name this node in fleet.second-hub.",
+        };
+
     public PolicyView? PolicyOf(TopicName topic) =>
         topics.Find(topic) is { } found ? facts.Policies.Of(found.Id) : null;
 
     public bool Governs(TopicName topic) => PolicyOf(topic) is { MayGovern: true };
 
-    /// <summary>Whether this is a common topic that this node creates on first use.</summary>
-    public bool CreatesOnUse(TopicName topic) =>
-        node.Options is { Preset: GossipPreset.Hub, Fleet.CommonTopic: true }
-        && FleetTopics.IsCommon(topic.Label) && topic.Owner == node.Self.Did && IsOwner;
+    /// <summary>Whether this is a common or a values topic that this node creates on first use.
+    /// </summary>
+    public bool CreatesOnUse(TopicName topic) => node.Options.Preset == GossipPreset.Hub
+        && (ValuesLabel.Of(topic) is { } values
+            ? HasSite(values.Site)
+            : node.Options.Fleet.CommonTopic && FleetTopics.IsCommon(topic.Label))
+        && topic.Owner == node.Self.Did && IsOwner;
 
     /// <summary>Returns the joined topics that <c>label@hub</c> can mean; normally one.</summary>
-    public TopicName[] FindAll(string label) => label == FleetTopics.OwnSiteLabel
-        ? [.. IsSite ? Sites : []]
-        : [.. topics.Labels.TopicsWith(new(label)).Where(Contains)];
+    public TopicName[] FindAll(string label)
+    {
+        if (label == FleetTopics.OwnSiteLabel)
+        {
+            return [.. IsSite ? Sites : []];
+        }
+
+        TopicName[] exact = [.. topics.Labels.TopicsWith(new(label)).Where(Contains)];
+        return exact is [] && IsSite && ValuesLabel.OwnSetIn(label) is { } set
+            ? [.. Values.Where(topic => ValuesLabel.Of(topic)!.Set == set)]
+            : exact;
+    }
 
     /// <summary>Returns null if this node has no such topic.</summary>
     /// <exception cref="GossipException">topic-ambiguous.</exception>
@@ -141,6 +182,11 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
     public Task WaitBrieflyAsync(string topic, CancellationToken stop) =>
         IsAwaited(topic) ? WaitAsync(topic, hasLimit: true, stop) : Task.CompletedTask;
 
+    private bool HasSite(string site) => FindSite(site).Length > 0;
+
+    private IEnumerable<ValuesLabel> OwnValuesIn(string set) =>
+        Sites.Select(site => new ValuesLabel(set, FleetTopics.SiteOf(site.Value)!));
+
     private async Task WaitAsync(string topic, bool hasLimit, CancellationToken stop)
     {
         var label = FleetTopics.LabelOf(topic)!.Value.Value;
@@ -190,8 +236,8 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
     private bool IsMissing(string label) =>
         !FindAll(label).Any(topics.IsReady) && ExpectsOffer(label);
 
-    private bool ExpectsOffer(string label) =>
-        IsSite || (FleetTopics.IsCommon(label) && !IsOwner);
+    private bool ExpectsOffer(string label) => IsSite
+        || ((FleetTopics.IsCommon(label) || ValuesLabel.Parse(label) is not null) && !IsOwner);
 
     private GossipException Missing(string label)
     {
@@ -201,7 +247,12 @@ internal sealed class HubTopics(NodeContext node, CarriedTopics topics, NodeFact
                 "policy-missing",
                 $"This node has not received the topic '{name}' yet. "
                 + (IsSite ? "If it was just added, try again in a few seconds. " : "")
-                + (IsSite && !Sites.Any() ? EnrolmentAdvice : MissingTopicAdvice))
+                + (IsSite && !Sites.Any() ? EnrolmentAdvice : AdviceForMissing(label)))
+            : node.Options.Preset == GossipPreset.Hub && ValuesLabel.Parse(label) is { } values
+            ? new GossipException(
+                "site-unknown",
+                $"The topic '{name}' cannot be used, because there is no site '{values.Site}'. To "
+                + "see all, run: gossip fleet list")
             : new GossipException(
                 "topic-unknown",
                 $"This node has no topic '{name}'. On a hub, gossip fleet list shows the sites. A "

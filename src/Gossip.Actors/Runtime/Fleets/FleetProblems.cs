@@ -12,7 +12,8 @@ internal sealed class FleetProblems(
 {
     private readonly Lock _gate = new();
 
-    /// <summary>Since when the hub has been connected without sharing this site's topic.</summary>
+    /// <summary>Since when the hub has been connected without sharing a topic of this site.
+    /// </summary>
     private TimeSpan? _unsharedSince;
 
     private bool IsEnrolled => node.Options.Preset != GossipPreset.Site || hub.Sites.Any();
@@ -54,10 +55,10 @@ internal sealed class FleetProblems(
     private string? FindReasonOfRefusal()
     {
         var isConnected = facts.Connected.Any(peer => node.Options.IsHubOfSite(peer.Did));
-        var isUnshared = isConnected && hub.Sites.Any() && !hub.Sites.Any(IsSharedByHub);
-        if (MeasureUnshared(isUnshared) >= node.Options.Times.CatchUpTimeout)
+        var unshared = isConnected ? FindUnshared() : null;
+        if (MeasureUnshared(unshared is not null) >= node.Options.Times.CatchUpTimeout)
         {
-            return "the hub is connected, but does not share the site's topic.";
+            return $"the hub is connected, but does not share {unshared}.";
         }
 
         return isConnected ? null : peerProblems.Current(facts.Peers)
@@ -65,6 +66,12 @@ internal sealed class FleetProblems(
                 && seen is { IsRefusal: true, Kind: not PeerProblemKind.Stalled })
             .Select(seen => $"the node {seen}").FirstOrDefault();
     }
+
+    private string? FindUnshared() => hub.Sites.Any() && !hub.Sites.Any(IsSharedByHub)
+        ? "the site's topic"
+        : hub.Values
+            .Where(topic => hub.PolicyOf(topic) is { MayWrite: true } && !IsSharedByHub(topic))
+            .Select(topic => $"the topic '{topic}'").FirstOrDefault();
 
     private bool IsSharedByHub(TopicName site) => topics.Find(site) is { } topic
         && facts.HoldingsOf(topic.Id)?.Copies.Any(copy => node.Options.IsHubOfSite(copy.Did))
@@ -86,7 +93,7 @@ internal sealed class FleetProblems(
             NodeProblemCodes.TopicAwaited,
             $"This node has not received the topic '{topic}', for which a consumer or a call has "
             + "been waiting for longer than times.catch-up-timeout.",
-            hub.MissingTopicAdvice)
+            hub.AdviceForMissing(topic[..^FleetTopics.HubSuffix.Length]))
         {
             Topic = topic,
         };

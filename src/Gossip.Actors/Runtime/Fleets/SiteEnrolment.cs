@@ -8,7 +8,8 @@ namespace Gossip.Actors.Runtime;
 /// a call completes one that was interrupted.
 /// </summary>
 internal sealed partial class SiteEnrolment(
-    NodeContext node, HubTopics hub, SiteRoster roster, TopicAdministration topics)
+    NodeContext node, HubTopics hub, SiteRoster roster, TopicAdministration topics,
+    ForgottenTopics forgotten)
 {
     /// <summary>Sites that are added at the same time share commits of the store.</summary>
     private const int SitesAtOnce = 32;
@@ -33,10 +34,12 @@ internal sealed partial class SiteEnrolment(
             common = [.. hub.Common];
         }
 
+        var sets = FindSets();
         var changed = 0;
         foreach (var some in sites.Chunk(SitesAtOnce))
         {
-            var results = await Task.WhenAll(some.Select(site => AddAsync(site, common, stop)))
+            var results = await Task
+                .WhenAll(some.Select(site => AddAsync(site, common, sets, replaced, stop)))
                 .ConfigureAwait(false);
             changed += results.Count(hasChanged => hasChanged);
         }
@@ -65,14 +68,10 @@ internal sealed partial class SiteEnrolment(
 
             // The site's topic comes last, because a repeated call finds the nodes there.
             var leaving = roster.FindKeysIn(topic, topic, named);
-            foreach (var affected in hub.Common.Append(topic))
+            foreach (var affected in hub.ValuesBySite()[site].Concat(hub.Common).Append(topic))
             {
-                // A node must not escape by rotating its key while it is being removed.
-                while (roster.FindKeysIn(affected, topic, named) is [var did, ..])
-                {
-                    var revocation = new PolicyCommand.Revoke(did) { FollowsRotations = true };
-                    await topics.GovernAsync(affected, revocation, stop).ConfigureAwait(false);
-                }
+                await RevokeAsync(affected, () => FindLeaving(affected, topic, named), stop)
+                    .ConfigureAwait(false);
             }
 
             Array.ForEach(leaving, did => NodeRemoved(node.Logger, did, site));
@@ -93,7 +92,11 @@ internal sealed partial class SiteEnrolment(
     /// </summary>
     public Task<int> TakeOverAsync(CancellationToken stop) => InTurnAsync(async () =>
     {
-        var foreign = hub.Sites.Concat(hub.Common).Where(topic => !hub.Governs(topic)).ToList();
+        var foreign = hub.Sites.Concat(hub.Common).Concat(hub.Values)
+            .Where(topic => !hub.Governs(topic)).ToList();
+
+        // The sites that this node could not govern may lack sets.
+        _completeSets.Clear();
         foreach (var topic in foreign)
         {
             await topics.GovernAsync(topic, new PolicyCommand.TakeOver(), stop)
@@ -168,9 +171,33 @@ internal sealed partial class SiteEnrolment(
     private TopicName? FindTopicOf(string site) =>
         FleetSite.RefusalOf(site) is null ? hub.Find(FleetTopics.SitePrefix + site) : null;
 
+    /// <summary>A node must not escape by rotating its key while it is being removed.</summary>
+    private async Task RevokeAsync(TopicName topic, Func<Did[]> findKeys, CancellationToken stop)
+    {
+        while (findKeys() is [var did, ..])
+        {
+            var revocation = new PolicyCommand.Revoke(did) { FollowsRotations = true };
+            await topics.GovernAsync(topic, revocation, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// After a restore, a values topic can have writers that the site's topic lacks. They leave
+    /// with the whole site.
+    /// </summary>
+    private Did[] FindLeaving(TopicName topic, TopicName site, Did[]? nodes) =>
+    [
+        .. roster.FindKeysIn(topic, site, nodes),
+        .. nodes is null && hub.IsValues(topic)
+            ? roster.FindKeysIn(topic, topic, null).Except(roster.HubNodesOf(site))
+            : [],
+    ];
+
     private void ThrowIfNotOwner(IEnumerable<string> sites)
     {
-        var affected = sites.Select(FindTopicOf).OfType<TopicName>().Concat(hub.Common).ToList();
+        var values = hub.ValuesBySite();
+        var affected = sites.Select(FindTopicOf).OfType<TopicName>().Concat(hub.Common)
+            .Concat(sites.SelectMany(site => values[site])).ToList();
         if (affected.FindAll(topic => !hub.Governs(topic)) is [var foreign, ..])
         {
             throw new GossipException(
@@ -221,7 +248,9 @@ internal sealed partial class SiteEnrolment(
         }
     }
 
-    private async Task<bool> AddAsync(FleetSite site, TopicName[] common, CancellationToken stop)
+    private async Task<bool> AddAsync(
+        FleetSite site, TopicName[] common, string[] sets, Dictionary<Did, Did> replaced,
+        CancellationToken stop)
     {
         var (topic, hasChanged) = await PrepareTopicAsync(FleetTopics.SitePrefix + site.Name, stop)
             .ConfigureAwait(false);
@@ -240,13 +269,15 @@ internal sealed partial class SiteEnrolment(
             }
         }
 
-        return hasChanged;
+        return await AddValuesAsync(site, sets, replaced, stop).ConfigureAwait(false) || hasChanged;
     }
 
     /// <summary>Creates a topic if necessary, and gives the second hub node its rights.</summary>
     private async Task<(TopicName Topic, bool HasChanged)> PrepareTopicAsync(
         string label, CancellationToken stop)
     {
+        await topics.WaitForRenameAsync(TopicName.Of(label, node.Self.Did), stop)
+            .ConfigureAwait(false);
         var existing = hub.Find(label);
         var topic = existing
             ?? (await topics.CreateAsync(label, new(), 0, stop).ConfigureAwait(false)).Name;

@@ -15,7 +15,8 @@ internal sealed class SiteFigures(
 
     public async Task<List<SiteStatus>> ListAsync(CancellationToken stop)
     {
-        var commonLags = hub.Common.SelectMany(LagsIn).ToLookup(lag => lag.Did, lag => lag.Behind);
+        var otherLags = hub.Common.Concat(hub.Values).SelectMany(LagsIn)
+            .ToLookup(lag => lag.Did, lag => lag.Behind);
         var shared = sharedKeys.Find().Select(key => $"{key}").ToHashSet();
         var sites = new List<SiteStatus>();
         foreach (var site in roster.List())
@@ -26,7 +27,7 @@ internal sealed class SiteFigures(
                 LastMessage = await FindLastArrivalAsync(topic, stop).ConfigureAwait(false),
                 SharedKeys = [.. site.Nodes.Where(shared.Contains)],
                 Lag = LagsIn(topic).Where(lag => site.Nodes.Contains(lag.Did))
-                    .Max(lag => (long?)lag.Behind + commonLags[lag.Did].Sum()),
+                    .Max(lag => (long?)lag.Behind + otherLags[lag.Did].Sum()),
             });
         }
 

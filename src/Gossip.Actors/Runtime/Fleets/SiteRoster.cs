@@ -30,6 +30,10 @@ internal sealed class SiteRoster(
             .Select(member => member.Did).Except(HubNodesOf(topic)),
     ];
 
+    /// <summary>Whether a site has any node, which it does until it is removed.</summary>
+    public bool HasNodes(string site) =>
+        Array.Exists(hub.FindSite(site), topic => SiteNodesOf(topic).Length > 0);
+
     /// <summary>
     /// Maps each key that was rotated in a topic of the fleet to its successor. Such a key may have
     /// leaked, so it is never invited again, even after its site was removed.
@@ -37,7 +41,8 @@ internal sealed class SiteRoster(
     public Dictionary<Did, Did> FindReplacedKeys()
     {
         var successors = new Dictionary<Did, Did>();
-        foreach (var rotated in hub.Sites.Concat(hub.Common).SelectMany(RotationsIn))
+        var topics = hub.Sites.Concat(hub.Common).Concat(hub.Values);
+        foreach (var rotated in topics.SelectMany(RotationsIn))
         {
             foreach (var key in rotated.Replaced)
             {
@@ -53,7 +58,7 @@ internal sealed class SiteRoster(
     /// separately, so these can be earlier or later keys than in the site's own topic. All
     /// successors of one key count as one node, because they share an invitation.
     /// </summary>
-    /// <param name="topic">A common topic, or the site's topic.</param>
+    /// <param name="topic">A common topic, or one of the site's own.</param>
     /// <param name="site">The site's topic.</param>
     /// <param name="nodes">Some of the site's nodes, or null for all.</param>
     public Did[] FindKeysIn(TopicName topic, TopicName site, Did[]? nodes)

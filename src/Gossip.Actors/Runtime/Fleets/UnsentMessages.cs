@@ -3,7 +3,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Actors.Runtime;
 
 /// <summary>
-/// Measures the messages of a site's topic that its hub lacks. It follows the position up to which
+/// Measures the messages of a site's topics that its hub lacks. It follows the position up to which
 /// a node of the hub has reported everything, and stores it for a start without a connection.
 /// </summary>
 internal sealed class UnsentMessages(
@@ -34,9 +34,16 @@ internal sealed class UnsentMessages(
         Finish = () => SaveAsync(TimeSpan.Zero),
     };
 
+    private static Backlog Sum(Backlog[] backlogs) =>
+        new(backlogs.Sum(backlog => backlog.Messages), backlogs.Max(backlog => backlog.Age))
+        {
+            IsEstimate = Array.Exists(backlogs, backlog => backlog.IsEstimate),
+        };
+
     private async Task MeasureAsync(CancellationToken stop)
     {
-        var own = hub.Sites.Where(topics.IsReady).Select(topics.Find).OfType<TopicRef>().ToList();
+        var own = hub.Sites.Concat(hub.Values).Where(topics.IsReady).Select(topics.Find)
+            .OfType<TopicRef>().ToList();
         _progress.Keys.Except(own.Select(t => t.Id)).ToList().ForEach(id => _progress.Remove(id));
         var backlogs = new List<Backlog?>();
         foreach (var topic in own)
@@ -47,7 +54,7 @@ internal sealed class UnsentMessages(
 
         if (!backlogs.Contains(null))
         {
-            Current = backlogs.MaxBy(backlog => backlog!.Messages);
+            Current = backlogs.Count == 0 ? null : Sum([.. backlogs.OfType<Backlog>()]);
         }
 
         await SaveAsync(SaveInterval).ConfigureAwait(false);

@@ -153,7 +153,8 @@ internal sealed class NodeCore : IAsyncDisposable
         // Fleets.
         HubTopics = new(node, Topics, Outputs.Facts);
         var roster = new SiteRoster(node, HubTopics, Outputs.PeerHistory, _connectionTable);
-        SiteEnrolment = new(node, HubTopics, roster, TopicAdministration);
+        SiteEnrolment = new(node, HubTopics, roster, TopicAdministration, _forgotten);
+        SiteValueSets = new(node, Topics, HubTopics, roster, SiteEnrolment, Latest);
         _sharedKeys = new(node, Outputs.Facts, Topics);
         SiteFigures = new(HubTopics, roster, Topics, Outputs.Facts, Storage, _sharedKeys);
         _fleetProblems = new(node, Topics, HubTopics, roster, Outputs.Facts, Outputs.PeerProblems);
@@ -185,7 +186,7 @@ internal sealed class NodeCore : IAsyncDisposable
             Actors, Groups, copies, Latest);
         _duplicates = new(
             node, Storage, Topics, Outputs.Facts, TopicAdministration, Removal.Leaving, Latest,
-            new(node, Storage, Outputs.Watermarks, withdrawalHost));
+            new(node, Storage, Outputs.Watermarks, withdrawalHost), HubTopics);
 
         var parts = new ActorParts
         {
@@ -293,6 +294,8 @@ internal sealed class NodeCore : IAsyncDisposable
     public HubTopics HubTopics { get; }
 
     public SiteEnrolment SiteEnrolment { get; }
+
+    public SiteValueSets SiteValueSets { get; }
 
     public SiteFigures SiteFigures { get; }
 
@@ -421,6 +424,7 @@ internal sealed class NodeCore : IAsyncDisposable
         Conditions.Start(Jobs);
         Withdrawals.Start();
         Jobs.Start(_duplicates.Job);
+        SiteValueSets.Start(Jobs);
         if (Options.IsSite)
         {
             Jobs.Start(_unsent.Job);

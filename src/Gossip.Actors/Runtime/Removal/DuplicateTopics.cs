@@ -13,7 +13,7 @@ namespace Gossip.Actors.Runtime;
 internal sealed class DuplicateTopics(
     NodeContext node, StoreAccess storage, CarriedTopics topics, NodeFacts facts,
     TopicAdministration administration, TopicLeaving leaving, LatestTopics latest,
-    MessageForwarder forwarder)
+    MessageForwarder forwarder, HubTopics hub)
 {
     /// <summary>Marks a first topic that may get its name at the next start.</summary>
     private const string ReadyMark = "\treturned";
@@ -145,9 +145,17 @@ internal sealed class DuplicateTopics(
             return;
         }
 
+        // The readers of a site's values follow the name to the first topic.
+        var isValues = hub.IsValues(second.Name);
+        if (isValues && facts.Policies.Of(first.Id) is { MayGovern: true })
+        {
+            await CopyValuesAsync(second, first, stop).ConfigureAwait(false);
+        }
+
         await storage.DoAsync(store => store.WriteReaderAsync(first.Id, new(ReadyMark, 0), stop))
             .ConfigureAwait(false);
-        if (latest.Find(second.Id) is not null || !await TryRenameAsync().ConfigureAwait(false))
+        if ((latest.Find(second.Id) is not null && !isValues)
+            || !await TryRenameAsync().ConfigureAwait(false))
         {
             _inUse[second.Id] = true;
         }
@@ -164,6 +172,18 @@ internal sealed class DuplicateTopics(
             {
                 return false;
             }
+        }
+    }
+
+    /// <summary>The copies of messages lack the writes that are old, or only in a snapshot.
+    /// </summary>
+    private async Task CopyValuesAsync(TopicRef second, TopicRef first, CancellationToken stop)
+    {
+        if (latest.Find(second.Id) is { } values)
+        {
+            await values.Follower.CatchUpAsync(stop).ConfigureAwait(false);
+            await forwarder.ForwardAsync(values.View.List("", null, int.MaxValue), first, stop)
+                .ConfigureAwait(false);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors.Runtime;
@@ -14,6 +15,27 @@ internal sealed class MessageForwarder(
 
     private const int PageEntries = 256;
     private const int PageBytes = 1024 * 1024;
+
+    /// <summary>Writes latest values again, each with the version that it has.</summary>
+    /// <exception cref="GossipException">An error of a publish.</exception>
+    public async Task ForwardAsync(
+        IEnumerable<KeyedWrite> values, TopicRef target, CancellationToken stop)
+    {
+        foreach (var value in values)
+        {
+            var version = value.Version.ToString(CultureInfo.InvariantCulture);
+            var copy = value.Content with
+            {
+                Headers =
+                [
+                    .. value.Content.Headers,
+                    new(LatestHeaders.Key, value.Key),
+                    new(LatestHeaders.Version, version),
+                ],
+            };
+            await host.PublishAsync(target.Id, [copy], stop).ConfigureAwait(false);
+        }
+    }
 
     /// <exception cref="GossipException">store-…, stopped, or an error of a publish.</exception>
     public Task ForwardAsync(TopicRef source, TopicRef target, CancellationToken stop) =>

@@ -18,7 +18,7 @@ internal sealed class HubNameResolver(GossipNode node)
     }
 
     /// <summary>
-    /// Runs after authorization, because it says why a topic is missing, or creates the common one.
+    /// Runs after authorization, because it says why a topic is missing, or creates it.
     /// </summary>
     public Task ResolveMissing(HttpContext context, RequestDelegate next) =>
         LabelIn(context) is null ? next(context) : UseAsync(context, next);

@@ -16,6 +16,7 @@ public static class FleetsPage
             .AddGossip(GossipOptions.Hub with { Listen = "127.0.0.1:0" })
             .AddMessage<Sale>("sale");
         gossip.WithConsumerGroup<Ledger, Sale>(FleetTopics.AllSites, "ledger");
+        gossip.AddMessage<Reading>("reading").AddSiteValues<Reading>("readings");
         using var host = builder.Build();
         await host.StartAsync(token);
         var hub = host.Services.GetRequiredService<GossipNode>();
@@ -44,6 +45,29 @@ public static class FleetsPage
     {
         await publisher.PublishAsync(FleetTopics.OwnSite, new Sale(42m));
     }
+
+    public static void ConfigureSite(GossipBuilder gossip)
+    {
+        gossip.AddMessage<Reading>("reading").AddLatest<Reading>(FleetTopics.OwnValues("readings"));
+    }
+
+    public static async Task ShowAsync(
+        ISiteValues<Reading> readings, TextWriter page, CancellationToken token)
+    {
+        await foreach (var (site, change) in readings.WatchAsync(cancellationToken: token))
+        {
+            await page.WriteLineAsync($"{site} {change.Key}: {change.Current?.Value.Celsius}");
+        }
+    }
+
+    public static async Task LimitAsync(ISiteValues<Limit> limits)
+    {
+        await limits.ForSite("oslo").PutAsync("freezer-1", new Limit(-18));
+    }
+
+    public sealed record Reading(double Celsius);
+
+    public sealed record Limit(double Celsius);
 
     public sealed record Sale(decimal Total);
 

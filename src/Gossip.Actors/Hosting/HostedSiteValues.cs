@@ -1,0 +1,70 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Hosting;
+
+namespace Gossip.Actors.Hosting;
+
+/// <summary>The values of all sites that services get. Calls wait until the node has started.
+/// </summary>
+internal sealed class HostedSiteValues<T>(
+    HostedMessaging messaging, IHostApplicationLifetime? host, string set, LatestOptions? options)
+    : ISiteValues<T>
+    where T : notnull
+{
+    private volatile ISiteValues<T>? _open;
+
+    public string SetName => set;
+
+    public ILatestValues<T> ForSite(string site) =>
+        new HostedLatestValues<T>(messaging, FleetTopics.SiteValues(set, site), options);
+
+    public Task<IReadOnlyList<SiteValue<T>>> ListAsync(
+        string prefix = "", CancellationToken cancellationToken = default) => messaging.CallAsync(
+        async node =>
+        {
+            var values = await OpenAsync(node, cancellationToken).ConfigureAwait(false);
+            return await values.ListAsync(prefix, cancellationToken).ConfigureAwait(false);
+        },
+        cancellationToken);
+
+    /// <summary>Ends when the application begins to stop, so that no request delays that.</summary>
+    public async IAsyncEnumerable<SiteChange<T>> WatchAsync(
+        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellationToken, host?.ApplicationStopping ?? default);
+        var changes = WatchOpenAsync(prefix, ending.Token).GetAsyncEnumerator(ending.Token);
+        await using (changes.ConfigureAwait(false))
+        {
+            while (await MoveNextAsync(changes).ConfigureAwait(false))
+            {
+                yield return changes.Current;
+            }
+        }
+    }
+
+    private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<SiteChange<T>> changes)
+    {
+        try
+        {
+            return await changes.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (messaging.IsShuttingDown)
+        {
+            return false;
+        }
+    }
+
+    private async IAsyncEnumerable<SiteChange<T>> WatchOpenAsync(
+        string prefix, [EnumeratorCancellation] CancellationToken stop)
+    {
+        var values = await messaging.CallAsync(node => OpenAsync(node, stop), stop)
+            .ConfigureAwait(false);
+        await foreach (var change in values.WatchAsync(prefix, stop).ConfigureAwait(false))
+        {
+            yield return change;
+        }
+    }
+
+    private async Task<ISiteValues<T>> OpenAsync(GossipNode node, CancellationToken stop) =>
+        _open ??= await node.Fleet.OpenValuesAsync<T>(set, options, stop).ConfigureAwait(false);
+}
