@@ -94,13 +94,15 @@ internal sealed partial class SiteEnrolment
     private Did[] FindRemovedIn(TopicName values)
     {
         if (!hub.Governs(values) || hub.FindSite(ValuesLabel.Of(values)!.Site) is not [var site]
-            || hub.PolicyOf(site) is not { FormerWriters: [_, ..] former })
+            || hub.PolicyOf(site) is not { FormerWriters: [_, ..] former } policy)
         {
             return [];
         }
 
+        // A node that was added again stays, also if its rotation has yet to reach the values.
         var current = roster.SiteNodesOf(site);
-        Did[] removed = [.. former.Select(writer => writer.Did).Except(current)];
+        var rotated = policy.RotatedInvitations.Where(r => !r.IsRevoked).SelectMany(r => r.All);
+        Did[] removed = [.. former.Select(writer => writer.Did).Except(current).Except(rotated)];
         var keys = roster.FindKeysIn(values, site, removed).Except(current);
         return [.. keys.Except(roster.HubNodesOf(values))];
     }
