@@ -49,6 +49,10 @@ internal sealed class OneSiteValues<T>(
         string prefix = "", CancellationToken cancellationToken = default) =>
         FollowAsync((values, stop) => values.WatchAsync(prefix, stop), cancellationToken);
 
+    public IAsyncEnumerable<IReadOnlyList<LatestChange<T>>> WatchBatchesAsync(
+        string prefix = "", CancellationToken cancellationToken = default) =>
+        FollowAsync((values, stop) => values.WatchBatchesAsync(prefix, stop), cancellationToken);
+
     public ValueTask<bool> IsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull => new(CallAsync(

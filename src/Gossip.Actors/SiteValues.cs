@@ -16,7 +16,7 @@ internal sealed class SiteValues<T>(GossipNode node, string set, LatestOptions o
     /// </summary>
     private static readonly TimeSpan RosterInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Each of these logs an unreadable value only once, so they are kept.</summary>
+    /// <summary>Each of these counts the unreadable values for its log, so they are kept.</summary>
     private readonly ConditionalWeakTable<LatestTopic, LatestValues<T>> _readers = [];
 
     public string SetName => set;

@@ -14,6 +14,7 @@ builder.Services.AddGossipOutbox<OfficeContext>();
 builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"))
     .AddRetailMessages()
     .AddLatest<Price>(FleetTopics.Common)
+    .AddSiteValues<SaleRecorded>(Messages.LastSales)
     .WithConsumerGroup<ReceiptIssuer, SaleRecorded>(FleetTopics.AllSites, "receipts")
     .WithConsumerGroup<PointsDesk, PointsRequest>(FleetTopics.AllSites, "points");
 
@@ -30,6 +31,9 @@ app.MapPut("/prices/{product}", async (string product, Price price, ILatestValue
 });
 
 app.MapGet("/receipts", (OfficeContext db) => db.Receipts.ToListAsync());
+app.MapGet("/last-sales", async (ISiteValues<SaleRecorded> sales) =>
+    from last in await sales.ListAsync()
+    select new { Shop = last.Site, Product = last.Current.Key, last.Current.Value.Customer });
 
 // Only names that every shop can store are accepted.
 app.MapPut(

@@ -16,6 +16,9 @@ public sealed record PointsReply(int Points);
 
 public static class Messages
 {
+    /// <summary>The set in which each shop has the last sale of each product.</summary>
+    public const string LastSales = "last-sales";
+
     /// <summary>Both applications must know each type by the same name.</summary>
     public static GossipBuilder AddRetailMessages(this GossipBuilder gossip) => gossip
         .AddMessage<Price>("price")

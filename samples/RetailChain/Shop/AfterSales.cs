@@ -1,27 +1,27 @@
 using Gossip.Actors;
+using Gossip.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 
 namespace RetailChain.Shop;
 
-/// <summary>
-/// Files the receipt of a sale, and later reminds the customer to write a review. Both steps can be
-/// repeated without harm, so they need no inbox.
+/// <summary>Files the receipt of a sale, and later reminds the customer to write a review.
 /// </summary>
-public sealed class AfterSales(ShopContext db, IGossipPublisher publisher, ShopSettings settings)
+public sealed class AfterSales(ShopContext db, ShopSettings settings)
     : IMessageHandler<ReceiptIssued>, IMessageHandler<ReminderDue>
 {
-    public async Task HandleAsync(
-        Message<ReceiptIssued> message, CancellationToken cancellationToken)
-    {
-        var (saleId, receiptId) = message.Value;
-        await publisher.PublishAsync(
-            FleetTopics.OwnSite,
-            new ReminderDue(saleId),
-            new() { Delay = settings.ReminderDelay, MessageId = $"reminder/{saleId}" },
-            cancellationToken);
-        await db.Sales.Where(sale => sale.Id == saleId).ExecuteUpdateAsync(
-            set => set.SetProperty(sale => sale.ReceiptId, receiptId), cancellationToken);
-    }
+    public Task HandleAsync(Message<ReceiptIssued> message, CancellationToken cancellationToken) =>
+        db.HandleOnceAsync("shop-receipts", message, async () =>
+        {
+            var (saleId, receiptId) = message.Value;
+            var sale = await db.Sales.SingleAsync(sale => sale.Id == saleId, cancellationToken);
+            sale.ReceiptId = receiptId;
+
+            // Another purchase replaces the reminder that waits for this customer.
+            db.Publish(
+                FleetTopics.OwnSite,
+                new ReminderDue(saleId),
+                new() { Delay = settings.ReminderDelay, DelayKey = $"reminder/{sale.Customer}" });
+        }, cancellationToken);
 
     public Task HandleAsync(Message<ReminderDue> message, CancellationToken cancellationToken) =>
         db.Sales.Where(sale => sale.Id == message.Value.SaleId).ExecuteUpdateAsync(

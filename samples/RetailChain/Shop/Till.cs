@@ -34,16 +34,19 @@ public static class Till
         Purchase purchase, ILatestValues<Price> prices, ShopContext db, CancellationToken token)
     {
         var (customer, product) = purchase;
-        if (string.IsNullOrEmpty(customer) || string.IsNullOrEmpty(product)
+        if (customer is not { Length: > 0 and <= 50 } || string.IsNullOrEmpty(product)
             || await prices.GetAsync(product, token) is not { } price)
         {
-            return Results.BadRequest("A sale needs a customer, and a product that has a price.");
+            return Results.BadRequest(
+                "A sale needs a customer of up to 50 characters, and a product that has a price.");
         }
 
-        // The sale and its message are saved in one transaction.
+        // The sale, its message and the product's last sale are saved in one transaction.
         var sale = new Sale(Guid.CreateVersion7(), customer, product, price.Value.Amount);
         db.Sales.Add(sale);
-        db.Publish(FleetTopics.OwnSite, new SaleRecorded(sale.Id, customer, sale.Amount));
+        var recorded = new SaleRecorded(sale.Id, customer, sale.Amount);
+        db.Publish(FleetTopics.OwnSite, recorded);
+        db.PutLatest(FleetTopics.OwnValues(Messages.LastSales), product, recorded);
         await db.SaveChangesAsync(token);
         return Results.Ok(sale);
     }

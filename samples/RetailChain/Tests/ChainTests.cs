@@ -76,6 +76,18 @@ public sealed class ChainTests(Chain chain, ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task The_office_sees_the_last_sale_of_a_shop()
+    {
+        await SellAsync(Oslo, "finn");
+
+        await Wait.UntilAsync(async () =>
+        {
+            var last = Assert.Single(await chain.Office.ListAsync("/last-sales", "finn"));
+            Assert.Equal("oslo tea", $"{last["shop"]} {last["product"]}");
+        });
+    }
+
+    [Fact]
     public async Task Concurrent_requests_each_get_their_own_reply()
     {
         await SellAsync(chain.Shops["bergen"], "dora", times: 2);

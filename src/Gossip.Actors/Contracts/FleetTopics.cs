@@ -23,7 +23,7 @@ public static class FleetTopics
     internal const string CommonLabel = "fleet";
     internal const string OwnSiteLabel = "site";
     internal const string SitePrefix = "site/";
-    internal const string ValuesPrefix = "values/";
+    internal const string ValuesPrefix = "_values/";
     internal const string HubSuffix = "@hub";
 
     /// <summary>Returns the name of one site's topic.</summary>
@@ -54,7 +54,7 @@ public static class FleetTopics
 
     /// <summary>Returns the name of one site's latest values in a set.</summary>
     /// <param name="set">See <see cref="OwnValues"/>.</param>
-    /// <param name="site">The site. Both names together can have 56 characters.</param>
+    /// <param name="site">The site. Both names together can have 55 characters.</param>
     /// <exception cref="ArgumentException">A name is invalid, or both are too long.</exception>
     public static string SiteValues(string set, string site)
     {

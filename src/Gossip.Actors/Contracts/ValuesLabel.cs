@@ -2,7 +2,7 @@ using Gossip.Actors.Protocol;
 
 namespace Gossip.Actors;
 
-/// <summary>The label <c>values/SET/SITE</c> of the topic with one site's values in a set.
+/// <summary>The label <c>_values/SET/SITE</c> of the topic with one site's values in a set.
 /// </summary>
 internal sealed record ValuesLabel(string Set, string Site)
 {
@@ -30,7 +30,7 @@ internal sealed record ValuesLabel(string Set, string Site)
             ? Parse(topic.Label)
             : null;
 
-    /// <summary>Returns the set in <c>values/SET</c>; null for any other label.</summary>
+    /// <summary>Returns the set in <c>_values/SET</c>; null for any other label.</summary>
     public static string? OwnSetIn(string label) =>
         PartsOf(label) is [var set] && IsSet(set) ? set : null;
 

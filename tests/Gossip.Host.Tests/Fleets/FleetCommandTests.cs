@@ -27,13 +27,13 @@ public sealed class FleetCommandTests : IAsyncLifetime
         await using var hub = await ServedHub.StartAsync(_cluster);
         var oslo = await _cluster.EnrolAsync("oslo", hub.Node);
 
-        var put = await hub.RunAsync("latest put values/limits/oslo@hub t1 8");
+        var put = await hub.RunAsync("latest put _values/limits/oslo@hub t1 8");
 
         Assert.Equal((0, ""), (put.Code, put.Error));
         Assert.Equal(["8"], await oslo.ReadTextsAsync(FleetTopics.OwnValues("limits"), 1));
         Assert.Contains(
             "there is no site 'olso'",
-            (await hub.RunAsync("latest put values/limits/olso@hub t1 8")).Error);
+            (await hub.RunAsync("latest put _values/limits/olso@hub t1 8")).Error);
     }
 
     [Fact]

@@ -193,7 +193,7 @@ public sealed class FleetAccidentTests : IAsyncLifetime
         await UntilAsync(() => Has(hub, NodeProblemCodes.TopicForgotten), "the hub is degraded");
         await UntilAsync(
             () => site.Status().Problems.Any(problem =>
-                problem.Message.Contains("share the topic 'values/", StringComparison.Ordinal)),
+                problem.Message.Contains("share the topic '_values/", StringComparison.Ordinal)),
             "the site is degraded");
 
         await hub.Fleet.AddAsync("oslo", [$"{site.Did}"]);

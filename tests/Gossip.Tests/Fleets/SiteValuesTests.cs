@@ -41,7 +41,7 @@ public sealed class SiteValuesTests : IAsyncLifetime
         await ExpectAsync(readings, "bergen t1=7", "oslo door=open", "oslo t1=4");
         Assert.Equal(2, (await readings.ListAsync("t")).Count);
         Assert.Equal(
-            ["site/bergen", "values/limits/bergen", "values/readings/bergen"],
+            ["site/bergen", "_values/limits/bergen", "_values/readings/bergen"],
             await TopicsOfAsync(hub, bergen.Did));
         await inOslo.DeleteAsync("t1");
         Assert.Equal("oslo t1=", await NextAsync(watch));
@@ -84,15 +84,15 @@ public sealed class SiteValuesTests : IAsyncLifetime
         var oslo = await _cluster.EnrolAsync("oslo", hub);
         var spare = Did.Parse(FleetNodes.NewDid());
         await hub.Fleet.AddAsync("oslo", [$"{spare}"]);
-        Assert.Contains("values/readings/oslo", await TopicsOfAsync(hub, spare));
+        Assert.Contains("_values/readings/oslo", await TopicsOfAsync(hub, spare));
         await (await OpenOwnAsync(oslo)).PutAsync("t1", "4");
         await using var watch = readings.WatchAsync().GetAsyncEnumerator();
         Assert.Equal("oslo t1=4", await NextAsync(watch));
 
         await hub.Fleet.RemoveAsync("oslo", [$"{spare}"]);
         Assert.Empty(await TopicsOfAsync(hub, spare));
-        Assert.Contains("values/readings/oslo", await TopicsOfAsync(hub, oslo.Did));
-        await hub.Policies.InviteAsync(TopicName.Of("values/readings/oslo", hub.Did), spare, new());
+        Assert.Contains("_values/readings/oslo", await TopicsOfAsync(hub, oslo.Did));
+        await hub.Policies.InviteAsync(TopicName.Of("_values/readings/oslo", hub.Did), spare, new());
         await hub.Fleet.RemoveAsync("oslo");
 
         Assert.Empty(await TopicsOfAsync(hub, spare));
@@ -137,16 +137,16 @@ public sealed class SiteValuesTests : IAsyncLifetime
         await hub.Fleet.AddAsync("oslo", [$"{gone}"]);
         await hub.Fleet.RemoveAsync("oslo", [$"{gone}"]);
         await hub.Fleet.AddAsync(new string('a', 59), [FleetNodes.NewDid()]);
-        var begun = await hub.Policies.CreateAsync("values/readings/oslo", new());
+        var begun = await hub.Policies.CreateAsync("_values/readings/oslo", new());
         await hub.Policies.InviteAsync(begun.Name, gone, new());
-        await hub.Policies.CreateAsync("values/other/topic", new());
+        await hub.Policies.CreateAsync("_values/other/topic", new());
         await _cluster.StopAsync(hub);
 
         hub = await _cluster.StartHubAsync(new() { CommonTopic = false });
 
         await Cluster.UntilAsync(
-            async () => await TopicsOfAsync(hub, oslo) is [_, "values/readings/oslo"]
-                && await TopicsOfAsync(hub, bergen) is [_, "values/readings/bergen"]
+            async () => await TopicsOfAsync(hub, oslo) is [_, "_values/readings/oslo"]
+                && await TopicsOfAsync(hub, bergen) is [_, "_values/readings/bergen"]
                 && await TopicsOfAsync(hub, gone) is [] && hub.LatestTopics.Count == 2,
             () => "the set is incomplete");
 
@@ -238,7 +238,7 @@ public sealed class SiteValuesTests : IAsyncLifetime
     [Fact]
     public void Names_that_cannot_be_part_of_a_label_are_refused()
     {
-        Assert.Equal("values/readings@hub", FleetTopics.OwnValues(Readings));
+        Assert.Equal("_values/readings@hub", FleetTopics.OwnValues(Readings));
         Assert.Equal(64 + 4, FleetTopics.SiteValues(Readings, new('a', 48)).Length);
         Assert.Throws<ArgumentException>(() => FleetTopics.SiteValues(Readings, new('a', 49)));
         Assert.Throws<ArgumentException>(() => FleetTopics.SiteValues(Readings, "a/b"));
