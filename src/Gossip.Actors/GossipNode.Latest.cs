@@ -8,6 +8,12 @@ public sealed partial class GossipNode
     /// <summary>The latest-value topics of this node, by name.</summary>
     public IReadOnlyList<LatestStatus> LatestTopics => _node.Latest.Statuses;
 
+    /// <summary>
+    /// The bytes of memory that all latest values may take, as the setting
+    /// <see cref="GossipLimitOptions.LatestMemoryMax"/> or its default gives them.
+    /// </summary>
+    public long LatestMemoryLimit => _node.Latest.MemoryLimit;
+
     internal LatestTopics Latest => _node.Latest;
 
     /// <summary>

@@ -155,7 +155,7 @@ internal sealed class SiteValues<T>(GossipNode node, string set, LatestOptions o
         async ValueTask ReportAsync(LatestChange<T> change)
         {
             await changes.WriteAsync(new(site, change), stop).ConfigureAwait(false);
-            _ = change.Current is null ? keys.Remove(change.Key) : keys.Add(change.Key);
+            _ = change.IsDeleted ? keys.Remove(change.Key) : keys.Add(change.Key);
         }
     }
 

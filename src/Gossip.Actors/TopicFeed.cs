@@ -8,7 +8,7 @@ namespace Gossip.Actors;
 /// <summary>
 /// Sends an ordinary actor the messages or entries of a topic, in this node's order of delivery.
 /// The next one follows when the actor has answered with <see cref="Ack"/>, so its mailbox holds
-/// one, however far it is behind. The feed ends with the actor, and with the node. If the store
+/// one, however far it is behind. The feed ends with the actor, and at a shutdown. If the store
 /// fails, it tries again. It logs an error and ends after any other failure, such as a position
 /// that the node refuses after a restore; watch the feed to notice that.
 /// </summary>

@@ -173,7 +173,7 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
     [Fact]
     public async Task The_database_in_memory_that_the_refusal_suggests_works()
     {
-        var text = $"Data Source={Guid.NewGuid():N};Mode=Memory;Cache=Shared";
+        var text = $"Data Source={Guid.CreateVersion7():N};Mode=Memory;Cache=Shared";
         await using var keeper = new SqliteConnection(text);
         await keeper.OpenAsync();
         await using var shop = new Shop(null) { Provider = o => o.UseSqlite(text) };

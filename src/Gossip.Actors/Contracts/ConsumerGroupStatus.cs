@@ -52,7 +52,8 @@ public sealed record GroupWorkerStatus(string Name, string Node, string State, i
 /// <summary>The result of sending dead letters back.</summary>
 /// <param name="SentBack">The number of messages that the group will handle again.</param>
 /// <param name="Unavailable">
-/// The number of dead letters that stay, because this node has no usable copy of their messages.
+/// The number of dead letters that stay, because this node has no usable copy of their messages, or
+/// because those have expired.
 /// </param>
 /// <param name="HasMore">Whether the limit of one call was reached before the last one.</param>
 public sealed record DeadLetterRetry(int SentBack, int Unavailable, bool HasMore)

@@ -81,8 +81,7 @@ public static class GossipServiceCollectionExtensions
     {
         ValuesLabel.CheckSet(set);
         services.TryAddKeyedSingleton<ISiteValues<T>>(set, (p, _) => new HostedSiteValues<T>(
-            p.GetRequiredService<HostedMessaging>(), p.GetService<IHostApplicationLifetime>(), set,
-            options));
+            p.GetRequiredService<HostedMessaging>(), set, options));
         services.TryAddSingleton(p => p.GetRequiredKeyedService<ISiteValues<T>>(set));
         return services;
     }

@@ -1,12 +1,11 @@
 using System.Runtime.CompilerServices;
-using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Actors.Hosting;
 
 /// <summary>The values of all sites that services get. Calls wait until the node has started.
 /// </summary>
 internal sealed class HostedSiteValues<T>(
-    HostedMessaging messaging, IHostApplicationLifetime? host, string set, LatestOptions? options)
+    HostedMessaging messaging, string set, LatestOptions? options)
     : ISiteValues<T>
     where T : notnull
 {
@@ -26,33 +25,9 @@ internal sealed class HostedSiteValues<T>(
         },
         cancellationToken);
 
-    /// <summary>Ends when the application begins to stop, so that no request delays that.</summary>
-    public async IAsyncEnumerable<SiteChange<T>> WatchAsync(
-        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
-            cancellationToken, host?.ApplicationStopping ?? default);
-        var changes = WatchOpenAsync(prefix, ending.Token).GetAsyncEnumerator(ending.Token);
-        await using (changes.ConfigureAwait(false))
-        {
-            while (await MoveNextAsync(changes).ConfigureAwait(false))
-            {
-                yield return changes.Current;
-            }
-        }
-    }
-
-    private async ValueTask<bool> MoveNextAsync(IAsyncEnumerator<SiteChange<T>> changes)
-    {
-        try
-        {
-            return await changes.MoveNextAsync().ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (messaging.IsShuttingDown)
-        {
-            return false;
-        }
-    }
+    public IAsyncEnumerable<SiteChange<T>> WatchAsync(
+        string prefix = "", CancellationToken cancellationToken = default) =>
+        messaging.UntilShutdownAsync(stop => WatchOpenAsync(prefix, stop), cancellationToken);
 
     private async IAsyncEnumerable<SiteChange<T>> WatchOpenAsync(
         string prefix, [EnumeratorCancellation] CancellationToken stop)

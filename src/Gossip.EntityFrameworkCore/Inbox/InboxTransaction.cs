@@ -81,8 +81,8 @@ internal sealed class InboxTransaction(DbContext db, string consumer, string key
     private async Task ConfirmAsync(InboxRecord record, CancellationToken stop)
     {
         const string Ended =
-            "The transaction of HandleOnceAsync has ended or failed inside the handler, so nothing "
-            + "was committed. Do not continue after a database error, or set a savepoint before "
+            "The transaction of HandleOnceAsync has ended or failed inside the handler, so it was "
+            + "not committed. Do not continue after a database error, or set a savepoint before "
             + "the statement that may fail and roll back to it.";
         try
         {

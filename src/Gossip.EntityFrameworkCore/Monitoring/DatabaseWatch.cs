@@ -15,7 +15,7 @@ internal sealed class DatabaseWatch
     private static readonly string[] PlaceKeys =
     [
         "host", "server", "address", "addr", "data source", "datasource", "filename", "port",
-        "database", "db", "initial catalog", "search path", "searchpath",
+        "database", "db", "initial catalog", "search path", "searchpath", "options",
     ];
 
     private readonly ConcurrentDictionary<string, bool> _saved = new();

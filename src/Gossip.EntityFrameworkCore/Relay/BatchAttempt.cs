@@ -7,7 +7,12 @@ namespace Gossip.EntityFrameworkCore;
 /// One attempt to publish a batch. Afterwards, each row is published, has failed, or stays as it is
 /// because an earlier row of its key has failed.
 /// </summary>
-internal sealed class BatchAttempt(IGossipPublisher publisher, GossipNode node, string topic)
+/// <param name="publisher">Publishes ordinary messages.</param>
+/// <param name="node">Writes latest values.</param>
+/// <param name="topic">The topic of all rows.</param>
+/// <param name="readAt">When the rows were read, in Unix milliseconds.</param>
+internal sealed class BatchAttempt(
+    IGossipPublisher publisher, GossipNode node, string topic, long readAt)
 {
     /// <summary>
     /// The wait is short because the topic's next batch waits too. Slower peers lose nothing: the
@@ -89,9 +94,20 @@ internal sealed class BatchAttempt(IGossipPublisher publisher, GossipNode node, 
                 .ConfigureAwait(false);
         }
 
-        // The node has the topic's earlier rows, so the default version wins over them.
         await ThrowIfMissingAsync(node, topic, stop).ConfigureAwait(false);
         var values = await node.OpenLatestAsync(topic, null, stop).ConfigureAwait(false);
+
+        // The node has the topic's earlier rows. With the time of the write instead of the read,
+        // a relay that was frozen would also win over rows that another has published since.
+        for (var i = 0; i < writes.Count; i++)
+        {
+            if (writes[i].Key is { } key)
+            {
+                var current = await values.GetVersionAsync(key, stop).ConfigureAwait(false);
+                writes[i] = writes[i] with { Version = Math.Max(readAt * 1000, current + 1 ?? 0) };
+            }
+        }
+
         return await values.WriteAsync(writes, options, stop).ConfigureAwait(false);
     }
 

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Security.Cryptography;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -16,19 +17,12 @@ internal sealed class DatabaseCheck(Outbox outbox)
     private static readonly byte[] Body = [.. Enumerable.Range(0, 256).Select(i => (byte)i)];
 
     /// <summary>No topic has such a name, and each check has its own.</summary>
-    private readonly string _topic = $"*check {Guid.NewGuid():N}";
+    private readonly string _topic = $"*check {RandomNumberGenerator.GetHexString(16)}";
 
     /// <summary>Runs no statement, because it could be part of another's transaction.</summary>
     public Task<DatabaseRefusal?> CheckConnectionAsync() =>
-        outbox.UseContextAsync(one => outbox.UseContextAsync(other => Task.FromResult(
-            one.Database.IsRelational()
-            && one.Database.GetDbConnection() == other.Database.GetDbConnection()
-                ? new DatabaseRefusal(
-                    "cannot use contexts that share one connection, because it would publish "
-                    + "messages whose transactions are still open. Configure a connection string "
-                    + "instead. For SQLite in memory, use 'Data Source=NAME;Mode=Memory;"
-                    + "Cache=Shared', and keep one connection open.")
-                : null)));
+        outbox.UseContextAsync(
+            one => outbox.UseContextAsync(other => Task.FromResult(Compare(one, other))));
 
     /// <exception cref="DbException">The database has refused a statement.</exception>
     public async Task<DatabaseRefusal?> CheckRoundTripAsync(DbContext db, CancellationToken stop)
@@ -62,6 +56,22 @@ internal sealed class DatabaseCheck(Outbox outbox)
         return new(
             "has a table that keeps rows after a rollback, so it would publish their messages. Use "
             + "a storage engine with transactions.");
+    }
+
+    private static DatabaseRefusal? Compare(DbContext one, DbContext other)
+    {
+        if (!one.Database.IsRelational())
+        {
+            return new("needs a relational database. For tests, use SQLite.");
+        }
+
+        return one.Database.GetDbConnection() == other.Database.GetDbConnection()
+            ? new(
+                "cannot use contexts that share one connection, because it would publish messages "
+                + "whose transactions are still open. Configure a connection string instead. For "
+                + "SQLite in memory, use 'Data Source=NAME;Mode=Memory;Cache=Shared', and keep one "
+                + "connection open.")
+            : null;
     }
 
     private async Task<DatabaseRefusal?> UseRowsAsync(DbContext db, CancellationToken stop)

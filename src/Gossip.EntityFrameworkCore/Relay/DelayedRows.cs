@@ -23,8 +23,10 @@ internal sealed class DelayedRows(Outbox outbox, string topic)
         var obsolete = rivals.GroupBy(rival => rival.Name).SelectMany(FindObsolete).ToHashSet();
         await db.DeleteMessagesAsync([.. obsolete], stop).ConfigureAwait(false);
 
+        // Even a row that is due takes its place among the others by its time.
         var now = outbox.Clock.DueBy;
-        var early = replacing.Where(row => row.DueAt > now).Select(row => row.Id).ToList();
+        var early = replacing.Where(row => row.NotBefore == 0 || row.DueAt > now)
+            .Select(row => row.Id).Except(obsolete).ToList();
         if (early.Count > 0)
         {
             await db.MessagesWithIds(early).ExecuteUpdateAsync(

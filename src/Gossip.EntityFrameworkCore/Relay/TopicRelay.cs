@@ -105,6 +105,7 @@ internal sealed class TopicRelay(
             return Next.Sleep;
         }
 
+        var readAt = outbox.Clock.Now;
         var (rows, isFull) = await _rows.ReadBatchAsync(db, stop).ConfigureAwait(false);
         if (rows.Count == 0)
         {
@@ -125,7 +126,7 @@ internal sealed class TopicRelay(
         }
 
         rows = await _delayed.ResolveAsync(db, rows, stop).ConfigureAwait(false);
-        var attempt = new BatchAttempt(publisher, outbox.Node, topic);
+        var attempt = new BatchAttempt(publisher, outbox.Node, topic, readAt);
         await _repeats.PublishAsync(attempt, rows, stop).ConfigureAwait(false);
         await RecordAsync(db, attempt, state.OrderToken, stop).ConfigureAwait(false);
         return attempt.SeemsCutOff ? Next.StepAside : isFull ? Next.Continue : Next.CollectRows;

@@ -65,13 +65,16 @@ internal static class OutboxWriter
         });
 
         // A delayed row has no order with ordinary ones, so its failure must not hold them up.
-        var orderKey = instructions.LatestKey ?? serialized.PartitionKey;
+        var orderKey = instructions.LatestKey ?? options.DelayKey ?? serialized.PartitionKey;
+        var isApart = isDelayed || instructions.Replaces;
         return new()
         {
             Topic = topic,
             MessageId = options.DelayKey ?? id,
             HasRandomId = (options.DelayKey ?? options.MessageId) is null,
-            KeyHash = orderKey is null ? null : HashOf(isDelayed ? $"\0{orderKey}" : orderKey),
+            KeyHash = orderKey is null || instructions.Cancels
+                ? null
+                : HashOf(isApart ? $"\0{orderKey}" : orderKey),
             Peers = Math.Max(options.Acks.PeerCount, outbox.Options.Acks.PeerCount),
             DueAt = dueAt,
 

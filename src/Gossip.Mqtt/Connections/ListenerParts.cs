@@ -33,7 +33,7 @@ internal sealed class ListenerParts
         CatchUp = new(Messages, Live);
         Shared = new(context, topic.Values.Topic, peers);
         Parked = new(context, peers);
-        Quota = new(context.Options.MaxRecordBytes, context.Time);
+        Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time);
         Directory = new(context, Records, Clients, Parked, Quota, silence, peers);
         _settler = new(context, Records, Wills, Directory, Clients, silence);
         _upkeep = new(Clients, Records, Live);

@@ -9,7 +9,10 @@ namespace Gossip.Mqtt.Upkeep;
 /// out all new clients. A name may use as much as remains free, so it never gets more than half.
 /// Thread-safe.
 /// </summary>
-internal sealed class RecordQuota(long bytesMax, TimeProvider time)
+/// <param name="topicBytesMax">The limit of the topic's live data.</param>
+/// <param name="memoryMax">The node's limit for the memory of all latest values.</param>
+/// <param name="time">Measures how long an expired record remains.</param>
+internal sealed class RecordQuota(long topicBytesMax, long memoryMax, TimeProvider time)
 {
     public const string Refusal =
         "The sessions of its name use more space than remains for all others. Stop the client "
@@ -17,6 +20,9 @@ internal sealed class RecordQuota(long bytesMax, TimeProvider time)
 
     /// <summary>What the topic adds to a key and its value.</summary>
     private const int RecordOverhead = 64;
+
+    /// <summary>What they take in memory besides their bytes.</summary>
+    private const int MemoryOverhead = 512;
 
     /// <summary>A will of this size is about as harmless as the rest of a record.</summary>
     private const int SmallWillBytes = 1024;
@@ -27,12 +33,17 @@ internal sealed class RecordQuota(long bytesMax, TimeProvider time)
     private readonly Queue<(long At, string Key, Charge Charge)> _expired = [];
     private long _bytes;
 
+    private long BytesMax => Math.Min(topicBytesMax, memoryMax);
+
+    /// <summary>Scaled so that the quota is used up before either limit is reached.</summary>
+    private int Overhead => (int)Math.Max(RecordOverhead, MemoryOverhead * BytesMax / memoryMax);
+
     public bool IsExceededBy(string name)
     {
         lock (_gate)
         {
             ReleaseForgotten();
-            return _bytesByName.GetValueOrDefault(name) > bytesMax - _bytes;
+            return _bytesByName.GetValueOrDefault(name) > BytesMax - _bytes;
         }
     }
 
@@ -43,7 +54,7 @@ internal sealed class RecordQuota(long bytesMax, TimeProvider time)
 
     public void Update(string key, string name, int valueBytes)
     {
-        var charge = new Charge(name, key.Length + valueBytes + RecordOverhead);
+        var charge = new Charge(name, key.Length + valueBytes + Overhead);
         lock (_gate)
         {
             Release(key);

@@ -67,7 +67,7 @@ public sealed class MariaDbServer : IAsyncLifetime
     /// <summary>Returns the connection string of a new, empty database.</summary>
     public async Task<string> CreateDatabaseAsync()
     {
-        var name = $"test{Guid.NewGuid():N}";
+        var name = $"test{Guid.CreateVersion7():N}";
         await RunAsync($"CREATE DATABASE {name}");
         return ConnectionTo(name);
     }

@@ -88,7 +88,7 @@ public sealed class OtherProviderTests(MariaDbServer server) : IClassFixture<Mar
     {
         var connection = provider is Microting or Oracle
             ? await server.CreateDatabaseAsync()
-            : $"{SqlServer};Database=test{Guid.NewGuid():N}";
+            : $"{SqlServer};Database=test{Guid.CreateVersion7():N}";
         var shop = new Shop(null)
         {
             Provider = options => _ = provider switch

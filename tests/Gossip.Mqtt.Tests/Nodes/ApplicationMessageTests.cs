@@ -137,7 +137,8 @@ public sealed class ApplicationMessageTests
         await node.PublishAsync("mqtt", new Temperature(5), MqttNames.ToPublishOptions("a"));
         Temperature[] expected = [new(4.5), new(5)];
 
-        Assert.Equal(expected, await HandleAsync<Temperature>(brokers, Quick));
+        var patient = Quick with { MaxAttempts = int.MaxValue };
+        Assert.Equal(expected, await HandleAsync<Temperature>(brokers, patient));
         Assert.Equal([new Door(true)], await HandleAsync<Door>(brokers, Quick));
 
         var invalid = Assert.Single(await ErrorsAsync("Temperature"));

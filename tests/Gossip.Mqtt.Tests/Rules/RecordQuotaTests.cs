@@ -10,7 +10,7 @@ public sealed class RecordQuotaTests
     [Fact]
     public void An_expired_record_is_charged_until_snapshots_omit_it()
     {
-        var quota = new RecordQuota(10_000, _time);
+        var quota = new RecordQuota(10_000, long.MaxValue, _time);
         quota.Update("key", "name", 6_000);
         quota.NoteExpired("key");
 
@@ -23,9 +23,20 @@ public sealed class RecordQuotaTests
     }
 
     [Fact]
+    public void Small_records_use_up_their_quota_before_the_memory_of_the_node()
+    {
+        var quota = new RecordQuota(256 << 20, memoryMax: 10_000, _time);
+
+        Enumerable.Range(0, 10).ToList().ForEach(i => quota.Update($"{i}", "name", 10));
+
+        Assert.True(quota.IsExceededBy("name"));
+        Assert.False(quota.IsExceededBy("other"));
+    }
+
+    [Fact]
     public void A_record_that_is_written_again_after_its_expiry_stays_charged()
     {
-        var quota = new RecordQuota(10_000, _time);
+        var quota = new RecordQuota(10_000, long.MaxValue, _time);
         quota.Update("key", "name", 6_000);
         quota.NoteExpired("key");
         quota.Update("key", "name", 6_000);

@@ -38,7 +38,8 @@ internal static class SiteValuesChecks
     [
         .. (await hub.TopicsAsync())
             .Where(topic => topic.Policy?.Members.Any(member => member.Did == key) == true)
-            .Select(topic => topic.Name.Label).Order(StringComparer.Ordinal),
+            .Select(topic => topic.Name.Label)
+            .OrderBy(label => label.TrimStart('_'), StringComparer.Ordinal),
     ];
 
     private static Task UntilAsync(Func<Task<IEnumerable<string>>> read, string[] expected)

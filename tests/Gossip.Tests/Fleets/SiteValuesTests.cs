@@ -92,7 +92,8 @@ public sealed class SiteValuesTests : IAsyncLifetime
         await hub.Fleet.RemoveAsync("oslo", [$"{spare}"]);
         Assert.Empty(await TopicsOfAsync(hub, spare));
         Assert.Contains("_values/readings/oslo", await TopicsOfAsync(hub, oslo.Did));
-        await hub.Policies.InviteAsync(TopicName.Of("_values/readings/oslo", hub.Did), spare, new());
+        await hub.Policies.InviteAsync(
+            TopicName.Of("_values/readings/oslo", hub.Did), spare, new());
         await hub.Fleet.RemoveAsync("oslo");
 
         Assert.Empty(await TopicsOfAsync(hub, spare));
@@ -239,8 +240,8 @@ public sealed class SiteValuesTests : IAsyncLifetime
     public void Names_that_cannot_be_part_of_a_label_are_refused()
     {
         Assert.Equal("_values/readings@hub", FleetTopics.OwnValues(Readings));
-        Assert.Equal(64 + 4, FleetTopics.SiteValues(Readings, new('a', 48)).Length);
-        Assert.Throws<ArgumentException>(() => FleetTopics.SiteValues(Readings, new('a', 49)));
+        Assert.Equal(64 + 4, FleetTopics.SiteValues(Readings, new('a', 47)).Length);
+        Assert.Throws<ArgumentException>(() => FleetTopics.SiteValues(Readings, new('a', 48)));
         Assert.Throws<ArgumentException>(() => FleetTopics.SiteValues(Readings, "a/b"));
         Assert.Throws<ArgumentException>(() => FleetTopics.OwnValues("a/b"));
         Assert.Throws<ArgumentException>(() => FleetTopics.OwnValues(new('a', 33)));

@@ -42,7 +42,7 @@ public sealed class LatestMemoryTests : IAsyncLifetime
 
         var grown = await FillAsync(i => values.PutAsync($"{i}", large));
 
-        Assert.InRange((await values.GetStatusAsync()).MemoryBytes, Limit, Limit * 1.1);
+        Assert.InRange((await values.GetStatusAsync()).MemoryBytes, Limit, Limit * 1.05);
         await values.DeleteAsync("0");
         await values.PutAsync($"{grown}", large);
     }
@@ -90,6 +90,33 @@ public sealed class LatestMemoryTests : IAsyncLifetime
         Assert.Same(before, view.FindWinner("k"));
     }
 
+    [Fact]
+    public async Task Canceled_timers_do_not_fill_the_memory()
+    {
+        var clock = new ShiftedClock();
+        await using var cluster = new Cluster { Time = _ => clock };
+        var node = await cluster.StartAsync("a", WithLimit(Limit));
+        for (var i = 0; i < 150; i++)
+        {
+            await node.CancelDelayedAsync("news", $"{i}");
+        }
+
+        var schedules = await node.OpenLatestAsync(node.LatestTopics.Single().Topic);
+        Assert.Equal(150, (await schedules.GetStatusAsync()).Deletions);
+        clock.Skip(TimeSpan.FromHours(1));
+
+        await Cluster.UntilAsync(
+            async () =>
+            {
+                await schedules.SnapshotAsync();
+                return (await schedules.GetStatusAsync()).MemoryBytes == 0;
+            },
+            () => "The deletions are still there.");
+    }
+
+    private static Func<GossipOptions, GossipOptions> WithLimit(long limit) =>
+        options => options with { Sizes = options.Sizes with { LatestMemoryMax = limit } };
+
     /// <summary>Returns how many writes were accepted.</summary>
     private static async Task<int> FillAsync(Func<int, Task> write)
     {
@@ -105,6 +132,5 @@ public sealed class LatestMemoryTests : IAsyncLifetime
         return count;
     }
 
-    private Task<GossipNode> StartAsync(long limit) => _cluster.StartAsync(
-        "a", options => options with { Sizes = options.Sizes with { LatestMemoryMax = limit } });
+    private Task<GossipNode> StartAsync(long limit) => _cluster.StartAsync("a", WithLimit(limit));
 }

@@ -329,6 +329,8 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
         await WaitForSchedulesAsync(node, 1, "reminders");
         _clock.Skip(Hour);
         Assert.Equal("once", (await ReadFirstAsync(node, "reminders")).Value);
+        var retry = await node.Groups.RetryDeadLettersAsync(Topic, "g");
+        Assert.Equal((0, 1), (retry.SentBack, retry.Unavailable));
     }
 
     [Fact]

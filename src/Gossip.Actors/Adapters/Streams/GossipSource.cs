@@ -9,7 +9,7 @@ public static class GossipSource
 {
     /// <summary>
     /// Emits the stored messages of a topic, and then new ones as they arrive. The source completes
-    /// when the node shuts down.
+    /// when the node shuts down, or, with an injected subscriber, when the application begins to.
     /// </summary>
     /// <inheritdoc cref="IGossipSubscriber.SubscribeAsync{T}"/>
     public static Source<Message<T>, NotUsed> Subscribe<T>(

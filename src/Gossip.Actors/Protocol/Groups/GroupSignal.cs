@@ -127,4 +127,8 @@ internal enum DeliveryOutcome
     LeftToOthers,
 }
 
-internal readonly record struct Settlement(long Token, DeliveryOutcome Outcome, string Error = "");
+internal readonly record struct Settlement(long Token, DeliveryOutcome Outcome, string Error = "")
+{
+    /// <summary>Whether a failure makes a dead letter at once, because no retry can help.</summary>
+    public bool IsFinal { get; init; }
+}

@@ -177,7 +177,8 @@ internal sealed class WorkQueue(
                 bucket.RetryAt = now + settings.RetryDelayMax;
                 break;
             case DeliveryOutcome.Failed
-                when bucket.Attempts.Of(item).Count + 1 >= settings.AttemptsMax:
+                when settlement.IsFinal
+                || bucket.Attempts.Of(item).Count + 1 >= settings.AttemptsMax:
                 item.IsBecomingDeadLetter = true;
                 outbox.Add(new GroupEffect.WriteDeadLetter(group, Lease(item), settlement.Error));
                 break;

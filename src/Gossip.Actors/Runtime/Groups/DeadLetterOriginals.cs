@@ -42,6 +42,12 @@ internal sealed class DeadLetterOriginals(
         ];
     }
 
+    /// <summary>Whether the group would pass over the message instead of running it.</summary>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<bool> HasExpiredAsync(FailedMessage failed, CancellationToken stop) =>
+        await LetterOfAsync(failed, stop).ConfigureAwait(false) is { Payloads: [var letter, ..] }
+        && reader.Expiry.HasExpired(DeadLetterFormat.ExpiryOf(letter));
+
     /// <summary>
     /// Whether retention may delete a message before it runs, because no worker runs and retention
     /// is at work in the topic. A copy is new, so it is kept for as long as any new message.

@@ -142,6 +142,11 @@ internal sealed class GroupAdministration(NodeContext node, GroupParts groups)
             while (next < selected.Count && messages.Count + republished.Count < SentBackMax)
             {
                 var failed = selected[next++];
+                if (await originals.HasExpiredAsync(failed, stop).ConfigureAwait(false))
+                {
+                    continue;
+                }
+
                 var ranges = await originals.FindAsync(failed, stop).ConfigureAwait(false);
                 var prefersCopy = ranges is null
                     || await originals.MayDeleteBeforeRunAsync(stop).ConfigureAwait(false);

@@ -153,12 +153,18 @@ internal sealed class HandlerLoop<T>(
                 return new(delivery.Token, DeliveryOutcome.Returned);
             }
 
+            // A device that keeps sending invalid JSON must not hold up the others in its bucket.
+            var isFinal = unreadable is { TypeName: null, IsTypeUnknown: false }
+                && typeof(T) != typeof(string);
             MessageTracing.Fail(span, e);
             node.Logger.HandlerFailed(
                 worker.Id.Name, worker.Topic,
                 MessageOrigin.IdOf(delivery.Entry.Entry.Id, delivery.Index), delivery.Attempt,
-                worker.Settings.AttemptsMax, e);
-            return new(delivery.Token, DeliveryOutcome.Failed, MessageFailure.ErrorOf(e));
+                isFinal ? delivery.Attempt : worker.Settings.AttemptsMax, e);
+            return new(delivery.Token, DeliveryOutcome.Failed, MessageFailure.ErrorOf(e))
+            {
+                IsFinal = isFinal,
+            };
         }
         finally
         {

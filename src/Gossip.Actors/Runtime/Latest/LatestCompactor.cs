@@ -12,6 +12,14 @@ internal sealed class LatestCompactor(
 
     private const long SnapshotBytesMax = (long)SnapshotPart.BytesMax * SnapshotPart.CountMax;
 
+    /// <summary>
+    /// Every delayed message leaves a deletion, and those of one day could fill the memory while
+    /// nothing waits. Schedules that take this share of it keep them for a shorter time.
+    /// </summary>
+    private const int CrowdedDivisor = 4;
+
+    private static readonly TimeSpan CrowdedKeep = TimeSpan.FromMinutes(10);
+
     private readonly NodeContext _node = parts.Node;
     private readonly Random _random = RandomSource.NewGenerator();
     private readonly SemaphoreSlim _writing = new(1);
@@ -144,8 +152,13 @@ internal sealed class LatestCompactor(
         }
     }
 
-    private DeletionHorizon ReadHorizon() =>
-        new(_node.Clock.Judge(), Options.KeepDeletions ?? _node.Options.Retention.KeepDeletions);
+    private DeletionHorizon ReadHorizon()
+    {
+        var keep = Options.KeepDeletions ?? _node.Options.Retention.KeepDeletions;
+        var isCrowded = CompanionTopics.SourceOfSchedules(topic.Name) is not null
+            && reader.Table.MemoryBytes > parts.Memory.Limit / CrowdedDivisor;
+        return new(_node.Clock.Judge(), isCrowded && keep > CrowdedKeep ? CrowdedKeep : keep);
+    }
 
     private void ThrowIfTooLarge(long bytes)
     {

@@ -11,8 +11,8 @@ internal sealed class LatestLimit(
     TopicName topic, LatestReader reader, LatestCompactor compactor, LatestMemory.Share share)
 {
     /// <summary>
-    /// A tenth of a limit remains above it for existing keys and for small topics, so that one full
-    /// topic does not stop timers, sessions or values whose size varies.
+    /// A tenth of a limit remains above it for values whose size varies. Half of that memory is
+    /// only for small topics, so that one full topic does not stop timers and sessions.
     /// </summary>
     private const int ReserveDivisor = 10;
 
@@ -24,10 +24,15 @@ internal sealed class LatestLimit(
     /// <summary>Says why new keys are refused; null while they are accepted.</summary>
     public NodeProblem? Refusal =>
         LiveBytes > LiveBytesMax ? TooMuchData
-        : _memory.Used > _memory.Limit && share.Used > _memory.Limit / ReserveDivisor
-            ? TooMuchMemory
-        : _memory.Used > WithReserve(_memory.Limit) ? TooMuchMemory
+        : _memory.Used > (IsSmall ? MemoryCeiling : _memory.Limit) ? TooMuchMemory
         : null;
+
+    private bool IsSmall => share.Used <= _memory.Limit / ReserveDivisor;
+
+    private long MemoryCeiling =>
+        _memory.Limit + (_memory.Limit / ReserveDivisor / (IsSmall ? 1 : 2));
+
+    private long LiveCeiling => LiveBytesMax + (LiveBytesMax / ReserveDivisor);
 
     private long LiveBytes => reader.Table.Bytes - compactor.OmittedBytes;
 
@@ -41,13 +46,12 @@ internal sealed class LatestLimit(
         NodeProblemCodes.LatestFull,
         $"The latest values of this node are at their limit of {_memory.Limit} bytes of memory, so "
         + $"it refuses new keys and larger values in topic '{topic}'.",
-        "Delete keys, give the process more memory, or raise sizes.latest-memory-max.");
+        "Give the process more memory, raise sizes.latest-memory-max, or delete keys. A deleted "
+        + "key counts without its value until retention.keep-deletions has passed.");
 
     /// <summary>Returns options with which a publish fails with latest-full if it lacks room.
     /// </summary>
     public PublishOptions Guard(PublishOptions options) => options with { Admit = Admit };
-
-    private static long WithReserve(long limit) => limit + (limit / ReserveDivisor);
 
     private void Admit(ImmutableArray<Payload> messages)
     {
@@ -73,10 +77,8 @@ internal sealed class LatestLimit(
         }
 
         var refusal = (hasNewKey ? Refusal : null)
-            ?? (data > 0 && LiveBytes + data > WithReserve(LiveBytesMax) ? TooMuchData : null)
-            ?? (memory > 0 && _memory.Used + memory > WithReserve(_memory.Limit)
-                ? TooMuchMemory
-                : null);
+            ?? (data > 0 && LiveBytes + data > LiveCeiling ? TooMuchData : null)
+            ?? (memory > 0 && _memory.Used + memory > MemoryCeiling ? TooMuchMemory : null);
         if (refusal is not null)
         {
             throw new GossipException("latest-full", $"{refusal}");

@@ -17,6 +17,8 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
             .OrderBy(status => status.Topic, StringComparer.Ordinal),
     ];
 
+    public long MemoryLimit => parts.Memory.Limit;
+
     public LatestTopic? Find(TopicId topic) => _open.GetValueOrDefault(topic);
 
     public IEnumerable<NodeProblem> FindProblems() =>

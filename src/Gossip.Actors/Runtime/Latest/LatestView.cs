@@ -36,6 +36,15 @@ internal sealed class LatestView(
         }
     }
 
+    /// <summary>Returns the winning writes of all keys, including deletions.</summary>
+    public KeyedWrite[] ListWinners()
+    {
+        lock (reader.Gate)
+        {
+            return [.. reader.Table.Winners];
+        }
+    }
+
     /// <summary>Tells watchers of the values that have expired.</summary>
     public void Expire()
     {

@@ -182,7 +182,7 @@ internal sealed class DuplicateTopics(
         if (latest.Find(second.Id) is { } values)
         {
             await values.Follower.CatchUpAsync(stop).ConfigureAwait(false);
-            await forwarder.ForwardAsync(values.View.List("", null, int.MaxValue), first, stop)
+            await forwarder.ForwardAsync(values.View.ListWinners(), first, stop)
                 .ConfigureAwait(false);
         }
     }

@@ -103,22 +103,26 @@ internal static class TokenCommand
     {
         var drawn = names.ConvertAll(name => Draw(name, rights));
         file.AddAll([.. drawn.Select(one => one.Token)]);
-        ShowOrRevoke([.. names], file, () =>
-        {
-            var pipe = terminal.OpenPipe();
-            Action<string> print = pipe is null ? terminal.Print : pipe.WriteLine;
-            foreach (var (token, text) in drawn)
-            {
-                print(terminal.IsJson
-                    ? CommandJson.Text(Shape(token, text))
-                    : $"{token.Name} {text}");
-            }
+        var lines = drawn.Select(one => terminal.IsJson
+            ? CommandJson.Text(Shape(one.Token, one.Text))
+            : $"{one.Token.Name} {one.Text}");
+        ShowOrRevoke([.. names], file, () => PrintSecrets(terminal, lines));
+    }
 
-            if (pipe is not null && OutputPipe.IsClosed && pipe.Taken < pipe.Offered)
-            {
-                throw Terminal.CannotWrite("Its reader has ended");
-            }
-        });
+    /// <summary>Unlike the console, this fails if the reader of a pipe has ended.</summary>
+    private static void PrintSecrets(Terminal terminal, params IEnumerable<string> lines)
+    {
+        var pipe = terminal.OpenPipe();
+        Action<string> print = pipe is null ? terminal.Print : pipe.WriteLine;
+        foreach (var line in lines)
+        {
+            print(line);
+        }
+
+        if (pipe is not null && OutputPipe.IsClosed && pipe.Taken < pipe.Offered)
+        {
+            throw Terminal.CannotWrite("Its reader has ended");
+        }
     }
 
     /// <summary>A token is shown only once, so one that was not shown only blocks its name.
@@ -254,13 +258,13 @@ internal static class TokenCommand
     {
         if (terminal.IsJson)
         {
-            terminal.Print(CommandJson.Text(Shape(token, text)));
+            PrintSecrets(terminal, CommandJson.Text(Shape(token, text)));
             return;
         }
 
         if (text is not null)
         {
-            terminal.Print(text);
+            PrintSecrets(terminal, text);
         }
 
         terminal.Note(

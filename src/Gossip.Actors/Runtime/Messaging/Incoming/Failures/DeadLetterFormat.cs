@@ -88,6 +88,10 @@ internal static class DeadLetterFormat
             id.ToString(), letter.Headers.GetValueOrDefault(ErrorHeader, ""), attempts, letter);
     }
 
+    /// <summary>Returns when the message of a dead letter expires, or null.</summary>
+    public static DateTimeOffset? ExpiryOf(Payload letter) =>
+        MessageExpiry.Parse(letter.HeaderOf(ExpiresHeader));
+
     /// <summary>
     /// The text of an error may contain secrets. It goes only to a group's dead-letter topic, which
     /// nodes share only with those who may work in the group. Any other topic gets just the type.

@@ -12,6 +12,10 @@ internal sealed class ExpiryCheck(NodeClock clock)
     /// <summary>How often a reader has passed over an expired message.</summary>
     public long Passed => Interlocked.Read(ref _passed);
 
+    /// <summary>Whether a message with this expiry has expired. It is not counted.</summary>
+    public bool HasExpired(DateTimeOffset? expiry) =>
+        expiry?.ToUnixTimeMilliseconds() <= clock.Judge().ExpiredBy;
+
     /// <summary>Call it once, just before the reader would get the message.</summary>
     /// <param name="payload">The message.</param>
     /// <param name="decidesForOthers">Whether other nodes then skip the message too.</param>
