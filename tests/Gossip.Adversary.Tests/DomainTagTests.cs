@@ -38,7 +38,9 @@ public sealed partial class DomainTagTests
         ["src/Gossip.Host/Node/StartupProfile.cs"] = (1, "a local file's checksum, never signed"),
         ["src/Gossip.EntityFrameworkCore/Saving/OutboxWriter.cs"] = (
             1, "groups the rows of a key in the application's table, and is never signed"),
-        ["src/Gossip.Mqtt/Delivery/SharedSubscriptions.cs"] = (
+        ["src/Gossip.EntityFrameworkCore/Relay/TopicLease.cs"] = (
+            1, "names the row of a topic in the application's table, and is never signed"),
+        ["src/Gossip.Mqtt/Delivery/SharedGroup.cs"] = (
             1, "shortens a filter to the name of a group, and is never signed by itself"),
         ["src/Gossip.Mqtt/Storage/WillPublisher.cs"] = (
             1, "shortens a client's name for a message id, and is never signed by itself"),
