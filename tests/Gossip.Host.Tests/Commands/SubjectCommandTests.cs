@@ -55,6 +55,40 @@ public sealed class SubjectCommandTests : IDisposable
         Assert.Equal((400, "delay-invalid"), await PostAsync(rig, "entries?delay=5"));
     }
 
+    [Fact]
+    public async Task A_delay_key_replaces_its_message()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        string[] publish = ["publish", "news", "--delay-key", "s1", "--message"];
+
+        await RunAsync(rig, [.. publish, "replaced", "--delay", "1d"]);
+        await RunAsync(rig, [.. publish, "due"]);
+
+        Assert.Equal("due", (await rig.Node.SubscribeAsync<string>("news").FirstAsync()).Value);
+        Assert.False(await rig.Node.CancelDelayedAsync("news", "s1"));
+    }
+
+    [Fact]
+    public async Task A_put_that_loses_warns_and_a_watch_can_mark_the_end_of_the_current_values()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        string[] put = ["latest", "put", "prices", "--api", rig.Server.Address, "apple"];
+        await InProcess.RunAsync([.. put, "1.20"]);
+
+        var (_, _, error) = await InProcess.RunAsync([.. put, "0.90", "--at", "1800000000"]);
+
+        Assert.Contains("has changed nothing", error, StringComparison.Ordinal);
+        using var watch = new StreamReader(
+            await rig.Client().GetStreamAsync("/topics/prices/latest/watch?ready=true"));
+        List<string> events = [];
+        while (events.Count < 2 && await watch.ReadLineAsync() is { } line)
+        {
+            events.AddRange(line.StartsWith("event:", StringComparison.Ordinal) ? [line] : []);
+        }
+
+        Assert.Equal(["event: change", "event: ready"], events);
+    }
+
     [ShellFact("true")]
     public async Task A_worker_gets_what_it_selects_and_another_filter_is_refused()
     {
