@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
+using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 
 namespace Gossip.Actors;
@@ -10,7 +12,7 @@ internal sealed class SiteValues<T>(GossipNode node, string set, LatestOptions o
     where T : notnull
 {
     /// <summary>Beyond this, the changes of a slow watcher are merged by key.</summary>
-    private const int ChangesWaitingMax = 16;
+    private const int BatchesWaitingMax = 16;
 
     /// <summary>A watcher learns within this time that a site was removed, or added again.
     /// </summary>
@@ -30,34 +32,32 @@ internal sealed class SiteValues<T>(GossipNode node, string set, LatestOptions o
         string prefix = "", CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var lists = await Task.WhenAll(Sets.TopicsOf(set)
-            .Where(topic => Sets.HasNodes(SiteOf(topic))).OrderBy(SiteOf, StringComparer.Ordinal)
-            .Select(topic => ListAsync(topic, prefix, cancellationToken))).ConfigureAwait(false);
-        return [.. lists.SelectMany(list => list)];
+        var found = await ReadEachAsync(
+            values => values.ListAsync(prefix, cancellationToken: cancellationToken),
+            cancellationToken).ConfigureAwait(false);
+        return [.. found.Select(value => new SiteValue<T>(value.Site, value.Item))];
     }
 
-    public async IAsyncEnumerable<SiteChange<T>> WatchAsync(
+    public IAsyncEnumerable<SiteChange<T>> WatchAsync(
+        string prefix = "", CancellationToken cancellationToken = default) =>
+        FollowAsync(prefix, new(), cancellationToken).SelectMany(batch => batch);
+
+    public async IAsyncEnumerable<IReadOnlyList<SiteChange<T>>> WatchBatchesAsync(
         string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        var changes = Channel.CreateBounded<SiteChange<T>>(ChangesWaitingMax);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var reading = ReadAllAsync(prefix, changes.Writer, ending.Token);
-        try
+        var current = await ReadEachAsync(
+            values => values.WatchBatchesAsync(prefix, cancellationToken)
+                .FirstAsync(cancellationToken).AsTask(),
+            cancellationToken).ConfigureAwait(false);
+        var reported = new ReportedKeys();
+        var first = current.Select(change => new SiteChange<T>(change.Site, change.Item)).ToList();
+        first.ForEach(change => reported.Note(change.Site, [change.Change]));
+        yield return first;
+        await foreach (var batch in
+            FollowAsync(prefix, reported, cancellationToken).ConfigureAwait(false))
         {
-            await foreach (var change in
-                changes.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                yield return change;
-            }
-
-            cancellationToken.ThrowIfCancellationRequested();
-        }
-        finally
-        {
-            await ending.CancelAsync().ConfigureAwait(false);
-            await reading.ConfigureAwait(false);
+            yield return batch;
         }
     }
 
@@ -70,62 +70,86 @@ internal sealed class SiteValues<T>(GossipNode node, string set, LatestOptions o
             await Sets.FindOrOpenAsync(topic, stop).ConfigureAwait(false),
             open => new(node, open, waitsForCatchUp: false));
 
-    private async Task<IEnumerable<SiteValue<T>>> ListAsync(
-        JoinedTopic topic, string prefix, CancellationToken stop)
+    /// <summary>Reads the sites that have nodes, in the order of their names.</summary>
+    private async Task<IEnumerable<(string Site, TItem Item)>> ReadEachAsync<TItem>(
+        Func<LatestValues<T>, Task<IReadOnlyList<TItem>>> read, CancellationToken stop)
     {
-        try
+        var lists = await Task.WhenAll(Sets.TopicsOf(set)
+            .Where(topic => Sets.HasNodes(SiteOf(topic))).OrderBy(SiteOf, StringComparer.Ordinal)
+            .Select(ReadAsync)).ConfigureAwait(false);
+        return lists.SelectMany(list => list);
+
+        async Task<IEnumerable<(string, TItem)>> ReadAsync(JoinedTopic topic)
         {
-            var site = SiteOf(topic);
-            var values = await OpenAsync(topic, stop).ConfigureAwait(false);
-            var found = await values.ListAsync(prefix, cancellationToken: stop)
-                .ConfigureAwait(false);
-            return found.Select(value => new SiteValue<T>(site, value));
-        }
-        catch (GossipException e) when (e.Code != GossipErrorCodes.Stopped)
-        {
-            // The jobs of the topic have the same error, and report it.
-            return [];
+            try
+            {
+                var site = SiteOf(topic);
+                var values = await OpenAsync(topic, stop).ConfigureAwait(false);
+                return (await read(values).ConfigureAwait(false)).Select(item => (site, item));
+            }
+            catch (GossipException e) when (e.Code != GossipErrorCodes.Stopped)
+            {
+                // The jobs of the topic have the same error, and report it.
+                return [];
+            }
         }
     }
 
-    private async Task ReadAllAsync(
-        string prefix, ChannelWriter<SiteChange<T>> changes, CancellationToken stop)
+    /// <summary>Returns how the values of all sites differ from what was reported.</summary>
+    private async IAsyncEnumerable<SiteChange<T>[]> FollowAsync(
+        string prefix, ReportedKeys reported, [EnumeratorCancellation] CancellationToken stop)
     {
+        ArgumentNullException.ThrowIfNull(prefix);
+        var batches = Channel.CreateBounded<SiteChange<T>[]>(BatchesWaitingMax);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var reading = ReadAllAsync();
         try
         {
-            await node.TopicsMatching(topic => Sets.IsInSet(topic, set))
-                .RunAsync($"A watcher of the set '{set}'", set, CreateReader, stop)
-                .ConfigureAwait(false);
+            await foreach (var batch in
+                batches.Reader.ReadAllAsync(CancellationToken.None).ConfigureAwait(false))
+            {
+                stop.ThrowIfCancellationRequested();
+                yield return batch;
+            }
+
+            stop.ThrowIfCancellationRequested();
         }
         finally
         {
-            changes.Complete();
+            await ending.CancelAsync().ConfigureAwait(false);
+            await reading.ConfigureAwait(false);
         }
 
-        MatchingTopics.Reader CreateReader(JoinedTopic topic)
+        async Task ReadAllAsync()
         {
-            var keys = new HashSet<string>();
-            return ended => ReadSiteAsync(topic, prefix, keys, changes, ended);
+            try
+            {
+                await node.TopicsMatching(topic => Sets.IsInSet(topic, set)).RunAsync(
+                    $"A watcher of the set '{set}'", set,
+                    topic => ended => ReadSiteAsync(topic, prefix, reported, batches.Writer, ended),
+                    ending.Token).ConfigureAwait(false);
+            }
+            finally
+            {
+                batches.Writer.Complete();
+            }
         }
     }
 
-    /// <summary>
-    /// Reports a site's changes while it has nodes. The keys that the watcher knows are reported as
-    /// deleted when the site is removed, and after a failure, which may have hidden a deletion.
+    /// <summary>Reports a site's changes while it has nodes, and otherwise no keys for it.
     /// </summary>
     private async Task ReadSiteAsync(
-        JoinedTopic topic, string prefix, HashSet<string> keys,
-        ChannelWriter<SiteChange<T>> changes, CancellationToken stop)
+        JoinedTopic topic, string prefix, ReportedKeys reported,
+        ChannelWriter<SiteChange<T>[]> batches, CancellationToken stop)
     {
         var site = SiteOf(topic);
         do
         {
-            foreach (var key in keys.ToArray())
+            if (!Sets.HasNodes(site))
             {
-                await ReportAsync(new(key, null)).ConfigureAwait(false);
+                await ReportAsync(reported.FindDifference(site, [])).ConfigureAwait(false);
+                await WaitForRosterAsync(site, hasNodes: true, stop).ConfigureAwait(false);
             }
-
-            await WaitForRosterAsync(site, hasNodes: true, stop).ConfigureAwait(false);
         }
         while (await WatchUntilRemovedAsync().ConfigureAwait(false));
 
@@ -146,16 +170,22 @@ internal sealed class SiteValues<T>(GossipNode node, string set, LatestOptions o
         async Task WatchSiteAsync(CancellationToken ended)
         {
             var values = await OpenAsync(topic, ended).ConfigureAwait(false);
-            await foreach (var change in values.WatchAsync(prefix, ended).ConfigureAwait(false))
+            await foreach (var (number, batch) in
+                values.WatchBatchesAsync(prefix, ended).Index().ConfigureAwait(false))
             {
-                await ReportAsync(change).ConfigureAwait(false);
+                await ReportAsync(number == 0 ? reported.FindDifference(site, batch) : batch)
+                    .ConfigureAwait(false);
             }
         }
 
-        async ValueTask ReportAsync(LatestChange<T> change)
+        async Task ReportAsync(IReadOnlyList<LatestChange<T>> changes)
         {
-            await changes.WriteAsync(new(site, change), stop).ConfigureAwait(false);
-            _ = change.IsDeleted ? keys.Remove(change.Key) : keys.Add(change.Key);
+            if (changes.Count > 0)
+            {
+                await batches.WriteAsync([.. changes.Select(c => new SiteChange<T>(site, c))], stop)
+                    .ConfigureAwait(false);
+                reported.Note(site, changes);
+            }
         }
     }
 
@@ -165,5 +195,48 @@ internal sealed class SiteValues<T>(GossipNode node, string set, LatestOptions o
         {
             await Task.Delay(RosterInterval, node.Time, stop).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>
+    /// What one watcher knows. The watch of a site begins again after a failure, or when a restored
+    /// hub replaces its topic, and would otherwise miss the deletions in between.
+    /// </summary>
+    private sealed class ReportedKeys
+    {
+        /// <summary>Each key has the place of its write, or null if that is unreadable.</summary>
+        private readonly ConcurrentDictionary<string, ConcurrentDictionary<string, (Dot, int)?>>
+            _sites = new();
+
+        public void Note(string site, IReadOnlyList<LatestChange<T>> changes)
+        {
+            var keys = KeysOf(site);
+            foreach (var change in changes)
+            {
+                if (change.IsDeleted)
+                {
+                    keys.TryRemove(change.Key, out _);
+                }
+                else
+                {
+                    keys[change.Key] = change.Current?.Place;
+                }
+            }
+        }
+
+        /// <summary>Returns the changes that lead to all current values of a site.</summary>
+        public LatestChange<T>[] FindDifference(string site, IReadOnlyList<LatestChange<T>> current)
+        {
+            var keys = KeysOf(site);
+            var gone = keys.Keys.Except(current.Select(change => change.Key));
+            return
+            [
+                .. gone.Select(key => new LatestChange<T>(key, null)),
+                .. current.Where(change =>
+                    !keys.TryGetValue(change.Key, out var place) || place != change.Current?.Place),
+            ];
+        }
+
+        private ConcurrentDictionary<string, (Dot, int)?> KeysOf(string site) =>
+            _sites.GetOrAdd(site, _ => new(concurrencyLevel: 1, capacity: 0));
     }
 }

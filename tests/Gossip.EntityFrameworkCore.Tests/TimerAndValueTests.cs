@@ -1,8 +1,6 @@
 using System.Text.Json;
 using Gossip.Actors;
-using Gossip.EntityFrameworkCore.Trials;
 using Gossip.Tests;
-using Gossip.Tests.Nodes;
 using Gossip.Tests.Storage;
 using Microsoft.EntityFrameworkCore;
 

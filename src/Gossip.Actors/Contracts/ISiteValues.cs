@@ -36,4 +36,13 @@ public interface ISiteValues<T>
     /// <param name="cancellationToken">Cancels the watch.</param>
     IAsyncEnumerable<SiteChange<T>> WatchAsync(
         string prefix = "", CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Watches as <see cref="WatchAsync"/> does, in batches. The first batch has the current values
+    /// of all sites, and is empty if there are none.
+    /// </summary>
+    /// <param name="prefix">Selects the keys that begin with it.</param>
+    /// <param name="cancellationToken">Cancels the watch.</param>
+    IAsyncEnumerable<IReadOnlyList<SiteChange<T>>> WatchBatchesAsync(
+        string prefix = "", CancellationToken cancellationToken = default);
 }

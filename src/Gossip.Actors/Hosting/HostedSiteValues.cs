@@ -27,16 +27,27 @@ internal sealed class HostedSiteValues<T>(
 
     public IAsyncEnumerable<SiteChange<T>> WatchAsync(
         string prefix = "", CancellationToken cancellationToken = default) =>
-        messaging.UntilShutdownAsync(stop => WatchOpenAsync(prefix, stop), cancellationToken);
+        FollowAsync((open, stop) => open.WatchAsync(prefix, stop), cancellationToken);
 
-    private async IAsyncEnumerable<SiteChange<T>> WatchOpenAsync(
-        string prefix, [EnumeratorCancellation] CancellationToken stop)
+    public IAsyncEnumerable<IReadOnlyList<SiteChange<T>>> WatchBatchesAsync(
+        string prefix = "", CancellationToken cancellationToken = default) =>
+        FollowAsync((open, stop) => open.WatchBatchesAsync(prefix, stop), cancellationToken);
+
+    private IAsyncEnumerable<TItem> FollowAsync<TItem>(
+        Func<ISiteValues<T>, CancellationToken, IAsyncEnumerable<TItem>> watch,
+        CancellationToken cancellationToken)
     {
-        var values = await messaging.CallAsync(node => OpenAsync(node, stop), stop)
-            .ConfigureAwait(false);
-        await foreach (var change in values.WatchAsync(prefix, stop).ConfigureAwait(false))
+        return messaging.UntilShutdownAsync(OpenAndWatchAsync, cancellationToken);
+
+        async IAsyncEnumerable<TItem> OpenAndWatchAsync(
+            [EnumeratorCancellation] CancellationToken stop)
         {
-            yield return change;
+            var values = await messaging.CallAsync(node => OpenAsync(node, stop), stop)
+                .ConfigureAwait(false);
+            await foreach (var item in watch(values, stop).ConfigureAwait(false))
+            {
+                yield return item;
+            }
         }
     }
 

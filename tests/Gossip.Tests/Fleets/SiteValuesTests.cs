@@ -48,6 +48,30 @@ public sealed class SiteValuesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_first_batch_has_all_sites_and_the_next_has_only_what_has_changed_since()
+    {
+        var hub = await _cluster.StartHubAsync();
+        var readings = await hub.Fleet.OpenValuesAsync<string>(Readings);
+        foreach (var site in new[] { "oslo", "bergen" })
+        {
+            await hub.Fleet.AddAsync(site, [FleetNodes.NewDid()]);
+            await readings.ForSite(site).PutAsync("t1", "4");
+        }
+
+        await using var watch = readings.WatchBatchesAsync().GetAsyncEnumerator();
+
+        Assert.Equal([("bergen", false), ("oslo", false)], await NextBatchAsync());
+        await readings.ForSite("oslo").DeleteAsync("t1");
+        Assert.Equal([("oslo", true)], await NextBatchAsync());
+
+        async Task<IEnumerable<(string, bool)>> NextBatchAsync()
+        {
+            Assert.True(await watch.MoveNextAsync());
+            return watch.Current.Select(item => (item.Site, item.Change.IsDeleted));
+        }
+    }
+
+    [Fact]
     public async Task Both_sides_keep_their_values_through_restarts_and_an_offline_site_catches_up()
     {
         var address = Ports.FindAddress();

@@ -43,6 +43,9 @@ public sealed class LatestValue<T>(string key, T value)
         init;
     }
 
+    /// <summary>Where the value was first written, which identifies the write.</summary>
+    internal (Dot Entry, int Index)? Place => _write is null ? null : (_write.Dot, _write.Index);
+
     /// <summary>The subject of the write, or null.</summary>
     public string? Subject => Headers.GetValueOrDefault(Payload.SubjectHeader);
 
