@@ -111,6 +111,17 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
     }
 
     [Fact]
+    public async Task A_column_that_spells_the_headers_differently_works()
+    {
+        await using var shop = await CreateAsync<RespelledHeaders>();
+        var app = await shop.StartAsync();
+
+        await app.SaveAsync("text");
+
+        await AssertPublishedAsync(app, "text");
+    }
+
+    [Fact]
     public async Task A_context_can_publish_again_after_a_rollback()
     {
         await using var shop = await CreateShopAsync(Provider.Sqlite);
@@ -265,6 +276,14 @@ public sealed class ApplicationRuleTests(PostgresServer server) : DatabaseTests(
         protected override void Apply(IMutableEntityType table) =>
             table.FindProperty(nameof(OutboxMessage.Data))?.SetValueConverter(
                 new ValueConverter<byte[], byte[]>(all => all.Take(100).ToArray(), some => some));
+    }
+
+    /// <summary>Adds white space, as the type jsonb of PostgreSQL does.</summary>
+    private sealed class RespelledHeaders : GossipOnlyModel
+    {
+        protected override void Apply(IMutableEntityType table) =>
+            table.FindProperty(nameof(OutboxMessage.Headers))?.SetValueConverter(
+                new ValueConverter<string, string>(text => text + " ", text => text));
     }
 
     private sealed class TenantHook : SaveChangesInterceptor

@@ -13,7 +13,11 @@ public sealed class AfterSales(ShopContext db, ShopSettings settings)
         db.HandleOnceAsync("shop-receipts", message, async () =>
         {
             var (saleId, receiptId) = message.Value;
-            var sale = await db.Sales.SingleAsync(sale => sale.Id == saleId, cancellationToken);
+            if (await db.Sales.FindAsync([saleId], cancellationToken) is not { } sale)
+            {
+                return; // A replaced shop also gets the receipts of its predecessor.
+            }
+
             sale.ReceiptId = receiptId;
 
             // Another purchase replaces the reminder that waits for this customer.

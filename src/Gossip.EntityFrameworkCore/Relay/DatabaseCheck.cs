@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Security.Cryptography;
+using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 
 namespace Gossip.EntityFrameworkCore;
@@ -58,6 +59,19 @@ internal sealed class DatabaseCheck(Outbox outbox)
             + "a storage engine with transactions.");
     }
 
+    /// <summary>A column of a JSON type can spell the same headers differently.</summary>
+    private static bool HasHeader(string headers)
+    {
+        try
+        {
+            return RowContent.Parse(headers).Headers.GetValueOrDefault("Check") == "ä";
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
     private static DatabaseRefusal? Compare(DbContext one, DbContext other)
     {
         if (!one.Database.IsRelational())
@@ -76,11 +90,8 @@ internal sealed class DatabaseCheck(Outbox outbox)
 
     private async Task<DatabaseRefusal?> UseRowsAsync(DbContext db, CancellationToken stop)
     {
-        OutboxMessage[] written = [CreateRow("1"), CreateRow("2")];
-        foreach (var row in written)
-        {
-            await db.InsertAsync(row, stop).ConfigureAwait(false);
-        }
+        await db.InsertAsync(CreateRow("1"), stop).ConfigureAwait(false);
+        await db.InsertAsync(CreateRow("2"), stop).ConfigureAwait(false);
 
         var read = await Own(db).OrderBy(row => row.Id).ToListAsync(stop).ConfigureAwait(false);
         if (!read.Select(row => row.MessageId).SequenceEqual(["1", "2"])
@@ -91,7 +102,7 @@ internal sealed class DatabaseCheck(Outbox outbox)
                 + "OutboxMessage.Id an identity column, and let the relay read all rows.");
         }
 
-        if (!read[0].Data.SequenceEqual(Body) || read[0].Headers != written[0].Headers)
+        if (!read[0].Data.SequenceEqual(Body) || !HasHeader(read[0].Headers))
         {
             return new(
                 "does not get back the body and the headers that it has stored. Give the columns "
