@@ -129,6 +129,9 @@ public sealed class PatternGroupTests : IAsyncLifetime
 
         await _rig.JoinAsync(_hub, "a");
         await _rig.FinishedAsync(1);
+
+        // Each topic has a reader of its own, so the other one can finish first.
+        await GroupRig.UntilAsync(() => _hub.Status().ConsumerFault is not null, () => "no fault");
         Assert.Contains($"cannot read topic '{taken}'", _hub.Status().ConsumerFault);
         await rival.DisposeAsync();
 
