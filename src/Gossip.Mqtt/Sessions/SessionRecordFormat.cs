@@ -1,6 +1,6 @@
-using System.Text;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
+using static Gossip.Mqtt.Sessions.RecordFields;
 
 namespace Gossip.Mqtt.Sessions;
 
@@ -8,8 +8,8 @@ namespace Gossip.Mqtt.Sessions;
 /// <remarks>
 /// The first byte is the version, and the fields follow in the order of <see cref="Encode"/>.
 /// Numbers are LEB128, times are in units of 100 ns from 1970, and UTF-8 strings and lists follow
-/// their lengths. Readers ignore bytes at the end, so a release can append optional fields. Any
-/// other change needs a new version.
+/// their lengths. Any number of <see cref="RecordSection"/>s follow, which release 0.3.0 ignores.
+/// Any other change needs a new version, which older nodes refuse.
 /// </remarks>
 internal static class SessionRecordFormat
 {
@@ -53,6 +53,7 @@ internal static class SessionRecordFormat
             WriteWill(writer, will);
         }
 
+        RecordSection.WriteAll(writer, record);
         return bytes.ToArray();
     }
 
@@ -62,7 +63,9 @@ internal static class SessionRecordFormat
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()));
         try
         {
-            return reader.ReadByte() == Version ? ReadRecord(reader) : null;
+            return reader.ReadByte() == Version
+                ? RecordSection.ReadAll(reader, ReadRecord(reader))
+                : null;
         }
         catch (Exception e) when (e is IOException or FormatException)
         {
@@ -153,25 +156,4 @@ internal static class SessionRecordFormat
 
     private static TimeSpan ReadDuration(BinaryReader reader) =>
         new(ReadNumber(reader, DurationMax));
-
-    private static string ReadText(BinaryReader reader) =>
-        Encoding.UTF8.GetString(reader.ReadBytes(ReadLength(reader)));
-
-    private static int ReadLength(BinaryReader reader) =>
-        (int)ReadNumber(reader, reader.BaseStream.Length - reader.BaseStream.Position);
-
-    private static long ReadNumber(BinaryReader reader, long max)
-    {
-        var number = reader.Read7BitEncodedInt64();
-        Require(number >= 0 && number <= max);
-        return number;
-    }
-
-    private static void Require(bool condition)
-    {
-        if (!condition)
-        {
-            throw new FormatException("The session record is malformed.");
-        }
-    }
 }
