@@ -6,6 +6,12 @@ public sealed partial class GossipNode
     /// <summary>Lists withdrawn messages, publishes them again, or discards them.</summary>
     public WithdrawnMessages Withdrawn => new(this, _node.Withdrawals);
 
+    /// <summary>
+    /// Whether this node knows that its store was restored from an older copy. Until it has met a
+    /// peer, its data can then be much older than after a restart.
+    /// </summary>
+    public bool IsRestored => _node.Rollbacks.IsRestored || _node.Rollbacks.IsRecovering;
+
     /// <summary>Whether this node doubts its system clock, and how it corrects it.</summary>
     public ClockStatus Clock
     {

@@ -40,6 +40,35 @@ public sealed class ResolvedStart
                 && cursor.Seen.Contains(_frontiers.Logs.KeyOf(dot.Log), new(dot.Seq, index)));
     }
 
+    /// <summary>Returns a start that leaves out all messages that either start leaves out.
+    /// </summary>
+    /// <param name="other">A start in the same topic of the same node.</param>
+    /// <remarks>
+    /// Use it for two cursors of one consumer. If only one start comes from a cursor that is valid
+    /// on every node, the result can cover less, but it never covers more.
+    /// </remarks>
+    /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
+    public ResolvedStart Union(ResolvedStart other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        if (other._incoming != _incoming || other._topic.Id != _topic.Id)
+        {
+            throw new ArgumentException(
+                "Both starts must belong to the same topic and node.", nameof(other));
+        }
+
+        var later = _start.Offset.IsBefore(other._start.Offset) ? other._start : _start;
+        if ((_start.Cursor, other._start.Cursor) is ({ } own, { } others))
+        {
+            later = later with
+            {
+                Cursor = new(own.Seen.Union(others.Seen), own.Reported.Union(others.Reported)),
+            };
+        }
+
+        return new(_incoming, _topic, later);
+    }
+
     /// <summary>Returns a cursor for this start, which is valid on every node.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public async Task<string> GetCursorAsync(CancellationToken cancellationToken = default)

@@ -31,6 +31,15 @@ internal sealed class ListenerProblems(ListenerParts parts)
                 "Raise its maximum of connections, or connect clients to other nodes.");
         }
 
+        if (!parts.Gate.Opened.IsCompleted)
+        {
+            yield return new(
+                MqttProblemCodes.NoSessions,
+                "The MQTT listener resumes no sessions yet, because this node is new or restored "
+                + "and has not caught up with its peers.",
+                "Start the other nodes, and check the connections with: gossip peers");
+        }
+
         if (options.Acks == MqttAcks.Always && !parts.Topic.HasPeer)
         {
             yield return new(

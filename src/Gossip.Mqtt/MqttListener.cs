@@ -39,6 +39,8 @@ public sealed class MqttListener : IAsyncDisposable
     /// <summary>The bound addresses, in the order of <see cref="MqttOptions.Listen"/>.</summary>
     public IReadOnlyList<Uri> Addresses { get; private set; } = [];
 
+    internal ListenerParts Parts => _parts;
+
     /// <summary>
     /// Starts a listener. It first catches up with the node's peers, or waits for one for
     /// <see cref="MqttOptions.StartTimeout"/>.
@@ -104,6 +106,7 @@ public sealed class MqttListener : IAsyncDisposable
             QueueOverflows = reports.Overflows.Value,
             SessionsOvertaken = reports.Overtaken.Value,
             WillsPublished = reports.Wills.Value,
+            IncompleteHandovers = reports.IncompleteHandovers.Value,
             Refusals = reports.Refusals.ToDictionary(),
             Problems = [.. _problems.FindAll().Select(problem => $"{problem}")],
         };
@@ -146,6 +149,7 @@ public sealed class MqttListener : IAsyncDisposable
     {
         _meter.Dispose();
         await _parts.Clients.CloseAllAsync().ConfigureAwait(false);
+        await _parts.WithdrawAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _endpoints.DisposeAsync().ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_running, _parts.Shared.WaitForEndingsAsync())

@@ -15,7 +15,7 @@ public static class MqttNames
     internal const int SubjectBytesMax = 256;
 
     private const string EmptyLevel = "%";
-    private const string SubjectHeader = "subject";
+    internal const string SubjectHeader = "subject";
 
     /// <summary>
     /// Returns the filter of a subscription or a consumer group that selects the messages of one or

@@ -102,6 +102,12 @@ public sealed record MqttOptions
     public TimeSpan NodeTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
+    /// How long a CONNECT waits for the connected nodes to hand its session over. The default keeps
+    /// clients from timing out if a node has failed unnoticed.
+    /// </summary>
+    public TimeSpan HandoverTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>
     /// How long the start waits for a peer, which may have newer sessions. The default lets a node
     /// that has just started connect to its peers. A node that does not
     /// <see cref="Actors.GossipNode.ExpectsPeers">expect peers</see> waits only at its first start.
@@ -113,6 +119,8 @@ public sealed record MqttOptions
     /// disconnected, so that the others get its messages. The default is that of consumer groups.
     /// </summary>
     public TimeSpan SharedAckTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
+    internal TimeSpan HeartbeatInterval => NodeTimeout / 10;
 
     /// <summary>The memory for all stalled clients. It holds some 50 unrelated queues.</summary>
     internal long MaxStalledBytes { get; init; } = 256 << 20;

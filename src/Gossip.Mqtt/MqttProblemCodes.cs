@@ -6,4 +6,5 @@ internal static class MqttProblemCodes
     public const string Failed = "mqtt-failed";
     public const string Full = "mqtt-full";
     public const string NoPeer = "mqtt-no-peer";
+    public const string NoSessions = "mqtt-no-sessions";
 }

@@ -44,6 +44,9 @@ public sealed record MqttStatus
     /// <summary>The wills that this listener has published.</summary>
     public long WillsPublished { get; init; }
 
+    /// <summary>The connections that began although another listener had not answered.</summary>
+    public long IncompleteHandovers { get; init; }
+
     /// <summary>The refused connections, packets and subscriptions, by reason.</summary>
     public IReadOnlyDictionary<string, long> Refusals { get; init; } =
         ImmutableDictionary<string, long>.Empty;

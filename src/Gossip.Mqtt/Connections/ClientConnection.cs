@@ -19,7 +19,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     /// </summary>
     private static readonly TimeSpan Linger = TimeSpan.FromSeconds(1);
 
-    private readonly ConnectionControl _control = new(parts.Context, link.RemoteEndPoint);
+    private readonly ConnectionControl _control =
+        new(parts.Context, link.RemoteEndPoint, link.Arrivals);
+
     private readonly PacketReader _reader = new(parts.Context.Options.MaxPacketBytes);
 
     private readonly CancellationTokenSource _abort =
@@ -57,14 +59,18 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
 
     private async Task RunSessionAsync(ConnectionTerms terms)
     {
-        var claim = await parts.Clients.ClaimAsync(terms.Client, _control).ConfigureAwait(false);
-        var lifecycle = new SessionLifecycle(parts, claim);
+        var screen = new ConnectScreen(parts, _control, link.Input);
+        var stored = await screen.AdmitAsync(terms, link.Dismissed).ConfigureAwait(false);
+        _control.Closing.ThrowIfCancellationRequested();
+        var ticket = parts.Handover.Begin(terms.Client, _control, stored);
+        var lifecycle = new SessionLifecycle(parts, ticket);
         var expiry = terms.Expiry;
         try
         {
             link.Admit();
-            await OpenAsync(lifecycle, terms).ConfigureAwait(false);
-            expiry = await ExchangePacketsAsync(claim.Session!).ConfigureAwait(false);
+            await OpenAsync(lifecycle, terms, screen).ConfigureAwait(false);
+            expiry = await ExchangePacketsAsync(ticket.Claim.Session!, lifecycle)
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -76,7 +82,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     /// The timeout cancels only this step. If it closed the connection, a client whose session was
     /// stored at the last moment would be accepted and then disconnected.
     /// </summary>
-    private async Task OpenAsync(SessionLifecycle lifecycle, ConnectionTerms terms)
+    private async Task OpenAsync(
+        SessionLifecycle lifecycle, ConnectionTerms terms, ConnectScreen screen)
     {
         var (_, options, time, _) = parts.Context;
         using var late = new CancellationTokenSource(options.ConnectTimeout, time);
@@ -86,7 +93,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         _control.Closing.ThrowIfCancellationRequested();
         try
         {
-            var packets = await lifecycle.OpenAsync(terms, stop.Token).ConfigureAwait(false);
+            var packets =
+                await lifecycle.OpenAsync(terms, screen, stop.Token).ConfigureAwait(false);
             Array.ForEach(packets, Write);
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested)
@@ -97,18 +105,20 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     }
 
     /// <summary>Returns the expiry that the session has at the end.</summary>
-    private async Task<TimeSpan> ExchangePacketsAsync(ActiveSession session)
+    private async Task<TimeSpan> ExchangePacketsAsync(
+        ActiveSession session, SessionLifecycle lifecycle)
     {
         var sender = new PacketSender(parts, session, link.Output);
         var publishes = new PublishBatcher(parts, session, sender, _abort.Token);
+        var input = new PacketInput(parts, _control, link.Input, _reader, lifecycle.RecoverAsync);
         var receiver =
-            new PacketReceiver(session, _reader, sender, publishes, new(parts, session, sender));
+            new PacketReceiver(session, input, sender, publishes, new(parts, session, sender));
         _control.NoteActivity();
         session.IsAccepted = true;
         _sending = sender.RunAsync(_abort.Token);
         try
         {
-            await receiver.RunAsync(link.Input).ConfigureAwait(false);
+            await receiver.RunAsync().ConfigureAwait(false);
             _control.Close(Reason.Success);
         }
         catch (Exception e)

@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Upkeep;
 
@@ -12,31 +13,40 @@ internal sealed class ListenerParts
     /// <summary>Long enough for a peer's new session or worker to become known here.</summary>
     private static readonly TimeSpan GroupCleanupInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>A store that hangs must not keep the listener from stopping.</summary>
+    private static readonly TimeSpan WithdrawTimeout = TimeSpan.FromSeconds(2);
+
     private readonly PeerWatch _peers;
+    private readonly HandoverChannel _channel;
     private readonly SessionSettler _settler;
     private readonly ConnectionUpkeep _upkeep;
     private readonly StalledClients _stalled;
 
     private ListenerParts(
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
-        Bookmark end)
+        Bookmark end, StartAt clientsEnd)
     {
         var silence = new ListenerSilence(context.Time);
         _peers = peers;
         Context = context;
         Topic = topic;
         Messages = new(context, topic);
-        Wills = new(context, topic);
         Records = new(context, clientsTopic);
         Clients = new(context.Options.MaxConnections);
+        Roster = new(context, clientsTopic);
+        _channel = new(context, topic, clientsTopic, clientsEnd);
+        Handover = new(context, Roster, _channel, Clients);
+        Pauses = new(context, Handover);
+        Gate = new(context, peers, Roster);
+        Wills = new(context, topic, Records, Roster);
+        Exchanges = new(context, topic, Messages);
         Live = new(context, Messages, Clients, end);
         CatchUp = new(Messages, Live);
         Shared = new(context, topic.Values.Topic, peers);
-        Parked = new(context, peers);
         Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time);
-        Directory = new(context, Records, Clients, Parked, Quota, silence, peers);
-        _settler = new(context, Records, Wills, Directory, Clients, silence);
-        _upkeep = new(Clients, Records, Live);
+        Directory = new(context, Records, Clients, Roster, Quota, silence, peers);
+        _settler = new(context, Records, Wills, Directory, Clients, silence, Gate, Pauses);
+        _upkeep = new(Clients, Records, Live, Pauses);
         _stalled = new(Clients, context.Options.MaxStalledBytes);
     }
 
@@ -58,7 +68,15 @@ internal sealed class ListenerParts
 
     public SharedSubscriptions Shared { get; }
 
-    public ParkedExchanges Parked { get; }
+    public ListenerRoster Roster { get; }
+
+    public SessionHandover Handover { get; }
+
+    public PauseWatch Pauses { get; }
+
+    public SessionGate Gate { get; }
+
+    public ExchangeStore Exchanges { get; }
 
     public RecordQuota Quota { get; }
 
@@ -78,18 +96,16 @@ internal sealed class ListenerParts
             await node.OpenLatestAsync(options.ClientsTopic, expiry, stop).ConfigureAwait(false);
         var peers = new PeerWatch(context);
         var entries = await node.CountAsync(new(records.Topic), 0, stop).ConfigureAwait(false);
-        await peers.CatchUpAsync(isFirstStart: entries == 0, stop).ConfigureAwait(false);
+        var hasCaughtUp =
+            await peers.CatchUpAsync(isFirstStart: entries == 0, stop).ConfigureAwait(false);
         var topic = new ListenerTopic(context, messages, peers);
         var end = await new MessageStore(context, topic).FindEndAsync(stop).ConfigureAwait(false);
-        var parts = new ListenerParts(context, peers, topic, new(context, records, peers), end);
-        if (peers.HasWaited && !node.ExpectsPeers)
-        {
-            // This makes the next start a restart, even if no client connects. If the write fails,
-            // that start only waits again.
-            await parts.Records.SaveHeartbeatAsync(stop)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
+        var clientsEnd =
+            await node.ResolveStartAsync(records.Topic, StartAt.Now, stop).ConfigureAwait(false);
+        var parts = new ListenerParts(
+            context, peers, topic, new(context, records, peers), end, clientsEnd.FromPosition);
+        await parts.Roster.OpenAsync(stop).ConfigureAwait(false);
+        await parts.Gate.CheckAsync(hasCaughtUp, records.Topic, stop).ConfigureAwait(false);
         return parts;
     }
 
@@ -103,11 +119,20 @@ internal sealed class ListenerParts
             .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
                 .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
             Repeat("follow the sessions", retry, Directory.RunAsync),
+            Repeat("save salvaged sessions", PauseWatch.TickInterval, Directory.SaveSalvagedAsync),
+            Repeat("catch up with the sessions", retry, Gate.RunAsync),
+            Repeat("announce itself", ListenerRoster.CheckInterval, Roster.CheckAsync),
+            Repeat("read handovers", retry, Handover.RunAsync),
+            Repeat("write handovers", retry, _channel.WriteAsync),
+            Repeat("look for pauses", PauseWatch.TickInterval, _ => Task.FromResult(Pauses.Check())),
+            Repeat("catch up after a pause", retry, Pauses.RunAsync),
             Repeat("check connections", tick, _ => CheckConnections()),
             Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),
             Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
             Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
-            Repeat("write its heartbeat", _settler.HeartbeatInterval, _settler.SendHeartbeatAsync),
+            Repeat(
+                "write its heartbeat", Context.Options.HeartbeatInterval,
+                _settler.SendHeartbeatAsync),
             Repeat(
                 "delete unused groups", GroupCleanupInterval,
                 _ => Shared.DeleteUnusedAsync(Directory.SharedFilters, stop)),
@@ -115,6 +140,13 @@ internal sealed class ListenerParts
 
         Task Repeat(string name, TimeSpan pause, Func<CancellationToken, Task> work) =>
             Context.RepeatAsync(name, pause, work, stop);
+    }
+
+    /// <summary>Tells the other listeners that this one has ended.</summary>
+    public async Task WithdrawAsync()
+    {
+        using var timeout = new CancellationTokenSource(WithdrawTimeout, Context.Time);
+        await Roster.WithdrawAsync(timeout.Token).ConfigureAwait(false);
     }
 
     private Task CheckStalled()

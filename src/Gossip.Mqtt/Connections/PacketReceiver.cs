@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
@@ -9,50 +7,58 @@ namespace Gossip.Mqtt.Connections;
 
 /// <summary>Handles the packets that a client sends after its CONNECT, in order.</summary>
 internal sealed class PacketReceiver(
-    ActiveSession session, PacketReader reader, PacketSender sender, PublishBatcher publishes,
+    ActiveSession session, PacketInput input, PacketSender sender, PublishBatcher publishes,
     SubscriptionChanges subscriptions)
 {
+    private bool _hasDisconnected;
+
     /// <summary>The expiry of the session, which a DISCONNECT can change.</summary>
     public TimeSpan Expiry { get; private set; } = session.Terms.Expiry;
 
-    private bool IsOpen => session.Control.CloseReason is null;
+    /// <summary>A takeover does not discard packets that have already been read.</summary>
+    private bool IsOpen =>
+        !_hasDisconnected && session.Control.CloseReason is null or Reason.SessionTakenOver;
 
-    public async Task RunAsync(PipeReader input)
+    public async Task RunAsync()
     {
-        for (var hasMore = true; hasMore && IsOpen;)
+        try
         {
-            var read = await input.ReadAsync(session.Control.Closing).ConfigureAwait(false);
-            var buffer = read.Buffer;
-            try
+            while (IsOpen && await input.TryFillAsync().ConfigureAwait(false))
             {
-                while (HandleReady(ref buffer) is { } waiting)
+                while (HandleReady() is { } waiting)
                 {
-                    await HandleAfterPublishesAsync(waiting).ConfigureAwait(false);
+                    await input.WaitAsync(HandleAfterPublishesAsync(waiting), AnswerPing)
+                        .ConfigureAwait(false);
                 }
             }
-            finally
-            {
-                input.AdvanceTo(buffer.Start, read.Buffer.End);
-            }
-
-            hasMore = !read.IsCompleted;
         }
+        finally
+        {
+            input.Release();
+        }
+    }
+
+    private void AnswerPing()
+    {
+        sender.Reply(MqttPingRespPacket.Instance);
+        session.Wake();
     }
 
     /// <summary>Handles whole packets, and returns the first that must wait for the store.
     /// </summary>
-    private MqttPacket? HandleReady(ref ReadOnlySequence<byte> buffer)
+    private MqttPacket? HandleReady()
     {
-        var length = buffer.Length;
         MqttPacket? waiting = null;
+        var hasPackets = false;
         var hasOnlyPublishes = true;
-        while (waiting is null && IsOpen && reader.TryRead(ref buffer) is { } packet)
+        while (waiting is null && IsOpen && input.TryRead() is { } packet)
         {
             waiting = TryHandle(packet) ? null : packet.Content;
+            hasPackets = true;
             hasOnlyPublishes &= packet.Content is MqttPublishPacket;
         }
 
-        if (buffer.Length < length)
+        if (hasPackets)
         {
             session.Control.NoteActivity();
         }
@@ -119,6 +125,7 @@ internal sealed class PacketReceiver(
             session.Control.DiscardWill();
         }
 
+        _hasDisconnected = true;
         session.Control.Close(Reason.Success);
     }
 }

@@ -41,6 +41,9 @@ internal sealed class PublishBatcher(
         var write = (message is { IsRetained: true }
             ? message.From(session.Record.Connection)
             : message)?.ToWrite(parts.Context.Options.PartitionBy);
+        write = session.Control.WaitingSince is { } since && write is { Key: not null }
+            ? write with { Version = LatestWrite.VersionAt(since) }
+            : write;
         using var scope = session.Gate.EnterScope();
         var batch = _waiting ??= new();
         var isRepeat = message is not null

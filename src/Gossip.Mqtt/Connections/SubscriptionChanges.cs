@@ -51,6 +51,7 @@ internal sealed class SubscriptionChanges(
 
     public async Task UnsubscribeAsync(MqttUnsubscribePacket packet)
     {
+        packet.TopicFilters.ForEach(session.NoteUnsubscribed);
         var codes = packet.TopicFilters.ConvertAll(Remove);
         await SaveAsync().ConfigureAwait(false);
         var id = packet.PacketIdentifier;

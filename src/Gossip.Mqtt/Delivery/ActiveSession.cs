@@ -21,6 +21,7 @@ internal sealed class ActiveSession(
     private long _writes;
     private long _savedAcknowledged;
     private bool _isOvertaken;
+    private SessionFork? _fork = first.Fork;
 
     /// <summary>Guards <see cref="State"/>. Take no other lock while holding it.</summary>
     public Lock Gate { get; } = new();
@@ -68,6 +69,25 @@ internal sealed class ActiveSession(
         }
     }
 
+    /// <summary>Ends the connection if its next one would get further subscriptions.</summary>
+    public void ReconnectIfItLacks(SessionRecord salvaged)
+    {
+        if (first.IsPersistent
+            && SessionFork.FindMissing(state.Subscriptions.All, salvaged) is [_, ..])
+        {
+            control.RequestReconnect("It has subscriptions at a node that was unreachable.");
+        }
+    }
+
+    /// <summary>Keeps a record from an unreachable node from bringing a filter back.</summary>
+    public void NoteUnsubscribed(string filter)
+    {
+        lock (Gate)
+        {
+            _fork = _fork?.Without(filter);
+        }
+    }
+
     /// <summary>Returns the present record, with a version above all earlier ones.</summary>
     public SessionRecord NextRecord(Bookmark live)
     {
@@ -82,6 +102,13 @@ internal sealed class ActiveSession(
                 Subscriptions = first.IsPersistent ? state.Subscriptions.All : [],
                 Cursor = first.IsPersistent ? state.Progress(live).Cursor : "",
                 HasUsedQos2 = state.Subscriptions.HasUsedQos2,
+                Exchanges = first.IsPersistent
+                    ? new(first.Exchanges!.Salt, first.Exchanges.Block)
+                    {
+                        Doubted = [.. state.InheritedIds],
+                    }
+                    : null,
+                Fork = first.IsPersistent ? _fork : null,
             };
         }
     }

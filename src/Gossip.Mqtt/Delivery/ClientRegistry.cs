@@ -30,11 +30,11 @@ internal sealed class ClientRegistry(int connectionsMax)
         }
     }
 
-    /// <summary>Closes the client's earlier connection, and waits until it has saved all.</summary>
+    /// <summary>Gives a client id to a connection, and ends the earlier one.</summary>
     /// <exception cref="MqttRefusalException">The listener is full or is stopping.</exception>
-    public async Task<Claim> ClaimAsync(ClientKey client, ConnectionControl control)
+    public Claim Add(ClientKey client, ConnectionControl control)
     {
-        var claim = new Claim(client, control);
+        Claim claim;
         Claim? earlier;
         lock (_gate)
         {
@@ -43,16 +43,12 @@ internal sealed class ClientRegistry(int connectionsMax)
             MqttRefusalException.ThrowIf(
                 !_claims.TryGetValue(client, out earlier) && _count >= connectionsMax,
                 Reason.QuotaExceeded, "The listener has reached MaxConnections.");
+            claim = new(client, control, earlier?.Released.Task ?? Task.CompletedTask);
             _claims[client] = claim;
             _count = _claims.Count;
         }
 
-        if (earlier is not null)
-        {
-            earlier.Control.Close(Reason.SessionTakenOver);
-            await earlier.Released.Task.ConfigureAwait(false);
-        }
-
+        earlier?.Control.TakeOver();
         return claim;
     }
 
@@ -86,11 +82,15 @@ internal sealed class ClientRegistry(int connectionsMax)
         }
     }
 
-    internal sealed class Claim(ClientKey client, ConnectionControl control)
+    internal sealed class Claim(ClientKey client, ConnectionControl control, Task earlierReleased)
     {
         public ClientKey Client => client;
 
         public ConnectionControl Control => control;
+
+        /// <summary>Completes when the client's earlier connections have stored everything.
+        /// </summary>
+        public Task EarlierReleased => earlierReleased;
 
         /// <summary>Null until the stored session has been read.</summary>
         public ActiveSession? Session { get; set; }

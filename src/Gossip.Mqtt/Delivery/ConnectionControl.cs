@@ -1,18 +1,44 @@
 using System.Net.WebSockets;
 using Gossip.Actors;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Delivery;
 
 /// <summary>Lets any thread close a connection. The first reason counts.</summary>
-internal sealed class ConnectionControl(ListenerContext context, object? client)
+internal sealed class ConnectionControl(
+    ListenerContext context, object? client, IArrivals? arrivals = null)
 {
+    /// <summary>How long a takeover lets a connection handle the packets that have arrived.
+    /// </summary>
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>A client that has closed sends nothing more, so only the store can delay its end.
+    /// </summary>
+    private static readonly TimeSpan EndedDrainTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan DrainPollInterval = TimeSpan.FromMilliseconds(1);
+
     // It has no timer and is never disposed, so a late Close is harmless.
     private readonly CancellationTokenSource _closing = new();
     private int _reason = -1;
     private long _seenAt = context.Time.GetTimestamp();
     private volatile bool _discardsWill;
+    private volatile ReaderState _reader;
+    private bool _isTakenOver;
+
+    public enum ReaderState
+    {
+        /// <summary>It handles packets, or has not begun.</summary>
+        Busy,
+
+        /// <summary>It has handled all that it was given, and waits for more.</summary>
+        Idle,
+
+        /// <summary>It has no room for more input, so the client cannot be heard.</summary>
+        Full,
+    }
 
     /// <summary>Names the client in the log: first its address, and then its id.</summary>
     public object? Client { get; set; } = client;
@@ -24,6 +50,22 @@ internal sealed class ConnectionControl(ListenerContext context, object? client)
         Volatile.Read(ref _reason) is >= 0 and var code ? (Reason)code : null;
 
     public bool DiscardsWill => _discardsWill;
+
+    public ReaderState Reader
+    {
+        get => _reader;
+        set => _reader = value;
+    }
+
+    /// <summary>
+    /// Set if the client left while this node was paused. Its remaining input, and its end, then
+    /// count as of the beginning of that pause.
+    /// </summary>
+    public DateTimeOffset? WaitingSince { get; set; }
+
+    /// <summary>Whether the client has closed the connection, perhaps after unread packets.
+    /// </summary>
+    public bool HasClientLeft => arrivals?.HasEnded == true;
 
     /// <summary>The time since the client's last packet.</summary>
     public TimeSpan Silence => context.Time.GetElapsedTime(Volatile.Read(ref _seenAt));
@@ -43,6 +85,16 @@ internal sealed class ConnectionControl(ListenerContext context, object? client)
         _ = _closing.CancelAsync();
     }
 
+    /// <summary>Closes the connection for a later one, after the packets that have arrived.
+    /// </summary>
+    public void TakeOver()
+    {
+        if (!Interlocked.Exchange(ref _isTakenOver, true))
+        {
+            _ = CloseWhenDrainedAsync();
+        }
+    }
+
     /// <summary>Closes the connection, and counts and logs that.</summary>
     public void Refuse(Reason reason, string detail, Exception? error = null)
     {
@@ -55,10 +107,12 @@ internal sealed class ConnectionControl(ListenerContext context, object? client)
 
     /// <summary>Makes a client whose will was published connect and announce itself again.
     /// </summary>
-    public void CloseAfterFalseWill()
+    public void CloseAfterFalseWill() => RequestReconnect("Another node has published its will.");
+
+    public void RequestReconnect(string detail)
     {
         DiscardWill();
-        Refuse(Reason.AdministrativeAction, "Another node has published its will.");
+        Refuse(Reason.AdministrativeAction, detail);
     }
 
     /// <summary>Closes the connection with the reason that fits an exception.</summary>
@@ -88,4 +142,18 @@ internal sealed class ConnectionControl(ListenerContext context, object? client)
         GossipErrorCodes.LatestFull => Reason.QuotaExceeded,
         _ => Reason.ServerBusy,
     };
+
+    private async Task CloseWhenDrainedAsync()
+    {
+        var start = context.Time.GetTimestamp();
+        while (CloseReason is null
+            && (arrivals is { HasUnread: true } || Reader != ReaderState.Idle || HasClientLeft)
+            && context.Time.GetElapsedTime(start)
+                < (HasClientLeft ? EndedDrainTimeout : DrainTimeout))
+        {
+            await Task.Delay(DrainPollInterval, context.Time).ConfigureAwait(false);
+        }
+
+        Close(Reason.SessionTakenOver);
+    }
 }

@@ -37,7 +37,7 @@ internal sealed class LiveReader(
     });
 
     /// <summary>Closes a session, so that its cursor no longer moves with this reader.</summary>
-    public UnfinishedExchanges? Detach(ActiveSession session)
+    public UnfinishedExchanges Detach(ActiveSession session)
     {
         UnfinishedExchanges? unfinished = null;
         Change(session, () =>
@@ -48,7 +48,7 @@ internal sealed class LiveReader(
                 _tree.Remove(filter, session);
             }
         });
-        return unfinished;
+        return unfinished!;
     }
 
     public void Subscribe(

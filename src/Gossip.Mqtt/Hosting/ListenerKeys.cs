@@ -47,6 +47,7 @@ internal static class ListenerKeys
         Duration("keep-alive-max", "1 s", "18 h").OrNull("no maximum"),
         Duration("connect-timeout", "100 ms", "1 h"),
         Duration("node-timeout", "1 s", "1 h"),
+        Duration("handover-timeout", "100 ms", "1 h"),
         Duration("shared-ack-timeout", "1 s", "1 h"),
         Duration("start-timeout", "100 ms", "1 h"),
     ];

@@ -54,6 +54,8 @@ internal record ListenerSettings
 
     public TimeSpan NodeTimeout { get; init; } = Defaults.NodeTimeout;
 
+    public TimeSpan HandoverTimeout { get; init; } = Defaults.HandoverTimeout;
+
     public TimeSpan StartTimeout { get; init; } = Defaults.StartTimeout;
 
     public TimeSpan SharedAckTimeout { get; init; } = Defaults.SharedAckTimeout;
@@ -87,6 +89,7 @@ internal record ListenerSettings
         MaxKeepAlive = KeepAliveMax,
         ConnectTimeout = ConnectTimeout,
         NodeTimeout = NodeTimeout,
+        HandoverTimeout = HandoverTimeout,
         StartTimeout = StartTimeout,
         SharedAckTimeout = SharedAckTimeout,
     };

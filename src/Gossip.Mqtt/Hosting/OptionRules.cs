@@ -25,6 +25,7 @@ internal static class OptionRules
         Seconds(nameof(o.MaxKeepAlive), o.MaxKeepAlive, 1, ushort.MaxValue),
         Seconds(nameof(o.ConnectTimeout), o.ConnectTimeout, 0.1, 3600),
         Seconds(nameof(o.NodeTimeout), o.NodeTimeout, 1, 3600),
+        Seconds(nameof(o.HandoverTimeout), o.HandoverTimeout, 0.1, 3600),
         Seconds(nameof(o.StartTimeout), o.StartTimeout, 0, 3600),
         Seconds(nameof(o.SharedAckTimeout), o.SharedAckTimeout, 1, 3600),
     }.Concat(o.Listen.SelectMany(address => CheckAddress(address, o))).OfType<string>();

@@ -20,6 +20,8 @@ internal sealed class Publication(
 
     public string Name => name;
 
+    public ReadOnlyMemory<byte> Payload => payload;
+
     public IReadOnlyDictionary<string, string> Headers => headers;
 
     /// <summary>An application's message has QoS 1 unless it says otherwise.</summary>
@@ -52,6 +54,16 @@ internal sealed class Publication(
                 ExpiresAt = value.Expires,
             }
             : null;
+
+    /// <summary>Copies a message out of its entry. Returns null if it has no MQTT name.</summary>
+    public static Publication? Of(Actors.Protocol.Payload stored, DateTimeOffset? expiresAt)
+    {
+        var headers = stored.Headers.DistinctBy(header => header.Key).ToDictionary();
+        var subject = headers.GetValueOrDefault(MqttNames.SubjectHeader);
+        return MqttNames.Of(subject, headers) is { } name
+            ? new(name, stored.Data.ToArray(), headers) { ExpiresAt = expiresAt }
+            : null;
+    }
 
     /// <summary>Writes a PUBLISH, or returns false if it is too large for the client.</summary>
     public bool TryWrite(

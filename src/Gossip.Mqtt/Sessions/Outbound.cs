@@ -20,6 +20,9 @@ internal sealed class Outbound(Publication message, PublishFields fields)
     /// <summary>Whether the client has sent PUBREC, so that only PUBREL is repeated.</summary>
     public bool IsReceived { get; set; }
 
+    /// <summary>Set if an earlier connection has sent it.</summary>
+    public StoredDelivery? Inherited { get; init; }
+
     public long Sequence { get; set; }
 
     public int Size => Source?.Size ?? message.Size;

@@ -1,11 +1,9 @@
 namespace Gossip.Mqtt.Sessions;
 
 /// <summary>The messages that a client has been sent and has not finished acknowledging.</summary>
-internal sealed class OutboundWindow
+/// <param name="block">The block of packet ids for new messages with QoS 2.</param>
+internal sealed class OutboundWindow(int block = 0)
 {
-    /// <summary>QoS 2 has few ids, so that all can be released when a session resumes.</summary>
-    public const int ExactlyOnceIds = 32;
-
     /// <summary>Allows 25,000 messages a second at a round trip of 10 ms.</summary>
     public const int CountMax = 256;
 
@@ -22,9 +20,6 @@ internal sealed class OutboundWindow
     public int Bytes { get; private set; }
 
     public bool HasRepeats => _toRepeat.Count > 0;
-
-    public IEnumerable<ushort> FreeExactlyOnceIds => Enumerable.Range(1, ExactlyOnceIds)
-        .Select(id => (ushort)id).Where(id => !_messages.ContainsKey(id));
 
     public Outbound? Find(ushort id) => _messages.GetValueOrDefault(id);
 
@@ -59,10 +54,16 @@ internal sealed class OutboundWindow
         }
 
         message.Fields = message.Fields with { PacketId = id };
-        message.Sequence = _sequence++;
-        _messages.Add(id, message);
-        Bytes += message.Size;
+        Add(message);
         return true;
+    }
+
+    /// <summary>Adds a message that has its packet id.</summary>
+    public void Add(Outbound message)
+    {
+        message.Sequence = _sequence++;
+        _messages.Add(message.Fields.PacketId, message);
+        Bytes += message.Size;
     }
 
     public void Remove(Outbound message)
@@ -76,8 +77,9 @@ internal sealed class OutboundWindow
 
     private ushort? FindFreeId(int qos)
     {
-        var first = qos == 2 ? 1 : ExactlyOnceIds + 1;
-        var count = qos == 2 ? ExactlyOnceIds : ushort.MaxValue - ExactlyOnceIds;
+        const int ExactlyOnceIds = PacketIds.Blocks * PacketIds.BlockSize;
+        var first = 1 + (qos == 2 ? block * PacketIds.BlockSize : ExactlyOnceIds);
+        var count = qos == 2 ? PacketIds.BlockSize : ushort.MaxValue - ExactlyOnceIds;
         for (var i = 0; i < count; i++)
         {
             var id = (ushort)(first + ((_sequence + i) % count));

@@ -16,6 +16,8 @@ internal sealed record RecordSection(
 {
     private static readonly RecordSection[] All =
     [
+        HandoverSections.Exchanges,
+        HandoverSections.Fork,
     ];
 
     public static void WriteAll(BinaryWriter writer, SessionRecord record)

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 using MQTTnet.Packets;
@@ -16,6 +18,9 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private readonly Queue<Outbound> _shared = new();
     private readonly List<RetainedScan> _scans = [];
     private OutboundWindow _window = new();
+
+    /// <summary>Covers what earlier connections have sent beyond the session's cursor.</summary>
+    private ResolvedStart? _sent;
 
     public SubscriptionList Subscriptions => subscriptions;
 
@@ -43,26 +48,18 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     public RetainedScan? PendingScan => _ready.Count == 0 && _scans.Count > 0 ? _scans[0] : null;
 
     /// <summary>Begins the connection.</summary>
-    /// <returns>
-    /// The ids for which to send PUBREL first. The client may still hold them from another node,
-    /// and would then take a new message with such an id for a repeat.
-    /// </returns>
+    /// <returns>The ids that the client may still hold, for which to send PUBREL first.</returns>
     public ushort[] Open(int receiveMaximum, UnfinishedExchanges? unfinished)
     {
         if (unfinished is not null)
         {
             Inbound = unfinished.Inbound;
             _window = unfinished.Outbound;
-            Feed = new(Bookmark.Later(_start, unfinished.Sent));
-        }
-
-        foreach (var forbidden in _window.Messages.Where(IsForbidden).ToArray())
-        {
-            _window.Remove(forbidden);
+            _sent = unfinished.Sent.Stored;
         }
 
         _window.Open(receiveMaximum);
-        return subscriptions.HasUsedQos2 ? [.. _window.FreeExactlyOnceIds] : [];
+        return [.. unfinished?.Doubted ?? []];
     }
 
     /// <inheritdoc cref="SessionFeed.Follow"/>
@@ -73,16 +70,18 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     }
 
     /// <summary>Ends the connection, and gives shared messages back to their groups.</summary>
-    /// <returns>Null if no exchange is unfinished.</returns>
-    public UnfinishedExchanges? Close(Bookmark live)
+    public UnfinishedExchanges Close(Bookmark live)
     {
+        var doubted = _window.Messages
+            .Where(message => message is { Settle: not null, Fields.Qos: 2, IsReceived: false })
+            .Select(message => message.Fields.PacketId).ToImmutableArray();
         var sent = EarliestOf(_ready, Feed.Progress(live));
         foreach (var message in _window.Messages.Concat(_ready).Concat(_shared).ToArray())
         {
-            if (message.Settle is { } settle)
+            message.Settle?.Invoke(message.IsReceived);
+            if (message is { Settle: not null, IsReceived: false })
             {
                 _window.Remove(message);
-                settle(false);
             }
         }
 
@@ -91,8 +90,13 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         _ready.Clear();
         _shared.Clear();
         _scans.Clear();
-        return Inbound.Count + _window.Messages.Count > 0 ? new(Inbound, _window, sent) : null;
+        return new(Inbound, _window, sent) { Doubted = doubted };
     }
+
+    /// <summary>The QoS 2 ids that earlier connections began, and that are still open.</summary>
+    public IEnumerable<ushort> InheritedIds => _window.Messages
+        .Where(message => message is { Inherited: not null, Fields.Qos: 2 })
+        .Select(message => message.Fields.PacketId);
 
     /// <summary>Returns the place before the first message that the client may lack.</summary>
     /// <param name="live">A place up to which the live reader has offered all messages.</param>
@@ -227,7 +231,8 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         {
             while (_ready.Count == 0 && Feed.Dequeue() is { } placed)
             {
-                if (_start.Stored?.Covers(placed.After.Last!) != true)
+                if (_start.Stored?.Covers(placed.After.Last!) != true
+                    && _sent?.Covers(placed.After.Last!) != true)
                 {
                     Prepare(placed.Content, placed);
                     Prepare(placed.Correction, placed);

@@ -43,6 +43,13 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     /// <summary>Covers the messages that the client has acknowledged or does not want.</summary>
     public string Cursor { get; init; } = "";
 
+    /// <summary>Null if the session is not persistent, or if release 0.3.0 wrote the record.
+    /// </summary>
+    public StoredExchanges? Exchanges { get; init; }
+
+    /// <summary>Null if all listeners have handed the session over to this connection.</summary>
+    public SessionFork? Fork { get; init; }
+
     /// <summary>The will, until it is published or discarded.</summary>
     public ClientMessage? Will { get; init; }
 
@@ -57,8 +64,12 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     public bool IsOpen => DisconnectedAt is null || Will is not null;
 
     /// <summary>Returns a start time that wins even if this node's clock is behind.</summary>
-    public static long NextConnection(SessionRecord? previous, DateTimeOffset now) =>
-        Math.Max(LatestWrite.VersionAt(now), (previous?.Version ?? 0) + TakeoverMargin);
+    public static long NextConnection(SessionRecord? previous, DateTimeOffset now)
+    {
+        // The will of the previous connection has the time of its end as its version.
+        var start = previous?.DisconnectedAt is { } end && end > now ? end : now;
+        return Math.Max(LatestWrite.VersionAt(start), (previous?.Version ?? 0) + TakeoverMargin);
+    }
 
     public bool CanResumeAt(DateTimeOffset now) =>
         IsPersistent && (DisconnectedAt is not { } end || now - end < Expiry);

@@ -50,7 +50,7 @@ internal static class SessionRecordFormat
         writer.Write(record.Will is not null);
         if (record.Will is { } will)
         {
-            WriteWill(writer, will);
+            WriteMessage(writer, will);
         }
 
         RecordSection.WriteAll(writer, record);
@@ -73,7 +73,7 @@ internal static class SessionRecordFormat
         }
     }
 
-    private static void WriteTime(BinaryWriter writer, DateTimeOffset time) =>
+    public static void WriteTime(BinaryWriter writer, DateTimeOffset time) =>
         writer.Write7BitEncodedInt64((time - DateTimeOffset.UnixEpoch).Ticks);
 
     private static void WriteSubscription(BinaryWriter writer, ClientSubscription subscription)
@@ -86,20 +86,20 @@ internal static class SessionRecordFormat
         writer.Write(subscription.GroupStart);
     }
 
-    private static void WriteWill(BinaryWriter writer, ClientMessage will)
+    public static void WriteMessage(BinaryWriter writer, ClientMessage message)
     {
-        writer.Write(will.Name);
-        writer.Write7BitEncodedInt(will.Payload.Length);
-        writer.Write(will.Payload.Span);
-        writer.Write7BitEncodedInt(will.Headers.Count);
-        foreach (var (name, value) in will.Headers)
+        writer.Write(message.Name);
+        writer.Write7BitEncodedInt(message.Payload.Length);
+        writer.Write(message.Payload.Span);
+        writer.Write7BitEncodedInt(message.Headers.Count);
+        foreach (var (name, value) in message.Headers)
         {
             writer.Write(name);
             writer.Write(value);
         }
 
-        writer.Write(will.IsRetained);
-        writer.Write7BitEncodedInt64(will.TimeToLive?.Ticks ?? 0);
+        writer.Write(message.IsRetained);
+        writer.Write7BitEncodedInt64(message.TimeToLive?.Ticks ?? 0);
     }
 
     private static SessionRecord ReadRecord(BinaryReader reader)
@@ -118,7 +118,7 @@ internal static class SessionRecordFormat
             Subscriptions =
                 [.. Enumerable.Repeat(reader, ReadLength(reader)).Select(ReadSubscription)],
             WillDelay = ReadDuration(reader),
-            Will = reader.ReadBoolean() ? ReadWill(reader) : null,
+            Will = reader.ReadBoolean() ? ReadMessage(reader) : null,
         };
     }
 
@@ -135,7 +135,7 @@ internal static class SessionRecordFormat
         };
     }
 
-    private static ClientMessage ReadWill(BinaryReader reader)
+    public static ClientMessage ReadMessage(BinaryReader reader)
     {
         var name = ReadText(reader);
         Require(TopicFilter.IsValidName(name));
@@ -151,7 +151,7 @@ internal static class SessionRecordFormat
         return new(name, payload, headers, isRetained, timeToLive.Ticks > 0 ? timeToLive : null);
     }
 
-    private static DateTimeOffset ReadTime(BinaryReader reader) =>
+    public static DateTimeOffset ReadTime(BinaryReader reader) =>
         DateTimeOffset.UnixEpoch.AddTicks(ReadNumber(reader, TicksMax));
 
     private static TimeSpan ReadDuration(BinaryReader reader) =>

@@ -14,6 +14,10 @@ internal sealed class ListenerTopic(
     private static readonly PublishOptions Patiently =
         Briefly with { AcksTimeout = TimeSpan.FromHours(1) };
 
+    private readonly Lock _gate = new();
+    private PublishReceipt? _newest;
+    private (PublishReceipt? Of, string Text) _token = (null, "");
+
     public ILatestValues<ReadOnlyMemory<byte>> Values => values;
 
     public bool HasPeer => context.Node.ConnectedPeersOf(values.Topic).Count > 0;
@@ -36,7 +40,7 @@ internal sealed class ListenerTopic(
         var lacksCopy = acks == MqttAcks.Available && options is null;
         try
         {
-            await values.WriteAsync(writes, options, stop).ConfigureAwait(false);
+            NoteStored(await values.WriteAsync(writes, options, stop).ConfigureAwait(false));
         }
         catch (AcknowledgementException) when (acks == MqttAcks.Available)
         {
@@ -45,5 +49,40 @@ internal sealed class ListenerTopic(
         }
 
         context.Reports.WithoutCopy.Add(lacksCopy ? answers : 0);
+    }
+
+    /// <summary>Returns an order token for all finished writes. Only one task calls it.</summary>
+    public async Task<string> CreateTokenAsync(CancellationToken stop)
+    {
+        if (Volatile.Read(ref _newest) is { } newest && !ReferenceEquals(newest, _token.Of))
+        {
+            var text = await context.Node.CreateOrderTokenAsync([newest], null, stop)
+                .ConfigureAwait(false);
+            _token = (newest, text);
+        }
+
+        return _token.Text;
+    }
+
+    /// <summary>Waits until this node has the writes for which another one has made a token.
+    /// </summary>
+    public Task WaitForTokenAsync(string token, CancellationToken stop) => token.Length == 0
+        ? Task.CompletedTask
+        : context.Node.WaitForOrderTokenAsync(values.Topic, token, stop);
+
+    /// <summary>
+    /// Reading messages would join a topic again that the node has left, and would hide that the
+    /// listener can no longer write to it. Reading any latest value fails instead.
+    /// </summary>
+    public Task ThrowIfLeftAsync(CancellationToken stop) =>
+        values.GetVersionAsync("any", stop).AsTask();
+
+    private void NoteStored(IReadOnlyList<PublishReceipt> receipts)
+    {
+        using var scope = _gate.EnterScope();
+        if (receipts is [.., var last] && !(last.Position.Position < _newest?.Position.Position))
+        {
+            _newest = last;
+        }
     }
 }

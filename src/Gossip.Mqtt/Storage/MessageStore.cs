@@ -54,12 +54,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     public Task<ResolvedStart> ResolveAsync(StartAt start, CancellationToken stop) =>
         context.Node.ResolveStartAsync(topic.Values.Topic, start, stop);
 
-    /// <summary>
-    /// Reading messages would join a topic again that the node has left, and would hide that the
-    /// listener can no longer write to it. Reading any latest value fails instead.
-    /// </summary>
-    public Task ThrowIfLeftAsync(CancellationToken stop) =>
-        topic.Values.GetVersionAsync("any", stop).AsTask();
+    public Task ThrowIfLeftAsync(CancellationToken stop) => topic.ThrowIfLeftAsync(stop);
 
     /// <summary>Reads arrays, so that a queued message does not keep its whole entry alive.
     /// </summary>

@@ -18,8 +18,8 @@ internal sealed class PeerWatch(ListenerContext context)
     private readonly ConcurrentDictionary<string, long> _seenAt = new();
     private long _lastDoubt;
 
-    /// <summary>Whether the start has waited for a peer.</summary>
-    public bool HasWaited { get; private set; }
+    private bool HasPeer => context.Node.ConnectedPeersOf(context.Options.Topic).Count > 0
+        && context.Node.ConnectedPeersOf(context.Options.ClientsTopic).Count > 0;
 
     /// <summary>Waits until the node has what its peers have, or has been alone for a while.
     /// </summary>
@@ -28,14 +28,44 @@ internal sealed class PeerWatch(ListenerContext context)
     /// does not know until they dial it.
     /// </param>
     /// <param name="stop">Cancels the wait.</param>
-    public async Task CatchUpAsync(bool isFirstStart, CancellationToken stop)
+    /// <returns>Whether it has met a peer.</returns>
+    public async Task<bool> CatchUpAsync(bool isFirstStart, CancellationToken stop)
     {
-        var (node, options, _, _) = context;
-        if (!await WaitForPeerAsync(isFirstStart, stop).ConfigureAwait(false))
+        var (node, options, _, reports) = context;
+        var mayHavePeers = node.Address is null
+            ? !node.Peers().IsEmpty
+            : isFirstStart || node.ExpectsPeers;
+        var patience = mayHavePeers ? options.StartTimeout : TimeSpan.Zero;
+        if (patience > TimeSpan.Zero && !HasPeer)
         {
-            return;
+            reports.Logger.WaitingForPeers(patience);
         }
 
+        if (!await WaitForPeerAsync(patience, stop).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        await SyncAsync(stop).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Returns whether a peer is connected, now or within a time.</summary>
+    public async Task<bool> WaitForPeerAsync(TimeSpan patience, CancellationToken stop)
+    {
+        var start = context.Time.GetTimestamp();
+        while (!HasPeer && context.Time.GetElapsedTime(start) < patience)
+        {
+            await Task.Delay(PollInterval, context.Time, stop).ConfigureAwait(false);
+        }
+
+        return HasPeer;
+    }
+
+    /// <summary>Waits until the node has what its connected peers have.</summary>
+    public async Task SyncAsync(CancellationToken stop)
+    {
+        var (node, options, _, _) = context;
         Check();
         await node.WaitForCatchUpAsync(options.ClientsTopic, stop).ConfigureAwait(false);
         await node.WaitForCatchUpAsync(options.Topic, stop).ConfigureAwait(false);
@@ -81,40 +111,11 @@ internal sealed class PeerWatch(ListenerContext context)
 
     public void NoteDoubt() => Volatile.Write(ref _lastDoubt, context.Time.GetTimestamp());
 
-    public bool WereAllReachableSince(long timestamp)
-    {
-        Check();
-        return Volatile.Read(ref _lastDoubt) < timestamp;
-    }
-
     /// <summary>Whether a peer is unreachable, or was so until recently.</summary>
     public bool MayLackRecords()
     {
         Check();
         var doubt = Volatile.Read(ref _lastDoubt);
         return doubt != 0 && context.Time.GetElapsedTime(doubt) < RecoveryTime;
-    }
-
-    private async Task<bool> WaitForPeerAsync(bool isFirstStart, CancellationToken stop)
-    {
-        var (node, options, time, reports) = context;
-        var mayHavePeers = node.Address is null
-            ? !node.Peers().IsEmpty
-            : isFirstStart || node.ExpectsPeers;
-        if (mayHavePeers && options.StartTimeout > TimeSpan.Zero && !HasPeer())
-        {
-            HasWaited = true;
-            reports.Logger.WaitingForPeers(options.StartTimeout);
-            var start = time.GetTimestamp();
-            while (!HasPeer() && time.GetElapsedTime(start) < options.StartTimeout)
-            {
-                await Task.Delay(PollInterval, time, stop).ConfigureAwait(false);
-            }
-        }
-
-        return HasPeer();
-
-        bool HasPeer() => node.ConnectedPeersOf(options.Topic).Count > 0
-            && node.ConnectedPeersOf(options.ClientsTopic).Count > 0;
     }
 }

@@ -16,7 +16,12 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     /// </summary>
     public static readonly TimeSpan KeepExpired = TimeSpan.FromHours(1);
 
-    private const string ListenerPrefix = "listener/";
+    public const string ListenerPrefix = "listener/";
+
+    private const string SalvagePrefix = "salvaged/";
+
+    /// <summary>Keeps release 0.3.0 from reading a salvaged record as a session.</summary>
+    private const byte SalvageMark = 0;
 
     /// <summary>
     /// How long a record outlasts its session. The next connection reads its version, so that it
@@ -31,6 +36,13 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
             ? id
             : null;
 
+    /// <summary>Returns the salvaged record under a key, or null if it has none.</summary>
+    public static SessionRecord? SalvagedIn(LatestValue<ReadOnlyMemory<byte>>? value) =>
+        value is { Value.Span: [SalvageMark, ..] }
+        && value.Key.StartsWith(SalvagePrefix, StringComparison.Ordinal)
+            ? SessionRecordFormat.TryDecode(value.Value[1..])
+            : null;
+
     public IAsyncEnumerable<LatestChange<ReadOnlyMemory<byte>>> WatchAsync(
         CancellationToken stop) => topic.Values.WatchAsync("", stop);
 
@@ -43,19 +55,57 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
                 "Its session record is malformed or comes from a newer release. Upgrade this node, "
                 + $"or delete the client's key in the topic '{topic.Values.Topic}'.");
 
-    /// <summary>Saves the record on which a CONNACK, SUBACK or UNSUBACK depends.</summary>
+    /// <summary>Returns what a record from an unreachable node has to add to a session.</summary>
+    public async Task<SessionRecord?> FindSalvagedAsync(ClientKey client, CancellationToken stop) =>
+        SalvagedIn(await topic.Values.GetAsync(SalvageKeyOf(client), stop).ConfigureAwait(false));
+
+    /// <summary>Returns the node that wrote a client's record, and its listener's heartbeat.
+    /// </summary>
+    public async Task<(string? Node, long Heartbeat)> FindLastSignAsync(
+        SessionRecord record, CancellationToken stop)
+    {
+        var stored = await topic.Values.GetAsync(KeyOf(record.Client), stop).ConfigureAwait(false);
+        var heartbeat = await topic.Values.GetVersionAsync(HeartbeatKeyOf(record.Listener), stop)
+            .ConfigureAwait(false);
+        return (stored?.Author, heartbeat ?? 0);
+    }
+
+    /// <summary>Saves the record on which a SUBACK or UNSUBACK depends.</summary>
     public Task SaveForAnswerAsync(SessionRecord record, CancellationToken stop) =>
-        topic.WriteAsync([WriteOf(record)], answers: record.IsPersistent ? 1 : 0, stop);
+        SaveForAnswerAsync(record, replacesSalvaged: false, stop);
+
+    /// <summary>Saves the record on which a CONNACK depends, and can delete the salvaged one.
+    /// </summary>
+    public Task SaveForAnswerAsync(
+        SessionRecord record, bool replacesSalvaged, CancellationToken stop) =>
+        topic.WriteAsync(
+            replacesSalvaged
+                ? [WriteOf(record), LatestWrite.Delete(SalvageKeyOf(record.Client))]
+                : [WriteOf(record)],
+            answers: record.IsPersistent ? 1 : 0, stop);
+
+    public Task SaveSalvagedAsync(IEnumerable<SessionRecord> records, CancellationToken stop) =>
+        topic.WriteAsync(records.Select(SalvageWriteOf), answers: 0, stop);
 
     public Task SaveAsync(IEnumerable<SessionRecord> records, CancellationToken stop) =>
         topic.WriteAsync(records.Select(WriteOf), answers: 0, stop);
 
     public Task SaveHeartbeatAsync(CancellationToken stop) => topic.Values.PutAsync(
-        $"{ListenerPrefix}{context.Id:x16}", default,
-        new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
+        HeartbeatKeyOf(context.Id), default, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
 
     private static string KeyOf(ClientKey client) =>
         $"client/{Uri.EscapeDataString(client.Name)}/{client.Id}";
+
+    private static string SalvageKeyOf(ClientKey client) => SalvagePrefix + KeyOf(client);
+
+    private static string HeartbeatKeyOf(long listener) => $"{ListenerPrefix}{listener:x16}";
+
+    private static LatestWrite SalvageWriteOf(SessionRecord record)
+    {
+        byte[] bytes = [SalvageMark, .. SessionRecordFormat.Encode(record)];
+        var message = OutgoingMessage.Of(bytes) with { TimeToLive = record.Expiry };
+        return LatestWrite.Put(SalvageKeyOf(record.Client), message);
+    }
 
     private static LatestWrite WriteOf(SessionRecord record)
     {

@@ -2,31 +2,37 @@ using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Storage;
 
 /// <summary>Publishes the will of a session record, if it has one.</summary>
-internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic)
+internal sealed class WillPublisher(
+    ListenerContext context, ListenerTopic topic, SessionStore records, ListenerRoster roster)
 {
-    public async Task PublishAsync(SessionRecord record, CancellationToken stop)
+    public async Task PublishAsync(SessionRecord record, bool wasPaused, CancellationToken stop)
     {
         if (record.Will is not { } will)
         {
             return;
         }
 
+        var version = will.IsRetained
+            ? await FindVersionAsync(record, wasPaused, stop).ConfigureAwait(false)
+            : (long?)null;
         try
         {
-            await WriteAsync(will, record, stop).ConfigureAwait(false);
+            await WriteAsync(will, record, version, stop).ConfigureAwait(false);
         }
         catch (GossipException e) when (e.Code == GossipErrorCodes.LatestFull)
         {
             // Otherwise, the session could not end until somebody deletes retained messages.
             context.Reports.ReportRefusal(
                 record.Client, Reason.QuotaExceeded, $"Its will is not retained. {e.Message}");
-            await WriteAsync(will with { IsRetained = false }, record, stop).ConfigureAwait(false);
+            await WriteAsync(will with { IsRetained = false }, record, null, stop)
+                .ConfigureAwait(false);
         }
 
         context.Reports.Wills.Add(1);
@@ -43,16 +49,42 @@ internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic
         return $"will/{Convert.ToHexStringLower(client, 0, 16)}/{record.Connection}/{kind}";
     }
 
-    private async Task WriteAsync(ClientMessage will, SessionRecord record, CancellationToken stop)
+    private async Task<long> FindVersionAsync(
+        SessionRecord record, bool wasPaused, CancellationToken stop)
     {
-        var write = will.From(record.Connection).With(MqttHeaders.Will, "true")
-            .ToWrite(context.Options.PartitionBy, MessageIdOf(record));
-        if (will.IsRetained)
+        var witness = new WillWitness { ReachesAll = roster.ReachesAll, WasPaused = wasPaused };
+        if (record.DisconnectedAt is null)
         {
-            var current = await topic.Values.GetAsync(will.Name, stop).ConfigureAwait(false);
-            write = write with { Version = WillRules.VersionOf(record, current) };
+            var sign = await records.FindLastSignAsync(record, stop).ConfigureAwait(false);
+            witness = witness with
+            {
+                Node = sign.Node,
+                LastHeartbeat = sign.Heartbeat,
+                HeartbeatInterval = context.Options.HeartbeatInterval,
+            };
         }
 
+        var name = record.Will!.Name;
+        var current = await topic.Values.GetAsync(name, stop).ConfigureAwait(false);
+        var version = WillRules.VersionOf(record, current, witness);
+        if (current is null && record.DisconnectedAt is not null && !wasPaused)
+        {
+            // A deletion or an expired value has a version too.
+            var gone = await topic.Values.GetVersionAsync(name, stop).ConfigureAwait(false);
+            return Math.Max(version, (gone ?? 0) + 1);
+        }
+
+        return version;
+    }
+
+    private async Task WriteAsync(
+        ClientMessage will, SessionRecord record, long? version, CancellationToken stop)
+    {
+        var write = will.From(record.Connection).With(MqttHeaders.Will, "true")
+            .ToWrite(context.Options.PartitionBy, MessageIdOf(record)) with
+        {
+            Version = version,
+        };
         try
         {
             await topic.WriteAsync([write], answers: 0, stop).ConfigureAwait(false);

@@ -34,6 +34,8 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     public Total Wills { get; } = new();
 
+    public Total IncompleteHandovers { get; } = new();
+
     public IReadOnlyDictionary<string, long> Refusals => _refusals;
 
     /// <summary>The work that has failed lately, with its last error.</summary>

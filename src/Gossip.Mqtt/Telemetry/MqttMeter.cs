@@ -32,6 +32,9 @@ internal sealed class MqttMeter : IDisposable
             "sessions.overtaken", "MQTT sessions that retention overtook.",
             s => s.SessionsOvertaken);
         Counter("wills", "Wills that this node published.", s => s.WillsPublished);
+        Counter(
+            "handovers.incomplete", "MQTT connections that began without every node's answer.",
+            s => s.IncompleteHandovers);
         _meter.CreateObservableCounter(
             "gossip.mqtt.refusals",
             () => status().Refusals.Select(

@@ -14,6 +14,9 @@ internal sealed record ClientLink(PipeReader Input, PipeWriter Output)
     /// <summary>The web page that opened the WebSocket.</summary>
     public string? Origin { get; init; }
 
+    /// <summary>Null for a connection without a socket.</summary>
+    public IArrivals? Arrivals { get; init; }
+
     public PendingConnections.Ticket? Ticket { private get; init; }
 
     /// <summary>Is canceled if the connection is closed for not authenticating in time.</summary>

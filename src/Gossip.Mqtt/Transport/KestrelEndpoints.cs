@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 
 namespace Gossip.Mqtt.Transport;
@@ -29,15 +30,9 @@ internal sealed class KestrelEndpoints(
         var builder =
             WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.Services.AddSingleton<IHostLifetime>(new NoLifetime());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure).UseSockets(sockets =>
-        {
-            // All clients of a failed node arrive at once.
-            sockets.Backlog = 4096;
-            sockets.MaxReadBufferSize = 64 * 1024;
-
-            // Sockets already complete on the thread pool, so another hop would only add latency.
-            sockets.UnsafePreferInlineScheduling = true;
-        });
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
+        builder.Services.RemoveAll<IConnectionListenerFactory>()
+            .AddSingleton<IConnectionListenerFactory>(new SocketAcceptor.Factory());
         _server = builder.Build();
         _server.UseWebSockets(new() { KeepAliveInterval = TimeSpan.Zero });
         _server.Run(new WebSocketEndpoint(serve, time).HandleAsync);
@@ -95,6 +90,7 @@ internal sealed class KestrelEndpoints(
             {
                 RemoteEndPoint = client.RemoteEndPoint,
                 Certificate = client.Features.Get<ITlsConnectionFeature>()?.ClientCertificate,
+                Arrivals = client.Features.Get<IArrivals>(),
                 Ticket = client.Features.Get<PendingConnections.Ticket>(),
             }));
         }

@@ -28,7 +28,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         using var closing = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
 
         // Canceling a read would abort the WebSocket before DISCONNECT is sent, hence the pipe.
-        var input = new Pipe();
+        var input = new Pipe(SocketConnection.Inline);
         var receiving = ReceiveAsync(socket, input.Writer, closing.Token);
         var output = PipeWriter.Create(WebSocketStream.Create(socket, WebSocketMessageType.Binary));
         var client = http.Connection;
@@ -37,6 +37,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
             RemoteEndPoint = new IPEndPoint(client.RemoteIpAddress!, client.RemotePort),
             Certificate = client.ClientCertificate,
             Origin = http.Request.Headers.Origin,
+            Arrivals = http.Features.Get<IArrivals>(),
             Ticket = http.Features.Get<PendingConnections.Ticket>(),
         }).ConfigureAwait(false);
 

@@ -1,4 +1,5 @@
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Wire;
@@ -6,7 +7,8 @@ using Gossip.Mqtt.Wire;
 namespace Gossip.Mqtt.Upkeep;
 
 /// <summary>The periodic work for all connections, which therefore need no timers.</summary>
-internal sealed class ConnectionUpkeep(ClientRegistry clients, SessionStore store, LiveReader live)
+internal sealed class ConnectionUpkeep(
+    ClientRegistry clients, SessionStore store, LiveReader live, PauseWatch pauses)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -18,7 +20,9 @@ internal sealed class ConnectionUpkeep(ClientRegistry clients, SessionStore stor
         foreach (var session in clients.ListSessions())
         {
             var limit = session.Terms.KeepAlive * 1.5;
-            if (session.IsAccepted && limit > TimeSpan.Zero && session.Control.Silence > limit)
+            if (session.IsAccepted && limit > TimeSpan.Zero && session.Control.Silence > limit
+                && session.Control.Reader != ConnectionControl.ReaderState.Full
+                && !pauses.HidesInput)
             {
                 session.Control.Refuse(Reason.KeepAliveTimeout, "It exceeded its keep-alive.");
             }

@@ -1,17 +1,20 @@
 using System.Collections.Concurrent;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
-using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Upkeep;
 
 /// <summary>Follows the records of all nodes, and closes the connections that they end.</summary>
 internal sealed class SessionDirectory(
-    ListenerContext context, SessionStore store, ClientRegistry clients, ParkedExchanges parked,
+    ListenerContext context, SessionStore store, ClientRegistry clients, ListenerRoster roster,
     RecordQuota quota, ListenerSilence silence, PeerWatch peers)
 {
     private readonly ConcurrentDictionary<string, SessionRecord> _records = new();
+
+    /// <summary>What replaced records had to add to their sessions, until it is stored.</summary>
+    private readonly ConcurrentDictionary<string, SessionRecord> _salvaged = new();
 
     /// <summary>The records that are open or persistent.</summary>
     public IEnumerable<SessionRecord> Records => _records.Select(pair => pair.Value);
@@ -37,7 +40,16 @@ internal sealed class SessionDirectory(
         {
             if (SessionStore.ListenerOf(key) is { } listener)
             {
+                roster.Apply(key, value);
                 ApplyHeartbeat(listener, value?.Author);
+            }
+            else if (ListenerRoster.IsOwnKey(key))
+            {
+                roster.Apply(key, value);
+            }
+            else if (SessionStore.SalvagedIn(value) is { } salvaged)
+            {
+                clients.Find(salvaged.Client)?.Session?.ReconnectIfItLacks(salvaged);
             }
             else if (value is not null && SessionRecordFormat.TryDecode(value.Value) is { } record)
             {
@@ -52,11 +64,23 @@ internal sealed class SessionDirectory(
         }
     }
 
+    /// <summary>Stores what the clients' next connections take over from replaced records.
+    /// </summary>
+    public async Task SaveSalvagedAsync(CancellationToken stop)
+    {
+        if (_salvaged.ToArray() is [_, ..] pending)
+        {
+            await store.SaveSalvagedAsync(pending.Select(pair => pair.Value), stop)
+                .ConfigureAwait(false);
+            Array.ForEach(pending, pair => _salvaged.TryRemove(pair));
+        }
+    }
+
     private static void Reconcile(ActiveSession session, SessionRecord stored)
     {
         if (stored.Supersedes(session.Record))
         {
-            session.Control.Close(Reason.SessionTakenOver);
+            session.Control.TakeOver();
         }
         else if (stored.IsSettled && stored.IsOfSameConnection(session.Record))
         {
@@ -81,7 +105,6 @@ internal sealed class SessionDirectory(
     {
         if (_records.TryRemove(key, out var removed))
         {
-            parked.Remove(removed.Client);
             clients.Find(removed.Client)?.Session?.RequestSave();
         }
     }
@@ -93,6 +116,13 @@ internal sealed class SessionDirectory(
             silence.Reset(record.Listener);
         }
 
+        if (_records.GetValueOrDefault(key) is { } replaced
+            && replaced.CanResumeAt(context.ExpiredBy)
+            && SessionFork.Salvage(replaced, record) is { } salvaged)
+        {
+            _salvaged[key] = salvaged;
+        }
+
         if (record.IsOpen || record.IsPersistent)
         {
             _records[key] = record;
@@ -102,7 +132,6 @@ internal sealed class SessionDirectory(
             _records.TryRemove(key, out _);
         }
 
-        parked.RemoveIfSuperseded(record);
         if (clients.Find(record.Client)?.Session is { } session)
         {
             Reconcile(session, record);

@@ -1,5 +1,6 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 
@@ -10,12 +11,10 @@ namespace Gossip.Mqtt.Upkeep;
 /// </summary>
 internal sealed class SessionSettler(
     ListenerContext context, SessionStore store, WillPublisher wills, SessionDirectory directory,
-    ClientRegistry clients, ListenerSilence silence)
+    ClientRegistry clients, ListenerSilence silence, SessionGate gate, PauseWatch pauses)
 {
     /// <summary>So many sessions share their writes to disk.</summary>
     private const int Concurrency = 256;
-
-    public TimeSpan HeartbeatInterval => context.Options.NodeTimeout / 10;
 
     /// <summary>A listener without clients writes nothing.</summary>
     public Task SendHeartbeatAsync(CancellationToken stop) =>
@@ -25,6 +24,12 @@ internal sealed class SessionSettler(
 
     public async Task SettleDueAsync(CancellationToken stop)
     {
+        // A node whose records may be outdated would publish the wills of clients that have moved.
+        if (!gate.Opened.IsCompleted || pauses.Check() is not null)
+        {
+            return;
+        }
+
         silence.Advance();
         foreach (var due in directory.Records.Where(IsDue).Chunk(Concurrency))
         {
@@ -42,7 +47,8 @@ internal sealed class SessionSettler(
 
         var abandonedFor = record.Listener == context.Id
             ? TimeSpan.MaxValue
-            : silence.Of(record.Listener) - HeartbeatInterval - context.Options.NodeTimeout;
+            : silence.Of(record.Listener) - context.Options.HeartbeatInterval
+                - context.Options.NodeTimeout;
         return record.IsDue(context.Now, abandonedFor);
     }
 
@@ -54,7 +60,7 @@ internal sealed class SessionSettler(
             var stored = await store.FindAsync(record.Client, stop).ConfigureAwait(false);
             if (stored?.Version == record.Version)
             {
-                await wills.PublishAsync(record, stop).ConfigureAwait(false);
+                await wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
                 await store.SaveAsync([record.Settle(context.Now)], stop).ConfigureAwait(false);
             }
         }

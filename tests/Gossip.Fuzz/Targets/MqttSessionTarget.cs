@@ -12,6 +12,14 @@ internal sealed class MqttSessionTarget : Target
         "status", "offline"u8.ToArray(), new Dictionary<string, string> { ["mqtt-qos"] = "1" },
         IsRetained: true, TimeSpan.FromHours(1));
 
+    private static readonly StoredExchanges Exchanges = new(Salt: 5, Block: 1)
+    {
+        IsComplete = true,
+        Inbound = [(1, 2)],
+        Doubted = [34],
+        Outbound = [new(new(2, true, [7]) { PacketId = 33 }, IsReceived: false) { Copy = Will }],
+    };
+
     public override string Name => "mqtt-session";
 
     /// <summary>A subscription or a header of a few bytes becomes several objects.</summary>
@@ -28,6 +36,8 @@ internal sealed class MqttSessionTarget : Target
                     DisconnectedAt = random.Next(2) == 0 ? DateTimeOffset.UnixEpoch : null,
                     Subscriptions = [new("a/+", random.Next(3)), new("$share/g/#", 1) { Id = 9 }],
                     Cursor = "cursor",
+                    Fork = random.Next(2) == 0 ? new(3, "base") { Removed = ["b"] } : null,
+                    Exchanges = random.Next(2) == 0 ? Exchanges : null,
                     Will = random.Next(2) == 0 ? Will : null,
                 });
         }

@@ -44,6 +44,7 @@ public sealed class MqttKeyTests : IDisposable
         ["mqtt.connections-max"] = ("7", new() { MaxConnections = 7 }),
         ["mqtt.connect-timeout"] = ("1 h", new() { ConnectTimeout = TimeSpan.FromHours(1) }),
         ["mqtt.node-timeout"] = ("1 h", new() { NodeTimeout = TimeSpan.FromHours(1) }),
+        ["mqtt.handover-timeout"] = ("1 h", new() { HandoverTimeout = TimeSpan.FromHours(1) }),
         ["mqtt.start-timeout"] = ("1 h", new() { StartTimeout = TimeSpan.FromHours(1) }),
         ["mqtt.shared-ack-timeout"] = ("1 h", new() { SharedAckTimeout = TimeSpan.FromHours(1) }),
         ["mqtt.allow-plaintext"] = ("on", new() { AllowPlaintext = true }),

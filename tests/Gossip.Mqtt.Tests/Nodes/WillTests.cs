@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Tests;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 
@@ -24,9 +25,50 @@ public sealed class WillTests
 
         moved.Dispose();
 
-        await watcher.ExpectTextsAsync("online", "online", "online", "offline");
+        await watcher.ExpectTextsAsync("online", "online", "offline", "online", "offline");
         await ExpectStatusAsync(brokers, 1, "offline");
-        Assert.Equal(0, brokers[0].Status().WillsPublished);
+        Assert.Equal(1, brokers[0].Status().WillsPublished);
+    }
+
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 0)]
+    [InlineData(0, -60)]
+    public async Task A_will_replaces_the_status_that_another_client_wrote(int node, int minutes)
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers[0].DisposeAsync();
+        var clock = new ShiftedClock { Shift = TimeSpan.FromMinutes(minutes) };
+        await brokers.StartListenerAsync(0, time: clock);
+        var watcher = await brokers.SubscriberAsync(0, "watcher", "status");
+        var device = await brokers.ConnectAsync(0, "device", connect => AddWill(connect, 0));
+        await brokers.PublishAsync(node, "status", "online", retain: true);
+        await watcher.ExpectTextsAsync("online");
+
+        device.Dispose();
+
+        await watcher.ExpectTextsAsync("offline");
+        await ExpectStatusAsync(brokers, 1, "offline");
+    }
+
+    [Fact]
+    public async Task The_will_of_a_crashed_node_replaces_a_status_that_this_node_wrote()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers.ConnectAsync(0, "device", connect => AddWill(connect, 0));
+        await brokers.PublishAsync(0, "status", "online", retain: true);
+        var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
+        var written = await (await brokers.Cluster[0].Node.OpenLatestAsync("mqtt"))
+            .GetVersionAsync("status");
+        await Brokers.UntilAsync(async () =>
+            (await records.ListAsync("listener/")).Any(beat => beat.Version > written));
+        await brokers.CrashAsync(0);
+        await brokers[1].DisposeAsync();
+
+        await brokers.StartListenerAsync(1, Impatient);
+
+        await Brokers.UntilAsync(() => brokers[1].Status().WillsPublished == 1);
+        await ExpectStatusAsync(brokers, 1, "offline");
     }
 
     [Fact]

@@ -18,6 +18,7 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options, ILoggerF
         Listen = ["127.0.0.1:0"],
         StartTimeout = TimeSpan.Zero,
         ConnectTimeout = TimeSpan.FromMinutes(5),
+        HandoverTimeout = Patience,
     };
 
     private readonly Dictionary<int, MqttListener> _listeners = [];
@@ -67,6 +68,16 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options, ILoggerF
     public async Task StartListenerAsync(
         int node, MqttOptions? own = null, TimeProvider? time = null) => _listeners[node] =
         await MqttListener.StartAsync(cluster[node].Node, own ?? options, logs, time);
+
+    /// <summary>Makes a node without a listener look like one that never answers, or ends that.
+    /// </summary>
+    public async Task AnnounceMuteListenerAsync(int node, bool isServing = true)
+    {
+        var records = await cluster[node].Node.OpenLatestAsync("mqtt.clients");
+        await records.PutAsync(
+            $"node/{cluster[node].Node.Did}", isServing ? "2a"u8.ToArray() : []);
+        await cluster.WaitForConvergenceAsync();
+    }
 
     public Task PartitionAsync()
     {

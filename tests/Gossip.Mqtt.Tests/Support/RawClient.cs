@@ -125,6 +125,9 @@ internal sealed class RawClient(TcpClient socket, bool isVersion5) : IDisposable
         Assert.Null(await ReadAsync());
     }
 
+    /// <summary>Ends the connection as the system does if a process leaves unread data.</summary>
+    public void Reset() => socket.Client.Close(timeout: 0);
+
     public void Dispose() => socket.Dispose();
 
     private async Task<byte[]> ReadBytesAsync(int count)

@@ -1,0 +1,74 @@
+using System.IO.Pipelines;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Connections;
+
+/// <summary>Stops a CONNECT that would put an outdated state in place of a session.</summary>
+internal sealed class ConnectScreen(ListenerParts parts, ConnectionControl control, PipeReader input)
+{
+    /// <summary>A client that has closed after waiting this long has given up.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+
+    private readonly long _arrivedAt = parts.Context.Time.GetTimestamp();
+
+    private bool HasWaited => parts.Context.Time.GetElapsedTime(_arrivedAt) >= Patience;
+
+    /// <summary>Waits until the node may act on sessions, and returns the client's record.</summary>
+    /// <exception cref="MqttRefusalException">The CONNECT is refused.</exception>
+    public async Task<SessionRecord?> AdmitAsync(ConnectionTerms terms, CancellationToken stop)
+    {
+        var pause = parts.Pauses.Check();
+        if (pause is not null)
+        {
+            await pause.WaitAsync(stop).ConfigureAwait(false);
+            control.WaitingSince = control.HasClientLeft ? pause.Since : null;
+        }
+
+        if (!terms.IsCleanStart)
+        {
+            await WaitForSessionsAsync(stop).ConfigureAwait(false);
+        }
+
+        var stored = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
+        var isAbandoned = await IsAbandonedAsync(stop).ConfigureAwait(false);
+        RefuseIf(
+            (isAbandoned && HasWaited) || SessionRules.IsOutdated(stored, isAbandoned, pause?.Since));
+        return stored;
+    }
+
+    /// <exception cref="MqttRefusalException">The client has given up meanwhile.</exception>
+    public async Task ThrowIfGivenUpAsync(CancellationToken stop) =>
+        RefuseIf(HasWaited && await IsAbandonedAsync(stop).ConfigureAwait(false));
+
+    private static void RefuseIf(bool isOutdated) => MqttRefusalException.ThrowIf(
+        isOutdated, Reason.ServerBusy,
+        "Its CONNECT has waited, and the client has given up or has connected elsewhere.");
+
+    /// <summary>It ends early enough for the refusal to reach the client.</summary>
+    private async Task WaitForSessionsAsync(CancellationToken stop)
+    {
+        var (_, options, time, _) = parts.Context;
+        await parts.Gate.Opened.WaitAsync(options.ConnectTimeout / 4, time, stop)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        MqttRefusalException.ThrowIf(
+            !parts.Gate.Opened.IsCompleted, Reason.ServerBusy,
+            "This node is new or restored, and has not caught up with its peers' sessions.");
+    }
+
+    /// <summary>A client may also send its messages without waiting for CONNACK, and close.
+    /// </summary>
+    private async ValueTask<bool> IsAbandonedAsync(CancellationToken stop)
+    {
+        if (!control.HasClientLeft)
+        {
+            return false;
+        }
+
+        var rest = (await input.ReadAsync(stop).ConfigureAwait(false)).Buffer;
+        var isEmpty = rest.IsEmpty;
+        input.AdvanceTo(rest.Start);
+        return isEmpty;
+    }
+}

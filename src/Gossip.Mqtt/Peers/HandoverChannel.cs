@@ -1,0 +1,111 @@
+using System.Text.Json;
+using System.Threading.Channels;
+using Gossip.Actors;
+using Gossip.Mqtt.Sessions.Handover;
+using Gossip.Mqtt.Storage;
+
+namespace Gossip.Mqtt.Peers;
+
+/// <summary>
+/// Carries handover messages through the clients topic, in order. They have no key, so listeners of
+/// release 0.3.0 do not see them. Thread-safe.
+/// </summary>
+internal sealed class HandoverChannel(
+    ListenerContext context, ListenerTopic messages, ListenerTopic records, StartAt start)
+{
+    private const string Subject = "handover";
+
+    /// <summary>So many messages share a write to disk.</summary>
+    private const int BatchMax = 512;
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
+    {
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    /// <summary>It holds a message for each client that is connecting, here or elsewhere.</summary>
+    private readonly Channel<HandoverMessage> _outgoing =
+        Channel.CreateBounded<HandoverMessage>(4 * Math.Min(context.Options.MaxConnections, 1 << 20));
+
+    private StartAt _next = start;
+
+    /// <summary>A message that finds no room is left out, and its request times out.</summary>
+    public void Send(HandoverMessage message) => _outgoing.Writer.TryWrite(message);
+
+    public async Task WriteAsync(CancellationToken stop)
+    {
+        while (await _outgoing.Reader.WaitToReadAsync(stop).ConfigureAwait(false))
+        {
+            List<HandoverMessage> batch = [];
+            while (batch.Count < BatchMax && _outgoing.Reader.TryRead(out var message))
+            {
+                batch.Add(message);
+            }
+
+            await AddTokensAsync(batch, stop).ConfigureAwait(false);
+            await records.Values.WriteAsync(batch.Select(ToWrite), null, stop)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Passes on each message of another listener, with the DID of its node.</summary>
+    public async Task ReadAsync(Action<HandoverMessage, string> handle, CancellationToken stop)
+    {
+        await records.ThrowIfLeftAsync(stop).ConfigureAwait(false);
+        var options = new SubscribeOptions { Start = _next, Filter = new() { Subject = Subject } };
+        await foreach (var stored in context.Node
+            .SubscribeAsync<byte[]>(records.Values.Topic, options, stop).ConfigureAwait(false))
+        {
+            _next = StartAt.After(stored.Position);
+            if (TryDecode(stored.Value) is { } message && message.From != context.Id)
+            {
+                handle(message, stored.Author);
+            }
+        }
+    }
+
+    /// <summary>Waits until this node has all that an answering listener had stored.</summary>
+    public async Task WaitForContentAsync(HandoverAnswer answer, CancellationToken stop)
+    {
+        await records.WaitForTokenAsync(answer.Records, stop).ConfigureAwait(false);
+        await messages.WaitForTokenAsync(answer.Messages, stop).ConfigureAwait(false);
+    }
+
+    private static LatestWrite ToWrite(HandoverMessage message) => LatestWrite.WithoutKey(
+        OutgoingMessage.Of(JsonSerializer.SerializeToUtf8Bytes(message, Json)) with
+        {
+            Subject = Subject,
+        });
+
+    /// <summary>Returns null for a malformed message, and for one of a newer release.</summary>
+    private static HandoverMessage? TryDecode(byte[] json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<HandoverMessage>(json, Json);
+        }
+        catch (Exception e) when (e is JsonException or NotSupportedException)
+        {
+            return null;
+        }
+    }
+
+    private async Task AddTokensAsync(List<HandoverMessage> batch, CancellationToken stop)
+    {
+        if (!batch.Exists(message => message is HandoverAnswer))
+        {
+            return;
+        }
+
+        var ofMessages = await messages.CreateTokenAsync(stop).ConfigureAwait(false);
+        var ofRecords = await records.CreateTokenAsync(stop).ConfigureAwait(false);
+        for (var i = 0; i < batch.Count; i++)
+        {
+            if (batch[i] is HandoverAnswer answer)
+            {
+                batch[i] = answer with { Messages = ofMessages, Records = ofRecords };
+            }
+        }
+    }
+}

@@ -1,0 +1,213 @@
+using System.Globalization;
+using System.Text;
+using Gossip.Actors;
+using Gossip.Mqtt.Storage;
+
+namespace Gossip.Mqtt.Peers;
+
+/// <summary>Knows which other nodes run a listener, and announces this one. Thread-safe.</summary>
+/// <remarks>
+/// The key <c>node/DID</c> has the id of the listener's run as text, and is empty after its end.
+/// </remarks>
+internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topic)
+{
+    public static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    private const string Prefix = "node/";
+
+    /// <summary>A node that has vanished without being removed counts for this long.</summary>
+    private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
+
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromHours(1);
+
+    /// <summary>A paused node learns only afterwards that its connections have ended.</summary>
+    private static readonly TimeSpan JustLost = TimeSpan.FromSeconds(5);
+
+    private readonly string _self = context.Node.Did.ToString();
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Entry> _nodes = [];
+    private long? _announcedAt;
+    private bool _isWithdrawn;
+
+    /// <summary>Whether any other node has run a listener lately.</summary>
+    public bool KnowsOthers => Select(_ => true).Count > 0;
+
+    /// <summary>Whether a node of release 0.3.0 serves clients, which announces nothing.</summary>
+    public bool HasOlderListener =>
+        Select(entry => entry is { IsAnnounced: false, IsListed: true }).Count > 0;
+
+    public bool ReachesAll => !HasOlderListener && FindConnected().Count == Serving.Count;
+
+    /// <summary>The runs of the other listeners, reachable or not.</summary>
+    public List<long> Serving => RunsOf(Select(_ => true));
+
+    /// <summary>The listeners that are connected, or were until a moment ago.</summary>
+    public List<long> RecentlyConnected => RunsOf(Select(entry => entry.IsListed
+        && (entry.LostAt is not { } at || context.Time.GetElapsedTime(at) < JustLost)));
+
+    public static bool IsOwnKey(string key) => key.StartsWith(Prefix, StringComparison.Ordinal);
+
+    /// <summary>Returns the listeners that can answer a request now.</summary>
+    /// <param name="holder">
+    /// The listener that has the client's connection. It also counts if other nodes relay for it.
+    /// </param>
+    public List<long> FindConnected(long? holder = null)
+    {
+        var connected = context.Node.ConnectedPeersOf(topic.Values.Topic);
+        return RunsOf(Select(entry => connected.Contains(entry.Node)
+            || (entry is { IsListed: false, LostAt: not null } && entry.Run == holder)));
+    }
+
+    /// <summary>Reads the other listeners, and announces this one.</summary>
+    public async Task OpenAsync(CancellationToken stop)
+    {
+        foreach (var prefix in new[] { Prefix, SessionStore.ListenerPrefix })
+        {
+            var values = await topic.Values.ListAsync(prefix, cancellationToken: stop)
+                .ConfigureAwait(false);
+            foreach (var value in values)
+            {
+                Apply(value.Key, value);
+            }
+        }
+
+        // If the write fails, the next check repeats it.
+        await CheckAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Applies a change of an announcement or of a heartbeat.</summary>
+    public void Apply(string key, LatestValue<ReadOnlyMemory<byte>>? value)
+    {
+        var node = IsOwnKey(key) ? key[Prefix.Length..] : value?.Author;
+        var run = long.TryParse(
+            value is null ? default : value.Value.Span, NumberStyles.HexNumber, null, out var id)
+            ? id
+            : (long?)null;
+        using var scope = _gate.EnterScope();
+        if (node == _self)
+        {
+            _announcedAt = IsOwnKey(key) && run != context.Id ? null : _announcedAt;
+        }
+        else if (IsOwnKey(key))
+        {
+            EntryOf(node!).Announce(run);
+        }
+        else if (node is not null)
+        {
+            EntryOf(node);
+        }
+    }
+
+    /// <summary>Notes a listener whose request has overtaken its announcement.</summary>
+    public void Add(string node, long run)
+    {
+        using var scope = _gate.EnterScope();
+        if (node != _self && EntryOf(node) is var entry && entry.Run is null)
+        {
+            entry.Announce(run);
+        }
+    }
+
+    /// <summary>Renews the announcement, and ends those of removed and replaced nodes.</summary>
+    public async Task CheckAsync(CancellationToken stop)
+    {
+        foreach (var node in FindForgotten())
+        {
+            await WriteAsync(node, null, stop).ConfigureAwait(false);
+        }
+
+        if (TryBeginAnnouncement())
+        {
+            try
+            {
+                await WriteAsync(_self, context.Id, stop).ConfigureAwait(false);
+            }
+            catch (Exception)
+            {
+                using var scope = _gate.EnterScope();
+                _announcedAt = null;
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Tells the others that they need no longer ask this listener.</summary>
+    public Task WithdrawAsync(CancellationToken stop)
+    {
+        Volatile.Write(ref _isWithdrawn, true);
+        return WriteAsync(_self, null, stop);
+    }
+
+    private static List<long> RunsOf(List<Entry> entries) =>
+        [.. entries.Select(entry => entry.Run).OfType<long>()];
+
+    private bool TryBeginAnnouncement()
+    {
+        using var scope = _gate.EnterScope();
+        var isDue = !_isWithdrawn
+            && (_announcedAt is not { } at || context.Time.GetElapsedTime(at) > RenewalInterval);
+        _announcedAt = isDue ? context.Time.GetTimestamp() : _announcedAt;
+        return isDue;
+    }
+
+    /// <summary>Returns the serving nodes that the node has dropped from its list of peers.
+    /// </summary>
+    private List<string> FindForgotten()
+    {
+        var connected = context.Node.ConnectedPeersOf(topic.Values.Topic).ToHashSet();
+        var entries = Select(entry => entry.Run is not null || !entry.IsAnnounced);
+        var listed = entries.TrueForAll(entry => connected.Contains(entry.Node))
+            ? connected
+            : [.. connected, .. context.Node.Peers().Select(peer => peer.Did).OfType<string>()];
+        List<string> forgotten = [];
+        using var scope = _gate.EnterScope();
+        foreach (var entry in entries)
+        {
+            if (entry is { IsListed: true, Run: not null } && !listed.Contains(entry.Node))
+            {
+                forgotten.Add(entry.Node);
+            }
+
+            entry.IsListed = listed.Contains(entry.Node);
+            entry.LostAt = connected.Contains(entry.Node)
+                ? null
+                : entry.LostAt ?? context.Time.GetTimestamp();
+        }
+
+        return forgotten;
+    }
+
+    private Task<PublishReceipt> WriteAsync(string node, long? run, CancellationToken stop) =>
+        topic.Values.PutAsync(
+            Prefix + node,
+            Encoding.ASCII.GetBytes(run?.ToString("x16", CultureInfo.InvariantCulture) ?? ""),
+            new() { TimeToLive = Lifetime }, stop);
+
+    private Entry EntryOf(string node) =>
+        _nodes.GetValueOrDefault(node) ?? (_nodes[node] = new(node));
+
+    private List<Entry> Select(Func<Entry, bool> condition)
+    {
+        using var scope = _gate.EnterScope();
+        return [.. _nodes.Values.Where(condition)];
+    }
+
+    private sealed class Entry(string node)
+    {
+        public string Node => node;
+
+        /// <summary>Null if the node runs no listener that answers.</summary>
+        public long? Run { get; private set; }
+
+        /// <summary>False if only heartbeats of the node are known.</summary>
+        public bool IsAnnounced { get; private set; }
+
+        /// <summary>Whether the node is a direct peer, connected or not.</summary>
+        public bool IsListed { get; set; }
+
+        /// <summary>When a check first found the node not connected.</summary>
+        public long? LostAt { get; set; }
+
+        public void Announce(long? run) => (Run, IsAnnounced) = (run, true);
+    }
+}

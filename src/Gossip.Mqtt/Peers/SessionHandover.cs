@@ -1,0 +1,210 @@
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Sessions.Handover;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Peers;
+
+/// <summary>
+/// Runs the <see cref="HandoverMachine"/>: it gets sessions from the other listeners before a
+/// CONNECT is answered, and gives them the sessions that they ask for. Thread-safe.
+/// </summary>
+internal sealed class SessionHandover(
+    ListenerContext context, ListenerRoster roster, HandoverChannel channel, ClientRegistry clients)
+{
+    /// <summary>How soon a wait notices that a listener has become unreachable.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly Lock _gate = new();
+    private readonly HandoverMachine _machine = new(context.Id);
+    private readonly Dictionary<long, (HandoverAttempt Attempt, TaskCompletionSource Done)> _waits =
+        [];
+
+    /// <summary>The listeners that have let a request time out, and have been silent since.
+    /// </summary>
+    private readonly HashSet<long> _silent = [];
+
+    /// <summary>Takes a client id from all earlier connections, here and elsewhere.</summary>
+    /// <exception cref="Wire.MqttRefusalException">The listener is full or is stopping.</exception>
+    public Ticket Begin(ClientKey client, ConnectionControl control, SessionRecord? stored)
+    {
+        var holder = stored is { DisconnectedAt: null } ? stored.Listener : (long?)null;
+        var rank = SessionRecord.NextConnection(stored, control.WaitingSince ?? context.Now);
+        var serving = roster.Serving;
+        var asked = serving.Count == 0 ? [] : roster.FindConnected(holder);
+        using var scope = _gate.EnterScope();
+        var claim = clients.Add(client, control);
+        return new(claim, Request(client, rank, asked), holder, asked.Count >= serving.Count);
+    }
+
+    /// <summary>Waits until the earlier connections have ended, and this node has their data.
+    /// </summary>
+    public async Task<Reach> WaitAsync(Ticket ticket, CancellationToken stop)
+    {
+        var timeout = context.Options.HandoverTimeout;
+        var isAnswered = await WaitForAnswersAsync(
+            ticket.Attempt, timeout, () => roster.FindConnected(ticket.Holder), stop)
+            .ConfigureAwait(false);
+        await ticket.Claim.EarlierReleased.WaitAsync(stop).ConfigureAwait(false);
+        var reach = roster.HasOlderListener ? Reach.OlderRelease
+            : isAnswered && ticket.AsksAll ? Reach.Complete
+            : Reach.Partial;
+        context.Reports.IncompleteHandovers.Add(reach == Reach.Complete ? 0 : 1);
+        return reach;
+    }
+
+    /// <inheritdoc cref="HandoverMachine.Establish"/>
+    public void Establish(Ticket ticket, long time)
+    {
+        using var scope = _gate.EnterScope();
+        HandoverMachine.Establish(ticket.Attempt, time);
+    }
+
+    /// <summary>Frees the client id, once the connection has stored everything.</summary>
+    public async Task EndAsync(Ticket ticket)
+    {
+        await ticket.Claim.EarlierReleased.ConfigureAwait(false);
+        using var scope = _gate.EnterScope();
+        foreach (var answer in _machine.End(ticket.Attempt))
+        {
+            channel.Send(answer);
+        }
+
+        clients.Release(ticket.Claim);
+    }
+
+    /// <summary>Waits until this node has what the listeners had that it could just reach.
+    /// </summary>
+    public async Task CatchUpAsync(TimeSpan timeout, CancellationToken stop)
+    {
+        var asked = roster.RecentlyConnected;
+        HandoverAttempt attempt;
+        lock (_gate)
+        {
+            attempt = Request(null, 0, asked);
+        }
+
+        try
+        {
+            await WaitForAnswersAsync(attempt, timeout, () => roster.Serving, stop)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            using var scope = _gate.EnterScope();
+            _machine.End(attempt);
+        }
+    }
+
+    public Task RunAsync(CancellationToken stop) => channel.ReadAsync(Handle, stop);
+
+    private HandoverAttempt Request(ClientKey? client, long rank, List<long> asked)
+    {
+        var attempt = _machine.Begin(client, rank, asked);
+        if (asked.Count > 0)
+        {
+            channel.Send(attempt.Request);
+        }
+
+        return attempt;
+    }
+
+    private void Handle(HandoverMessage message, string node)
+    {
+        roster.Add(node, message.From);
+        using var scope = _gate.EnterScope();
+        _silent.Remove(message.From);
+        if (message is HandoverRequest { To.IsDefault: false } request)
+        {
+            Answer(request);
+        }
+        else if (message is HandoverAnswer answer && answer.To == context.Id)
+        {
+            _machine.Receive(answer);
+            if (_waits.GetValueOrDefault(answer.Id) is ({ Awaited.Count: 0 }, var done))
+            {
+                done.TrySetResult();
+            }
+        }
+    }
+
+    private void Answer(HandoverRequest request)
+    {
+        var (yields, answer) = _machine.Receive(request);
+        if (yields)
+        {
+            clients.Find(request.Client!)!.Control.TakeOver();
+        }
+
+        if (answer is not null)
+        {
+            channel.Send(answer);
+        }
+    }
+
+    /// <summary>Returns whether all listeners have answered, and their data has arrived.</summary>
+    private async Task<bool> WaitForAnswersAsync(
+        HandoverAttempt attempt, TimeSpan timeout, Func<List<long>> findReachable,
+        CancellationToken stop)
+    {
+        if (attempt.Request.To.IsEmpty)
+        {
+            return true;
+        }
+
+        using var late = new CancellationTokenSource(timeout, context.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            HandoverAnswer[]? answers;
+            while ((answers = CollectAnswers(attempt, done, findReachable())) is null)
+            {
+                await done.Task.WaitAsync(PollInterval, context.Time, either.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                either.Token.ThrowIfCancellationRequested();
+            }
+
+            foreach (var answer in answers)
+            {
+                await channel.WaitForContentAsync(answer, either.Token).ConfigureAwait(false);
+            }
+
+            return answers.Length == attempt.Request.To.Length;
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            using var scope = _gate.EnterScope();
+            _silent.UnionWith(attempt.Awaited);
+            return false;
+        }
+        finally
+        {
+            using var scope = _gate.EnterScope();
+            _waits.Remove(attempt.Request.Id);
+        }
+    }
+
+    /// <summary>Returns null while an answer can still be expected.</summary>
+    private HandoverAnswer[]? CollectAnswers(
+        HandoverAttempt attempt, TaskCompletionSource done, List<long> reachable)
+    {
+        using var scope = _gate.EnterScope();
+        _waits[attempt.Request.Id] = (attempt, done);
+        foreach (var listener in attempt.Awaited.Except(reachable.Except(_silent)).ToArray())
+        {
+            attempt.StopAwaiting(listener);
+        }
+
+        return attempt.Awaited.Count > 0 ? null : [.. attempt.Answers];
+    }
+
+    /// <summary>A connection's hold on its client id.</summary>
+    /// <param name="Claim">Its place in this listener.</param>
+    /// <param name="Attempt">Its request to the other listeners.</param>
+    /// <param name="Holder">The listener at which the client's record was open, or null.</param>
+    /// <param name="AsksAll">Whether every other listener was reachable.</param>
+    internal sealed record Ticket(
+        ClientRegistry.Claim Claim, HandoverAttempt Attempt, long? Holder, bool AsksAll);
+}

@@ -1,0 +1,61 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Sessions.Handover;
+
+namespace Gossip.Mqtt.Sessions;
+
+/// <summary>Decides what a CONNECT, and the end of its connection, do to a stored session.
+/// </summary>
+internal static class SessionRules
+{
+    /// <summary>
+    /// Whether a CONNECT must be ignored, because its client has given up and may have connected
+    /// again since. Otherwise it would take the session from that later connection.
+    /// </summary>
+    /// <param name="stored">The client's newest record.</param>
+    /// <param name="isAbandoned">Whether the client has closed without sending more.</param>
+    /// <param name="waitingSince">Since when the CONNECT may have been waiting, if it has.</param>
+    public static bool IsOutdated(
+        SessionRecord? stored, bool isAbandoned, DateTimeOffset? waitingSince) =>
+        waitingSince is { } since
+            ? isAbandoned || stored?.Connection > LatestWrite.VersionAt(since)
+            : isAbandoned && stored is { DisconnectedAt: null };
+
+    /// <summary>Returns the record that a CONNECT continues, or null for a new session.</summary>
+    public static SessionRecord? FindResumed(
+        SessionRecord? stored, bool isCleanStart, DateTimeOffset expiredBy) =>
+        !isCleanStart && stored?.CanResumeAt(expiredBy) == true ? stored : null;
+
+    /// <summary>Whether a new session ends the old one, and with it the delay of its will.
+    /// </summary>
+    public static bool EndsWillDelay(SessionRecord? stored, SessionRecord? resumed) =>
+        resumed is null && stored is { DisconnectedAt: not null, Will: not null };
+
+    /// <summary>Adds what a connection inherits to its first record.</summary>
+    /// <param name="own">The record with the terms of the new connection.</param>
+    /// <param name="stored">The client's newest record, as far as this listener knows.</param>
+    /// <param name="resumed">The session that the connection continues, or null.</param>
+    /// <param name="isCleanStart">Whether the client has discarded all earlier sessions.</param>
+    /// <param name="reach">The result of the handover.</param>
+    public static SessionRecord Open(
+        SessionRecord own, SessionRecord? stored, SessionRecord? resumed, bool isCleanStart,
+        Reach reach) => own with
+        {
+            Exchanges = PacketIds.Continue(own, resumed, reach),
+            Fork = reach == Reach.Complete || isCleanStart
+                ? null
+                : SessionFork.After(stored, resumed),
+        };
+
+    /// <summary>Returns the last record of a connection, and whether its will is due now.</summary>
+    public static (SessionRecord Record, bool IsWillDue) Close(
+        SessionRecord current, DateTimeOffset end, TimeSpan expiry, bool discardsWill)
+    {
+        var record = current with
+        {
+            DisconnectedAt = end,
+            Expiry = expiry,
+            Will = discardsWill ? null : current.Will,
+        };
+        return (record, record.Will is not null && record.EffectiveWillDelay == TimeSpan.Zero);
+    }
+}

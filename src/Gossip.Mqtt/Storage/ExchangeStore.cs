@@ -1,0 +1,203 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Gossip.Actors;
+using Gossip.Actors.Protocol;
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Storage;
+
+/// <summary>Puts a connection's unfinished exchanges into its last record, and takes them out.
+/// </summary>
+internal sealed class ExchangeStore(
+    ListenerContext context, ListenerTopic topic, MessageStore messages)
+{
+    /// <summary>Holds a full window of references and 1,024 unreleased ids.</summary>
+    private const int BytesMax = 40 * 1024;
+
+    /// <summary>The part of that for copies of messages that have no id.</summary>
+    private const int CopyBytesMax = 12 * 1024;
+
+    /// <summary>Stands for a message of which only the PUBREL is repeated.</summary>
+    private static readonly Publication NoContent =
+        new("", default, ImmutableDictionary<string, string>.Empty);
+
+    /// <summary>Returns the last record with its exchanges and its final cursor.</summary>
+    /// <param name="record">The record, with the cursor from this node's order.</param>
+    /// <param name="unfinished">What the connection has left.</param>
+    /// <param name="resumed">The record with which the connection began.</param>
+    /// <param name="stop">Cancels the reads.</param>
+    public async Task<SessionRecord> AddToAsync(
+        SessionRecord record, UnfinishedExchanges unfinished, SessionRecord? resumed,
+        CancellationToken stop)
+    {
+        var outbound = ToDeliveries(unfinished.Outbound);
+        var exchanges = record.Exchanges! with
+        {
+            IsComplete = true,
+            Inbound = unfinished.Inbound.ToStored(),
+            Outbound = outbound,
+            Doubted = unfinished.Doubted,
+        };
+
+        // The resumed cursors can cover messages that come later in this node's order.
+        var earlierSent = resumed?.Exchanges?.SentCursor is [_, ..] text ? text : resumed?.Cursor;
+        var sent = await UniteAsync(unfinished.Sent.Cursor, earlierSent, stop)
+            .ConfigureAwait(false);
+        if (outbound.Any(delivery => delivery.HoldsCursor))
+        {
+            var cursor = await UniteAsync(record.Cursor, resumed?.Cursor, stop)
+                .ConfigureAwait(false);
+            exchanges = Shrink(record.Client, exchanges with { SentCursor = sent });
+            return record with { Cursor = cursor, Exchanges = exchanges };
+        }
+
+        return record with { Cursor = sent, Exchanges = Shrink(record.Client, exchanges) };
+    }
+
+    /// <summary>Reads the unacknowledged messages of a record again.</summary>
+    /// <returns>Null if one is gone, or if the client may no longer receive it.</returns>
+    public async Task<UnfinishedExchanges?> TryLoadAsync(
+        StoredExchanges exchanges, Bookmark start, ClientRights rights, CancellationToken stop)
+    {
+        var window = new OutboundWindow(exchanges.Block);
+        var entries = new Dictionary<EntryId, ImmutableArray<Payload>>();
+        foreach (var delivery in exchanges.Outbound)
+        {
+            var message = delivery.IsReceived
+                ? NoContent
+                : await FindMessageAsync(delivery, entries, stop).ConfigureAwait(false);
+            if (message is null || !(delivery.IsReceived || rights.Allows(message.Name)))
+            {
+                return null;
+            }
+
+            window.Add(new(message, delivery.Fields)
+            {
+                IsReceived = delivery.IsReceived,
+                Inherited = delivery,
+                Source = delivery.HoldsCursor ? new(message, start, start) : null,
+            });
+        }
+
+        var sent = await TryResolveAsync(exchanges.SentCursor, stop).ConfigureAwait(false);
+        var place = sent is null ? start : new(sent.Position, exchanges.SentCursor)
+        {
+            Stored = sent,
+        };
+        return new(new(exchanges.Inbound), window, place) { Doubted = exchanges.Doubted };
+    }
+
+    /// <summary>Returns a cursor that covers what either covers, or else the first one.</summary>
+    public async Task<string> UniteAsync(string cursor, string? other, CancellationToken stop)
+    {
+        if (cursor == other
+            || await TryResolveAsync(other, stop).ConfigureAwait(false) is not { } second)
+        {
+            return cursor;
+        }
+
+        var first = await TryResolveAsync(cursor, stop).ConfigureAwait(false);
+        return await (first?.Union(second) ?? second).GetCursorAsync(stop).ConfigureAwait(false);
+    }
+
+    private static ImmutableArray<StoredDelivery> ToDeliveries(OutboundWindow window)
+    {
+        var deliveries = ImmutableArray.CreateBuilder<StoredDelivery>();
+        var room = CopyBytesMax;
+        foreach (var sent in window.Messages.OrderBy(message => message.Sequence))
+        {
+            var (message, source) = (sent.Message, sent.Source);
+            var delivery = new StoredDelivery(sent.Fields, sent.IsReceived)
+            {
+                HoldsCursor = source is not null,
+                ExpiresAt = message.ExpiresAt,
+            };
+            var id = sent.Inherited?.MessageId
+                ?? (source?.Content == message ? source.After.Last?.Id : null);
+            var size = message.Size + message.Name.Length;
+            if (sent.IsReceived || id is [_, ..])
+            {
+                deliveries.Add(delivery with { MessageId = sent.IsReceived ? "" : id! });
+            }
+            else if (size <= room)
+            {
+                room -= size;
+                var copy = new ClientMessage(
+                    message.Name, message.Payload, message.Headers, message.IsRetained, null);
+                deliveries.Add(delivery with { Copy = copy });
+            }
+            else
+            {
+                var name = message.IsRetained ? message.Name : "";
+                deliveries.Add(delivery with { RetainedName = name });
+            }
+        }
+
+        return deliveries.DrainToImmutable();
+    }
+
+    private StoredExchanges Shrink(ClientKey client, StoredExchanges exchanges)
+    {
+        if (HandoverSections.SizeOf(exchanges) <= BytesMax)
+        {
+            return exchanges;
+        }
+
+        context.Reports.ReportRefusal(
+            client, Reason.QuotaExceeded,
+            "Its unfinished exchanges do not fit into its record, so their messages may repeat.");
+        return exchanges.WithoutOutbound() with { Inbound = [] };
+    }
+
+    private async Task<ResolvedStart?> TryResolveAsync(string? cursor, CancellationToken stop)
+    {
+        try
+        {
+            return string.IsNullOrEmpty(cursor)
+                ? null
+                : await messages.ResolveAsync(StartAt.After(cursor), stop).ConfigureAwait(false);
+        }
+        catch (GossipException e) when (MessageStore.IsUnusableCursor(e))
+        {
+            return null;
+        }
+    }
+
+    private async Task<Publication?> FindMessageAsync(
+        StoredDelivery delivery, Dictionary<EntryId, ImmutableArray<Payload>> entries,
+        CancellationToken stop)
+    {
+        if (delivery.Copy is { } copy)
+        {
+            return new(copy.Name, copy.Payload, copy.Headers)
+            {
+                IsRetained = copy.IsRetained,
+                ExpiresAt = delivery.ExpiresAt,
+            };
+        }
+
+        if (delivery.RetainedName is [_, ..] name)
+        {
+            return Publication.Of(await topic.Values.GetAsync(name, stop).ConfigureAwait(false));
+        }
+
+        if (delivery.MessageId.Split(':') is not [var entry, var number]
+            || !EntryId.TryParse(entry, out var id)
+            || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
+        {
+            return null;
+        }
+
+        if (!entries.TryGetValue(id, out var payloads))
+        {
+            var found = await context.Node.FindAsync(id, stop).ConfigureAwait(false);
+            var isOwn = found?.Header.Topic == context.Node.Find(new(topic.Values.Topic))?.Id;
+            payloads = entries[id] = isOwn ? found?.Payloads ?? [] : [];
+        }
+
+        return index < payloads.Length ? Publication.Of(payloads[index], delivery.ExpiresAt) : null;
+    }
+}

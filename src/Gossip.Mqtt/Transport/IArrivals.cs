@@ -1,0 +1,12 @@
+namespace Gossip.Mqtt.Transport;
+
+/// <summary>What has reached a client's socket, whether or not the listener has read it.</summary>
+internal interface IArrivals
+{
+    /// <summary>Whether the client has closed or reset the connection.</summary>
+    bool HasEnded { get; }
+
+    /// <summary>Whether bytes have arrived that the connection's reader has not been given.
+    /// </summary>
+    bool HasUnread { get; }
+}

@@ -1,0 +1,59 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+
+namespace Gossip.Mqtt.Transport;
+
+/// <summary>Gives Kestrel a <see cref="SocketConnection"/> for each client of a port.</summary>
+internal sealed class SocketAcceptor(Socket socket) : IConnectionListener
+{
+    /// <summary>All clients of a failed node arrive at once.</summary>
+    private const int Backlog = 4096;
+
+    public EndPoint EndPoint { get; } = socket.LocalEndPoint!;
+
+    public async ValueTask<ConnectionContext?> AcceptAsync(
+        CancellationToken cancellationToken = default)
+    {
+        while (true)
+        {
+            Socket? client = null;
+            try
+            {
+                client = await socket.AcceptAsync(cancellationToken).ConfigureAwait(false);
+                client.NoDelay = true;
+                return new SocketConnection(client);
+            }
+            catch (Exception e) when (e is ObjectDisposedException
+                or SocketException { SocketErrorCode: SocketError.OperationAborted })
+            {
+                return null;
+            }
+            catch (SocketException)
+            {
+                // The client has reset its connection while it was waiting.
+                client?.Dispose();
+            }
+        }
+    }
+
+    public ValueTask UnbindAsync(CancellationToken cancellationToken = default) => DisposeAsync();
+
+    public ValueTask DisposeAsync()
+    {
+        socket.Dispose();
+        return default;
+    }
+
+    internal sealed class Factory : IConnectionListenerFactory
+    {
+        public ValueTask<IConnectionListener> BindAsync(
+            EndPoint endpoint, CancellationToken cancellationToken = default)
+        {
+            var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
+            socket.Listen(Backlog);
+            return new(new SocketAcceptor(socket));
+        }
+    }
+}

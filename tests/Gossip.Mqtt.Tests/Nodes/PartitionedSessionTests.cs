@@ -1,0 +1,57 @@
+using Gossip.Tests;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>A client uses both sides of a partition, and its records meet afterwards.</summary>
+[Row("G36")]
+public sealed class PartitionedSessionTests
+{
+    [Fact]
+    public async Task Subscriptions_of_both_sides_work_and_get_the_messages_that_waited()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await (await brokers.SubscriberAsync(0, "s", "dropped")).DisconnectAsync();
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await (await brokers.SubscriberAsync(0, "s", "left")).DisconnectAsync();
+        await brokers.PublishAsync(0, "left", "waited");
+        var client = await brokers.SubscriberAsync(1, "s", "right");
+        await client.SendAsync(
+            new MqttUnsubscribePacket { PacketIdentifier = 1, TopicFilters = ["dropped"] });
+        await client.ExpectAsync<MqttUnsubAckPacket>();
+
+        await brokers.HealAsync();
+
+        await client.ExpectDisconnectAsync(0x98);
+        var resumed = await brokers.ConnectAsync(1, "s");
+        await resumed.ExpectTextsAsync("waited");
+        foreach (var name in new[] { "dropped", "left", "right" })
+        {
+            await brokers.PublishAsync(0, name, name);
+        }
+
+        await resumed.ExpectTextsAsync("left", "right");
+    }
+
+    [Fact]
+    public async Task When_two_records_meet_the_further_cursor_counts()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var first = await brokers.SubscriberAsync(0, "s", "a");
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await brokers.PublishAsync(0, "a", "seen");
+        await first.ExpectTextsAsync("seen");
+        await first.DisconnectAsync();
+        await (await brokers.ConnectAsync(1, "s")).DisconnectAsync();
+
+        await brokers.HealAsync();
+        var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
+        await Brokers.UntilAsync(async () => await records.ListAsync("salvaged/") is [_]);
+        await brokers.PublishAsync(1, "a", "next");
+
+        await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("next");
+        Assert.Empty(await records.ListAsync("salvaged/"));
+    }
+}
