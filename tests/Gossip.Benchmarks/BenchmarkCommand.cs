@@ -34,6 +34,7 @@ internal static class BenchmarkCommand
         ["latest-size"] = () => new LatestSize(),
         ["entities"] = () => new Entities(),
         ["groups"] = () => new ConsumerGroupRate(),
+        ["mqtt-connect"] = () => new MqttConnects(),
         ["mqtt"] = () => new MqttRate(),
         ["mqtt-sessions"] = () => new MqttSessions(),
         ["repair"] = () => new Repair(),

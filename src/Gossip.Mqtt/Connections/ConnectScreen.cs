@@ -6,7 +6,8 @@ using Gossip.Mqtt.Wire;
 namespace Gossip.Mqtt.Connections;
 
 /// <summary>Stops a CONNECT that would put an outdated state in place of a session.</summary>
-internal sealed class ConnectScreen(ListenerParts parts, ConnectionControl control, PipeReader input)
+internal sealed class ConnectScreen(
+    ListenerParts parts, ConnectionControl control, PipeReader input)
 {
     /// <summary>A client that has closed after waiting this long has given up.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
@@ -15,7 +16,8 @@ internal sealed class ConnectScreen(ListenerParts parts, ConnectionControl contr
 
     private bool HasWaited => parts.Context.Time.GetElapsedTime(_arrivedAt) >= Patience;
 
-    /// <summary>Waits until the node may act on sessions, and returns the client's record.</summary>
+    /// <summary>Waits until the node may act on sessions, and returns the client's record.
+    /// </summary>
     /// <exception cref="MqttRefusalException">The CONNECT is refused.</exception>
     public async Task<SessionRecord?> AdmitAsync(ConnectionTerms terms, CancellationToken stop)
     {
@@ -33,8 +35,8 @@ internal sealed class ConnectScreen(ListenerParts parts, ConnectionControl contr
 
         var stored = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
         var isAbandoned = await IsAbandonedAsync(stop).ConfigureAwait(false);
-        RefuseIf(
-            (isAbandoned && HasWaited) || SessionRules.IsOutdated(stored, isAbandoned, pause?.Since));
+        RefuseIf(isAbandoned && HasWaited);
+        RefuseIf(SessionRules.IsOutdated(stored, isAbandoned, pause?.Since));
         return stored;
     }
 

@@ -37,7 +37,7 @@ internal sealed class ListenerParts
         _channel = new(context, topic, clientsTopic, clientsEnd);
         Handover = new(context, Roster, _channel, Clients);
         Pauses = new(context, Handover);
-        Gate = new(context, peers, Roster);
+        Gate = new(context, peers);
         Wills = new(context, topic, Records, Roster);
         Exchanges = new(context, topic, Messages);
         Live = new(context, Messages, Clients, end);
@@ -124,7 +124,7 @@ internal sealed class ListenerParts
             Repeat("announce itself", ListenerRoster.CheckInterval, Roster.CheckAsync),
             Repeat("read handovers", retry, Handover.RunAsync),
             Repeat("write handovers", retry, _channel.WriteAsync),
-            Repeat("look for pauses", PauseWatch.TickInterval, _ => Task.FromResult(Pauses.Check())),
+            Repeat("look for pauses", PauseWatch.TickInterval, _ => CheckForPause()),
             Repeat("catch up after a pause", retry, Pauses.RunAsync),
             Repeat("check connections", tick, _ => CheckConnections()),
             Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),
@@ -147,6 +147,12 @@ internal sealed class ListenerParts
     {
         using var timeout = new CancellationTokenSource(WithdrawTimeout, Context.Time);
         await Roster.WithdrawAsync(timeout.Token).ConfigureAwait(false);
+    }
+
+    private Task CheckForPause()
+    {
+        Pauses.Check();
+        return Task.CompletedTask;
     }
 
     private Task CheckStalled()

@@ -25,8 +25,8 @@ internal sealed class HandoverChannel(
     };
 
     /// <summary>It holds a message for each client that is connecting, here or elsewhere.</summary>
-    private readonly Channel<HandoverMessage> _outgoing =
-        Channel.CreateBounded<HandoverMessage>(4 * Math.Min(context.Options.MaxConnections, 1 << 20));
+    private readonly Channel<HandoverMessage> _outgoing = Channel.CreateBounded<HandoverMessage>(
+        4 * Math.Min(context.Options.MaxConnections, 1 << 20));
 
     private StartAt _next = start;
 

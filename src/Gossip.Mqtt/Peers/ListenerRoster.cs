@@ -29,12 +29,10 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     private long? _announcedAt;
     private bool _isWithdrawn;
 
-    /// <summary>Whether any other node has run a listener lately.</summary>
-    public bool KnowsOthers => Select(_ => true).Count > 0;
-
     /// <summary>Whether a node of release 0.3.0 serves clients, which announces nothing.</summary>
-    public bool HasOlderListener =>
-        Select(entry => entry is { IsAnnounced: false, IsListed: true }).Count > 0;
+    public bool HasOlderListener => Select(entry =>
+        entry is { IsAnnounced: false, IsListed: true, OlderSeenAt: { } at }
+        && context.Time.GetElapsedTime(at) < Lifetime).Count > 0;
 
     public bool ReachesAll => !HasOlderListener && FindConnected().Count == Serving.Count;
 
@@ -61,40 +59,61 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     /// <summary>Reads the other listeners, and announces this one.</summary>
     public async Task OpenAsync(CancellationToken stop)
     {
-        foreach (var prefix in new[] { Prefix, SessionStore.ListenerPrefix })
+        foreach (var announcement in await ListAsync(Prefix).ConfigureAwait(false))
         {
-            var values = await topic.Values.ListAsync(prefix, cancellationToken: stop)
-                .ConfigureAwait(false);
-            foreach (var value in values)
-            {
-                Apply(value.Key, value);
-            }
+            Apply(announcement.Key, announcement);
+        }
+
+        var heartbeats = await ListAsync(SessionStore.ListenerPrefix).ConfigureAwait(false);
+        foreach (var heartbeat in heartbeats)
+        {
+            ApplyHeartbeat(heartbeat);
         }
 
         // If the write fails, the next check repeats it.
         await CheckAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        Task<IReadOnlyList<LatestValue<ReadOnlyMemory<byte>>>> ListAsync(string prefix) =>
+            topic.Values.ListAsync(prefix, cancellationToken: stop);
     }
 
-    /// <summary>Applies a change of an announcement or of a heartbeat.</summary>
+    /// <summary>Applies a change of an announcement.</summary>
     public void Apply(string key, LatestValue<ReadOnlyMemory<byte>>? value)
     {
-        var node = IsOwnKey(key) ? key[Prefix.Length..] : value?.Author;
+        var node = key[Prefix.Length..];
         var run = long.TryParse(
             value is null ? default : value.Value.Span, NumberStyles.HexNumber, null, out var id)
             ? id
             : (long?)null;
         using var scope = _gate.EnterScope();
-        if (node == _self)
+        if (node != _self)
         {
-            _announcedAt = IsOwnKey(key) && run != context.Id ? null : _announcedAt;
+            EntryOf(node).Announce(run);
         }
-        else if (IsOwnKey(key))
+        else if (run != context.Id)
         {
-            EntryOf(node!).Announce(run);
+            _announcedAt = null;
         }
-        else if (node is not null)
+    }
+
+    /// <summary>Only the heartbeats of release 0.3.0 are empty.</summary>
+    public void ApplyHeartbeat(LatestValue<ReadOnlyMemory<byte>>? heartbeat)
+    {
+        if (heartbeat is { Value.IsEmpty: true })
         {
-            EntryOf(node);
+            AddOlder(heartbeat.Author);
+        }
+    }
+
+    /// <summary>Notes a node that has written as only release 0.3.0 does.</summary>
+    public void AddOlder(string node)
+    {
+        using var scope = _gate.EnterScope();
+        if (node != _self && EntryOf(node) is var entry)
+        {
+            // The next check finds out whether it is a peer. Until then, it is safer to assume so.
+            entry.IsListed |= entry is { OlderSeenAt: null, IsAnnounced: false };
+            entry.OlderSeenAt = context.Time.GetTimestamp();
         }
     }
 
@@ -199,8 +218,10 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         /// <summary>Null if the node runs no listener that answers.</summary>
         public long? Run { get; private set; }
 
-        /// <summary>False if only heartbeats of the node are known.</summary>
         public bool IsAnnounced { get; private set; }
+
+        /// <summary>When the node was last seen to run release 0.3.0.</summary>
+        public long? OlderSeenAt { get; set; }
 
         /// <summary>Whether the node is a direct peer, connected or not.</summary>
         public bool IsListed { get; set; }

@@ -7,7 +7,7 @@ namespace Gossip.Mqtt.Peers;
 /// Keeps a new or restored node from acting on sessions until it has caught up. Its records would
 /// otherwise replace the true ones on all nodes.
 /// </summary>
-internal sealed class SessionGate(ListenerContext context, PeerWatch peers, ListenerRoster roster)
+internal sealed class SessionGate(ListenerContext context, PeerWatch peers)
 {
     /// <summary>A restored node whose peers are lost for good must serve in the end.</summary>
     private const int RestoredTimeouts = 10;
@@ -15,18 +15,23 @@ internal sealed class SessionGate(ListenerContext context, PeerWatch peers, List
     private readonly TaskCompletionSource _opened =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public Task Opened => _opened.Task;
+    private bool _isRestoredAmongOthers;
 
-    private bool IsRestoredAmongOthers => context.Node.IsRestored && roster.KnowsOthers;
+    public Task Opened => _opened.Task;
 
     /// <summary>Opens at once if the node has no reason to distrust its sessions.</summary>
     public async Task CheckAsync(bool hasCaughtUp, string clientsTopic, CancellationToken stop)
     {
         var topics = await context.Node.TopicsAsync(stop).ConfigureAwait(false);
-        var own = context.Node.Find(new(clientsTopic))?.Id;
-        var isFirstWait = topics.Any(status => status.Id == own
-            && status.Condition is TopicCondition.CatchingUp or TopicCondition.WaitingForPolicy);
-        if (hasCaughtUp || !(isFirstWait || IsRestoredAmongOthers))
+        var id = context.Node.Find(new(clientsTopic))?.Id;
+        var status = topics.FirstOrDefault(topic => topic.Id == id);
+        var isFirstWait =
+            status?.Condition is TopicCondition.CatchingUp or TopicCondition.WaitingForPolicy;
+
+        // Unlike the other listeners' announcements, their logs do not expire in an old backup.
+        _isRestoredAmongOthers = context.Node.IsRestored
+            && status?.Rows.Any(row => row.Log.Author != context.Node.Did) == true;
+        if (hasCaughtUp || !(isFirstWait || _isRestoredAmongOthers))
         {
             _opened.SetResult();
         }
@@ -41,7 +46,7 @@ internal sealed class SessionGate(ListenerContext context, PeerWatch peers, List
 
         await context.Node.WaitForCatchUpAsync(context.Options.ClientsTopic, stop)
             .ConfigureAwait(false);
-        var patience = IsRestoredAmongOthers
+        var patience = _isRestoredAmongOthers
             ? RestoredTimeouts * context.Options.NodeTimeout
             : TimeSpan.Zero;
         if (await peers.WaitForPeerAsync(patience, stop).ConfigureAwait(false))

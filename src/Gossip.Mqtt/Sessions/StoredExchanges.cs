@@ -26,7 +26,8 @@ internal sealed record StoredExchanges(long Salt, int Block)
     /// <summary>The QoS 2 ids that the client may hold, and whose messages are not known.</summary>
     public ImmutableArray<ushort> Doubted { get; init; } = [];
 
-    /// <summary>Gives up the deliveries, whose messages the session's cursor then repeats.</summary>
+    /// <summary>Gives up the deliveries, whose messages the session's cursor then repeats.
+    /// </summary>
     public StoredExchanges WithoutOutbound() => this with
     {
         Outbound = [],

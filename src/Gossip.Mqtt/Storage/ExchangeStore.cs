@@ -186,7 +186,7 @@ internal sealed class ExchangeStore(
 
         if (delivery.MessageId.Split(':') is not [var entry, var number]
             || !EntryId.TryParse(entry, out var id)
-            || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
+            || !int.TryParse(number, NumberStyles.None, null, out var index))
         {
             return null;
         }

@@ -23,6 +23,9 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     /// <summary>Keeps release 0.3.0 from reading a salvaged record as a session.</summary>
     private const byte SalvageMark = 0;
 
+    /// <summary>It is not empty, which tells it from one of release 0.3.0.</summary>
+    private static readonly ReadOnlyMemory<byte> Heartbeat = "2"u8.ToArray();
+
     /// <summary>
     /// How long a record outlasts its session. The next connection reads its version, so that it
     /// wins even if the clocks of two nodes differ by this much.
@@ -91,7 +94,7 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         topic.WriteAsync(records.Select(WriteOf), answers: 0, stop);
 
     public Task SaveHeartbeatAsync(CancellationToken stop) => topic.Values.PutAsync(
-        HeartbeatKeyOf(context.Id), default, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
+        HeartbeatKeyOf(context.Id), Heartbeat, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
 
     private static string KeyOf(ClientKey client) =>
         $"client/{Uri.EscapeDataString(client.Name)}/{client.Id}";

@@ -36,11 +36,12 @@ internal sealed class SessionDirectory(
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await foreach (var (key, value) in store.WatchAsync(stop).ConfigureAwait(false))
+        await foreach (var change in store.WatchAsync(stop).ConfigureAwait(false))
         {
+            var (key, value) = change;
             if (SessionStore.ListenerOf(key) is { } listener)
             {
-                roster.Apply(key, value);
+                roster.ApplyHeartbeat(value);
                 ApplyHeartbeat(listener, value?.Author);
             }
             else if (ListenerRoster.IsOwnKey(key))
@@ -55,6 +56,10 @@ internal sealed class SessionDirectory(
             {
                 quota.Update(key, record.Client.Name, value.Value.Length);
                 ApplyRecord(key, record);
+                if (!change.IsInitial && record.IsOfOlderRelease)
+                {
+                    roster.AddOlder(value.Author);
+                }
             }
             else
             {

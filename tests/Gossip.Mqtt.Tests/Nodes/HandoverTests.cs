@@ -129,10 +129,11 @@ public sealed class HandoverTests
             await Brokers.StartAsync(2, Brokers.Defaults with { Acks = MqttAcks.Always });
         var client = await brokers.ConnectAsync(0, "c");
         await brokers.PartitionAsync();
+        var subscribe = new MqttSubscribePacket { TopicFilters = [new() { Topic = "a" }] };
+        subscribe.PacketIdentifier = 1;
 
         await client.SendAsync(
-            new MqttSubscribePacket { PacketIdentifier = 1, TopicFilters = [new() { Topic = "a" }] },
-            MqttPingReqPacket.Instance, RawClient.Publish("a", "behind", 0));
+            subscribe, MqttPingReqPacket.Instance, RawClient.Publish("a", "behind", 0));
         await client.ExpectAsync<MqttPingRespPacket>();
         await client.SendAsync(MqttPingReqPacket.Instance);
         await client.ExpectAsync<MqttPingRespPacket>();

@@ -23,7 +23,7 @@ public sealed class ReplacedNodeTests : IDisposable
         {
             await using (var member = await StartAsync("member"))
             {
-                await Brokers.UntilAsync(() => member.Listener.Parts.Roster.KnowsOthers);
+                await Brokers.UntilAsync(() => member.Listener.Parts.Roster.Serving is [_]);
             }
 
             using var client = await ConnectAsync(seed, "s");
@@ -74,7 +74,8 @@ public sealed class ReplacedNodeTests : IDisposable
         await Brokers.UntilAsync(() => roster.ReachesAll);
     }
 
-    private static async Task<RawClient> ConnectAsync(Broker broker, string id, bool isClean = false)
+    private static async Task<RawClient> ConnectAsync(
+        Broker broker, string id, bool isClean = false)
     {
         var client = await RawClient.OpenAsync(broker.Listener.Addresses[0]);
         await client.SendAsync(new MqttConnectPacket

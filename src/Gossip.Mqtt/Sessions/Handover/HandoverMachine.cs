@@ -56,7 +56,8 @@ internal sealed class HandoverMachine(long self)
         }
 
         var own = FindNewest(request.Client);
-        var yields = own is not null && (own.Rank, self).CompareTo((request.Rank, request.From)) < 0;
+        var yields = own is not null
+            && (own.Rank, self).CompareTo((request.Rank, request.From)) < 0;
         var answer = new HandoverAnswer(self, request.Id, request.From);
         if ((yields ? own : own?.Earlier) is not { } ending)
         {
@@ -71,8 +72,8 @@ internal sealed class HandoverMachine(long self)
         _attempts.GetValueOrDefault(answer.Id)?.Add(answer);
 
     /// <summary>
-    /// Notes that a connection, and all earlier ones of its client, have stored their last messages,
-    /// their wills and their records. Returns the answers that have waited for that.
+    /// Notes that a connection, and all earlier ones of its client, have stored their last
+    /// messages, their wills and their records. Returns the answers that have waited for that.
     /// </summary>
     public IReadOnlyList<HandoverAnswer> End(HandoverAttempt attempt)
     {
