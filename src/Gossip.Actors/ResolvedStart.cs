@@ -50,13 +50,7 @@ public sealed class ResolvedStart
     /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
     public ResolvedStart Union(ResolvedStart other)
     {
-        ArgumentNullException.ThrowIfNull(other);
-        if (other._incoming != _incoming || other._topic.Id != _topic.Id)
-        {
-            throw new ArgumentException(
-                "Both starts must belong to the same topic and node.", nameof(other));
-        }
-
+        ThrowIfForeign(other);
         var later = _start.Offset.IsBefore(other._start.Offset) ? other._start : _start;
         if ((_start.Cursor, other._start.Cursor) is ({ } own, { } others))
         {
@@ -67,6 +61,21 @@ public sealed class ResolvedStart
         }
 
         return new(_incoming, _topic, later);
+    }
+
+    /// <summary>Returns a start that leaves out only messages that both starts leave out.
+    /// </summary>
+    /// <param name="other">A start in the same topic of the same node.</param>
+    /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
+    public ResolvedStart Intersect(ResolvedStart other)
+    {
+        ThrowIfForeign(other);
+        var earlier = other._start.Offset.IsBefore(_start.Offset) ? other._start : _start;
+        var both = (_start.Cursor, other._start.Cursor) is ({ } own, { } others)
+            ? new CursorContent.Portable(
+                own.Seen.Intersect(others.Seen), own.Reported.Intersect(others.Reported))
+            : null;
+        return new(_incoming, _topic, earlier with { Cursor = both });
     }
 
     /// <summary>Returns a cursor for this start, which is valid on every node.</summary>
@@ -94,5 +103,15 @@ public sealed class ResolvedStart
         var deleted = await _frontiers.DeletedBeyondAsync(cursor.Seen, cancellationToken)
             .ConfigureAwait(false);
         return deleted.Except(cursor.Reported).CountEntries();
+    }
+
+    private void ThrowIfForeign(ResolvedStart other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        if (other._incoming != _incoming || other._topic.Id != _topic.Id)
+        {
+            throw new ArgumentException(
+                "Both starts must belong to the same topic and node.", nameof(other));
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Connections;
@@ -21,28 +22,31 @@ internal sealed class ConnectScreen(
     /// <exception cref="MqttRefusalException">The CONNECT is refused.</exception>
     public async Task<SessionRecord?> AdmitAsync(ConnectionTerms terms, CancellationToken stop)
     {
-        var pause = parts.Pauses.Check();
+        if (!terms.IsCleanStart)
+        {
+            await WaitForSessionsAsync(stop).ConfigureAwait(false);
+        }
+
+        return await CheckAsync(terms.Client, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Returns the client's record. Call it again after each wait.</summary>
+    /// <exception cref="MqttRefusalException">The client has given up or has moved.</exception>
+    public async Task<SessionRecord?> CheckAsync(ClientKey client, CancellationToken stop)
+    {
+        var pause = parts.Pauses.CheckSince(_arrivedAt);
         if (pause is not null)
         {
             await pause.WaitAsync(stop).ConfigureAwait(false);
             control.WaitingSince = control.HasClientLeft ? pause.Since : null;
         }
 
-        if (!terms.IsCleanStart)
-        {
-            await WaitForSessionsAsync(stop).ConfigureAwait(false);
-        }
-
-        var stored = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
+        var stored = await parts.Records.FindAsync(client, stop).ConfigureAwait(false);
         var isAbandoned = await IsAbandonedAsync(stop).ConfigureAwait(false);
         RefuseIf(isAbandoned && HasWaited);
         RefuseIf(SessionRules.IsOutdated(stored, isAbandoned, pause?.Since));
         return stored;
     }
-
-    /// <exception cref="MqttRefusalException">The client has given up meanwhile.</exception>
-    public async Task ThrowIfGivenUpAsync(CancellationToken stop) =>
-        RefuseIf(HasWaited && await IsAbandonedAsync(stop).ConfigureAwait(false));
 
     private static void RefuseIf(bool isOutdated) => MqttRefusalException.ThrowIf(
         isOutdated, Reason.ServerBusy,

@@ -119,6 +119,7 @@ internal sealed class ListenerParts
             .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
                 .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
             Repeat("follow the sessions", retry, Directory.RunAsync),
+            Repeat("read replaced sessions", retry, Directory.FollowLosersAsync),
             Repeat("save salvaged sessions", PauseWatch.TickInterval, Directory.SaveSalvagedAsync),
             Repeat("catch up with the sessions", retry, Gate.RunAsync),
             Repeat("announce itself", ListenerRoster.CheckInterval, Roster.CheckAsync),

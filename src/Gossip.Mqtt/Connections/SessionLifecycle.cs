@@ -29,8 +29,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         ConnectionTerms terms, ConnectScreen screen, CancellationToken stop)
     {
         var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
-        await screen.ThrowIfGivenUpAsync(stop).ConfigureAwait(false);
-        var previous = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
+        var previous = await screen.CheckAsync(terms.Client, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
         _resumed = SessionRules.FindResumed(previous, terms.IsCleanStart, parts.Context.ExpiredBy);
@@ -53,7 +52,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         parts.Handover.Establish(ticket, session.Record.Connection);
         try
         {
-            return await AcceptAsync(session, salvaged is not null, stop).ConfigureAwait(false);
+            return await AcceptAsync(session, salvaged, stop).ConfigureAwait(false);
         }
         catch when (!replacesWill)
         {
@@ -105,9 +104,15 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     private async Task<SessionRecord> MergeAsync(
         SessionRecord resumed, SessionRecord salvaged, CancellationToken stop)
     {
-        var (merged, alsoCovered) = SessionFork.Merge(resumed, salvaged);
-        var cursor = await parts.Exchanges.UniteAsync(merged.Cursor, alsoCovered, stop)
-            .ConfigureAwait(false);
+        var (merged, cursors) = SessionFork.Merge(resumed, salvaged);
+        var cursor = await (cursors switch
+        {
+            SessionFork.CursorMerge.Union =>
+                parts.Exchanges.UniteAsync(merged.Cursor, salvaged.Cursor, stop),
+            SessionFork.CursorMerge.Intersection =>
+                parts.Exchanges.IntersectAsync(merged.Cursor, salvaged.Cursor, stop),
+            _ => Task.FromResult(merged.Cursor),
+        }).ConfigureAwait(false);
         return merged with { Cursor = cursor };
     }
 
@@ -131,8 +136,16 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         var start = subscriptions.WantsStored
             ? await parts.Messages.FindPlaceAsync(resumed!, stop).ConfigureAwait(false)
             : parts.Live.Place;
-        var (record, unfinished) = await InheritAsync(Open, terms, start, stop)
-            .ConfigureAwait(false);
+        var record = SessionRules.Open(own, previous, resumed, terms.IsCleanStart, reach);
+        var unfinished = await parts.Exchanges
+            .TryLoadAsync(record.Exchanges!, start, terms.Reading, stop).ConfigureAwait(false);
+        if (unfinished is null)
+        {
+            record = record with { Exchanges = PacketIds.GiveUpOutbound(record) };
+            unfinished = await parts.Exchanges
+                .TryLoadAsync(record.Exchanges, start, terms.Reading, stop).ConfigureAwait(false);
+        }
+
         var state = new Session(subscriptions, terms.Reading, start);
         _toRelease = state.Open(terms.ReceiveMaximum, unfinished);
         var session = new ActiveSession(context, _claim.Control, terms, state, record);
@@ -142,36 +155,14 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         }
 
         return session;
-
-        SessionRecord Open() =>
-            SessionRules.Open(own, previous, _resumed, terms.IsCleanStart, reach);
-    }
-
-    /// <summary>Returns the first record, and the exchanges that the connection continues.
-    /// </summary>
-    private async Task<(SessionRecord, UnfinishedExchanges)> InheritAsync(
-        Func<SessionRecord> open, ConnectionTerms terms, Bookmark start, CancellationToken stop)
-    {
-        var record = open();
-        var unfinished = await parts.Exchanges
-            .TryLoadAsync(record.Exchanges!, start, terms.Reading, stop).ConfigureAwait(false);
-        if (unfinished is null)
-        {
-            _resumed = _resumed! with { Exchanges = _resumed.Exchanges!.WithoutOutbound() };
-            return await InheritAsync(open, terms, start, stop).ConfigureAwait(false);
-        }
-
-        // The last record builds on what was taken over, and not on what was offered.
-        _resumed = _resumed is null ? null : _resumed with { Exchanges = record.Exchanges };
-        return (record, unfinished);
     }
 
     private async Task<MqttPacket[]> AcceptAsync(
-        ActiveSession session, bool replacesSalvaged, CancellationToken stop)
+        ActiveSession session, SessionRecord? salvaged, CancellationToken stop)
     {
         var terms = session.Terms;
         await parts.Records
-            .SaveForAnswerAsync(session.NextRecord(parts.Live.Place), replacesSalvaged, stop)
+            .SaveForAnswerAsync(session.NextRecord(parts.Live.Place), salvaged, stop)
             .ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             await IsSupersededAsync(session, stop).ConfigureAwait(false),
@@ -179,9 +170,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
         // The directory cannot tell a session of a record that arrived while it was being opened.
         if (await parts.Records.FindSalvagedAsync(terms.Client, stop).ConfigureAwait(false)
-            is { } salvaged)
+            is { } later)
         {
-            session.ReconnectIfItLacks(salvaged);
+            session.ReconnectIfItLacks(later);
         }
 
         parts.Live.Attach(session);
@@ -220,7 +211,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         if (record.IsPersistent)
         {
             unfinished = unfinished with { Doubted = [.. unfinished.Doubted.Union(_toRelease)] };
-            record = await parts.Exchanges.AddToAsync(record, unfinished, _resumed, stop)
+            var inherited = session.Record.Exchanges!.SentCursor;
+            record = await parts.Exchanges
+                .AddToAsync(record, unfinished, (_resumed?.Cursor, inherited), stop)
                 .ConfigureAwait(false);
         }
 

@@ -73,7 +73,7 @@ internal sealed class ActiveSession(
     public void ReconnectIfItLacks(SessionRecord salvaged)
     {
         if (first.IsPersistent
-            && SessionFork.FindMissing(state.Subscriptions.All, salvaged) is [_, ..])
+            && SessionFork.FindMissing(state.Subscriptions.All, _fork, salvaged) is [_, ..])
         {
             control.RequestReconnect("It has subscriptions at a node that was unreachable.");
         }

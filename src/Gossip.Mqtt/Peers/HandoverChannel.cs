@@ -65,11 +65,22 @@ internal sealed class HandoverChannel(
         }
     }
 
-    /// <summary>Waits until this node has all that an answering listener had stored.</summary>
-    public async Task WaitForContentAsync(HandoverAnswer answer, CancellationToken stop)
+    /// <summary>Waits for a limited time for all that the answering listeners had stored.</summary>
+    /// <returns>
+    /// Whether their records have arrived. Messages that are still missing only arrive late.
+    /// </returns>
+    public async Task<bool> WaitForContentAsync(HandoverAnswer[] answers, CancellationToken stop)
     {
-        await records.WaitForTokenAsync(answer.Records, stop).ConfigureAwait(false);
-        await messages.WaitForTokenAsync(answer.Messages, stop).ConfigureAwait(false);
+        using var late = new CancellationTokenSource(context.Options.HandoverTimeout, context.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
+        var ofRecords = Task.WhenAll(
+            answers.Select(answer => records.WaitForTokenAsync(answer.Records, either.Token)));
+        var ofMessages = Task.WhenAll(
+            answers.Select(answer => messages.WaitForTokenAsync(answer.Messages, either.Token)));
+        await Task.WhenAll(ofRecords, ofMessages)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stop.ThrowIfCancellationRequested();
+        return ofRecords.IsCompletedSuccessfully;
     }
 
     private static LatestWrite ToWrite(HandoverMessage message) => LatestWrite.WithoutKey(

@@ -30,11 +30,17 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     private bool _isWithdrawn;
 
     /// <summary>Whether a node of release 0.3.0 serves clients, which announces nothing.</summary>
-    public bool HasOlderListener => Select(entry =>
-        entry is { IsAnnounced: false, IsListed: true, OlderSeenAt: { } at }
-        && context.Time.GetElapsedTime(at) < Lifetime).Count > 0;
+    public bool HasOlderListener => Select(IsOlder) is [_, ..] older && older.IntersectBy(
+        context.Node.ConnectedPeersOf(topic.Values.Topic), entry => entry.Node).Any();
 
-    public bool ReachesAll => !HasOlderListener && FindConnected().Count == Serving.Count;
+    /// <summary>
+    /// Whether a node that cannot be asked may have served clients. One that has announced its end
+    /// may have run again while this node was down.
+    /// </summary>
+    public bool HasUnaskable => Select(entry => IsOlder(entry)
+        || entry is { Run: null, IsAnnounced: true, IsListed: true, HasMet: false }).Count > 0;
+
+    public bool ReachesAll => !HasUnaskable && FindConnected().Count == Serving.Count;
 
     /// <summary>The runs of the other listeners, reachable or not.</summary>
     public List<long> Serving => RunsOf(Select(_ => true));
@@ -89,6 +95,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         if (node != _self)
         {
             EntryOf(node).Announce(run);
+            EntryOf(node).HasMet |= value is null;
         }
         else if (run != context.Id)
         {
@@ -121,7 +128,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     public void Add(string node, long run)
     {
         using var scope = _gate.EnterScope();
-        if (node != _self && EntryOf(node) is var entry && entry.Run is null)
+        if (node != _self && EntryOf(node) is { Run: null } entry && entry.LastRun != run)
         {
             entry.Announce(run);
         }
@@ -160,6 +167,10 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     private static List<long> RunsOf(List<Entry> entries) =>
         [.. entries.Select(entry => entry.Run).OfType<long>()];
 
+    private bool IsOlder(Entry entry) =>
+        entry is { IsAnnounced: false, IsListed: true, OlderSeenAt: { } at }
+        && context.Time.GetElapsedTime(at) < Lifetime;
+
     private bool TryBeginAnnouncement()
     {
         using var scope = _gate.EnterScope();
@@ -174,7 +185,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
     private List<string> FindForgotten()
     {
         var connected = context.Node.ConnectedPeersOf(topic.Values.Topic).ToHashSet();
-        var entries = Select(entry => entry.Run is not null || !entry.IsAnnounced);
+        var entries = Select(entry => entry is not { Run: null, IsAnnounced: true, HasMet: true });
         var listed = entries.TrueForAll(entry => connected.Contains(entry.Node))
             ? connected
             : [.. connected, .. context.Node.Peers().Select(peer => peer.Did).OfType<string>()];
@@ -188,6 +199,7 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
             }
 
             entry.IsListed = listed.Contains(entry.Node);
+            entry.HasMet |= connected.Contains(entry.Node);
             entry.LostAt = connected.Contains(entry.Node)
                 ? null
                 : entry.LostAt ?? context.Time.GetTimestamp();
@@ -229,6 +241,15 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
         /// <summary>When a check first found the node not connected.</summary>
         public long? LostAt { get; set; }
 
-        public void Announce(long? run) => (Run, IsAnnounced) = (run, true);
+        /// <summary>The newest run, also after its end.</summary>
+        public long? LastRun { get; private set; }
+
+        /// <summary>Whether the node was connected in this run, or has been gone for long.
+        /// </summary>
+        public bool HasMet { get; set; }
+
+        public void Announce(long? run) =>
+            (Run, LastRun, IsAnnounced, HasMet) =
+                (run, run ?? LastRun, true, HasMet || Run is not null);
     }
 }

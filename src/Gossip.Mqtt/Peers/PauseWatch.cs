@@ -39,6 +39,11 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
         return _pause is { HasEnded: false } pause ? pause : null;
     }
 
+    /// <summary>Returns a pause from which the node had not recovered at a timestamp, or null.
+    /// </summary>
+    public Pause? CheckSince(long timestamp) =>
+        Check() ?? (_pause is { } last && last.EndedAt > timestamp ? last : null);
+
     public async Task RunAsync(CancellationToken stop)
     {
         await foreach (var pause in _detected.Reader.ReadAllAsync(stop).ConfigureAwait(false))

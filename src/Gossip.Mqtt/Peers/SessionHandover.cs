@@ -16,6 +16,12 @@ internal sealed class SessionHandover(
     /// <summary>How soon a wait notices that a listener has become unreachable.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>
+    /// A listener that shows signs of life gets this many timeouts, because the earlier connection
+    /// can take seconds to store its last packets.
+    /// </summary>
+    private const int BusyTimeouts = 3;
+
     private readonly Lock _gate = new();
     private readonly HandoverMachine _machine = new(context.Id);
     private readonly Dictionary<long, (HandoverAttempt Attempt, TaskCompletionSource Done)> _waits =
@@ -25,6 +31,10 @@ internal sealed class SessionHandover(
     /// </summary>
     private readonly HashSet<long> _silent = [];
 
+    /// <summary>When each listener last wrote, and when it was last asked for a sign of life.
+    /// </summary>
+    private readonly Dictionary<long, (long HeardAt, long ProbedAt)> _signs = [];
+
     /// <summary>Takes a client id from all earlier connections, here and elsewhere.</summary>
     /// <exception cref="Wire.MqttRefusalException">The listener is full or is stopping.</exception>
     public Ticket Begin(ClientKey client, ConnectionControl control, SessionRecord? stored)
@@ -33,9 +43,10 @@ internal sealed class SessionHandover(
         var rank = SessionRecord.NextConnection(stored, control.WaitingSince ?? context.Now);
         var serving = roster.Serving;
         var asked = serving.Count == 0 ? [] : roster.FindConnected(holder);
+        var asksAll = asked.Count >= serving.Count && !roster.HasUnaskable;
         using var scope = _gate.EnterScope();
         var claim = clients.Add(client, control);
-        return new(claim, Request(client, rank, asked), holder, asked.Count >= serving.Count);
+        return new(claim, Request(client, rank, asked), holder, asksAll);
     }
 
     /// <summary>Waits until the earlier connections have ended, and this node has their data.
@@ -82,6 +93,8 @@ internal sealed class SessionHandover(
         HandoverAttempt attempt;
         lock (_gate)
         {
+            // The pause may have made them look silent.
+            _silent.Clear();
             attempt = Request(null, 0, asked);
         }
 
@@ -112,9 +125,14 @@ internal sealed class SessionHandover(
 
     private void Handle(HandoverMessage message, string node)
     {
-        roster.Add(node, message.From);
+        if (message is HandoverRequest)
+        {
+            roster.Add(node, message.From);
+        }
+
         using var scope = _gate.EnterScope();
         _silent.Remove(message.From);
+        _signs[message.From] = (context.Time.GetTimestamp(), 0);
         if (message is HandoverRequest { To.IsDefault: false } request)
         {
             Answer(request);
@@ -153,51 +171,67 @@ internal sealed class SessionHandover(
             return true;
         }
 
-        using var late = new CancellationTokenSource(timeout, context.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, late.Token);
+        var start = context.Time.GetTimestamp();
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        HandoverAnswer[]? answers;
         try
         {
-            HandoverAnswer[]? answers;
-            while ((answers = CollectAnswers(attempt, done, findReachable())) is null)
+            while ((answers = Collect()) is null)
             {
-                await done.Task.WaitAsync(PollInterval, context.Time, either.Token)
+                await done.Task.WaitAsync(PollInterval, context.Time, stop)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                either.Token.ThrowIfCancellationRequested();
+                stop.ThrowIfCancellationRequested();
             }
-
-            foreach (var answer in answers)
-            {
-                await channel.WaitForContentAsync(answer, either.Token).ConfigureAwait(false);
-            }
-
-            return answers.Length == attempt.Request.To.Length;
-        }
-        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
-        {
-            using var scope = _gate.EnterScope();
-            _silent.UnionWith(attempt.Awaited);
-            return false;
         }
         finally
         {
             using var scope = _gate.EnterScope();
             _waits.Remove(attempt.Request.Id);
         }
+
+        var hasRecords = await channel.WaitForContentAsync(answers, stop).ConfigureAwait(false);
+        return hasRecords && answers.Length == attempt.Request.To.Length;
+
+        HandoverAnswer[]? Collect() =>
+            CollectAnswers(attempt, done, findReachable(), start, timeout);
     }
 
     /// <summary>Returns null while an answer can still be expected.</summary>
     private HandoverAnswer[]? CollectAnswers(
-        HandoverAttempt attempt, TaskCompletionSource done, List<long> reachable)
+        HandoverAttempt attempt, TaskCompletionSource done, List<long> reachable, long start,
+        TimeSpan timeout)
     {
+        var isOverdue = context.Time.GetElapsedTime(start) >= BusyTimeouts * timeout;
         using var scope = _gate.EnterScope();
         _waits[attempt.Request.Id] = (attempt, done);
-        foreach (var listener in attempt.Awaited.Except(reachable.Except(_silent)).ToArray())
+        foreach (var listener in attempt.Awaited.ToArray())
         {
-            attempt.StopAwaiting(listener);
+            if (isOverdue || !reachable.Contains(listener) || IsSilent(listener, start, timeout))
+            {
+                attempt.StopAwaiting(listener);
+            }
         }
 
         return attempt.Awaited.Count > 0 ? null : [.. attempt.Answers];
+    }
+
+    /// <summary>Also asks a quiet listener for a sign of life, which it can give at once.</summary>
+    private bool IsSilent(long listener, long start, TimeSpan timeout)
+    {
+        var (heardAt, probedAt) = _signs.GetValueOrDefault(listener);
+        var quietSince = Math.Max(start, heardAt);
+        var quiet = context.Time.GetElapsedTime(quietSince);
+        if (quiet >= timeout)
+        {
+            _silent.Add(listener);
+        }
+        else if (quiet >= timeout / 4 && probedAt < quietSince)
+        {
+            _signs[listener] = (heardAt, context.Time.GetTimestamp());
+            _machine.End(Request(null, 0, [listener]));
+        }
+
+        return _silent.Contains(listener);
     }
 
     /// <summary>A connection's hold on its client id.</summary>

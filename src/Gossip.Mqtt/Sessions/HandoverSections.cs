@@ -106,14 +106,13 @@ internal static class HandoverSections
         if (fork is not null)
         {
             writer.Write7BitEncodedInt64(fork.Version);
-            writer.Write(fork.Cursor);
             writer.Write7BitEncodedInt64(fork.Parent);
             WriteList(writer, fork.Removed, writer.Write);
         }
     }
 
     private static SessionFork ReadFork(BinaryReader reader) =>
-        new(reader.Read7BitEncodedInt64(), ReadText(reader))
+        new(reader.Read7BitEncodedInt64())
         {
             Parent = reader.Read7BitEncodedInt64(),
             Removed = ReadList(reader, ReadText),

@@ -55,6 +55,16 @@ internal static class PacketIds
             };
         }
 
+        return ChooseBlock(own, inherited);
+    }
+
+    /// <summary>Returns a first record's exchanges without deliveries that cannot continue.
+    /// </summary>
+    public static StoredExchanges GiveUpOutbound(SessionRecord own) =>
+        ChooseBlock(own, own.Exchanges!.WithoutOutbound());
+
+    private static StoredExchanges ChooseBlock(SessionRecord own, StoredExchanges inherited)
+    {
         var salt = inherited.Doubted.IsEmpty ? inherited.Salt : own.Connection;
         return inherited with { Salt = salt, Block = BlockOf(own.Listener, salt) };
     }

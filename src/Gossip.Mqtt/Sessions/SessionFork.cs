@@ -7,11 +7,23 @@ namespace Gossip.Mqtt.Sessions;
 /// record with other subscriptions, which must not be lost when this record replaces it.
 /// </summary>
 /// <param name="Version">The version of the last record that all listeners may have.</param>
-/// <param name="Cursor">The cursor of that record.</param>
-internal sealed record SessionFork(long Version, string Cursor)
+internal sealed record SessionFork(long Version)
 {
     /// <summary>Keeps a record small if a client uses ever new filters.</summary>
     private const int RemovedCharactersMax = 2048;
+
+    /// <summary>What a session's cursor must cover after a merge.</summary>
+    public enum CursorMerge
+    {
+        /// <summary>The cursor of the merged record is final.</summary>
+        None,
+
+        /// <summary>What either cursor covers.</summary>
+        Union,
+
+        /// <summary>Only what both cursors cover.</summary>
+        Intersection,
+    }
 
     /// <summary>The version of the record that the present connection resumed.</summary>
     public long Parent { get; init; }
@@ -23,10 +35,11 @@ internal sealed record SessionFork(long Version, string Cursor)
     public static SessionFork After(SessionRecord? previous, SessionRecord? resumed)
     {
         var parent = previous?.Version ?? 0;
-        return (resumed?.Fork ?? new(parent, resumed?.Cursor ?? "")) with { Parent = parent };
+        return (resumed?.Fork ?? new(parent)) with { Parent = parent };
     }
 
     /// <summary>Returns what a replaced record has to add to the session, or null.</summary>
+    /// <remarks>The result has a fork only if it has subscriptions to add.</remarks>
     public static SessionRecord? Salvage(SessionRecord loser, SessionRecord winner)
     {
         if (winner is not { Fork: { } fork, IsPersistent: true } || !loser.IsPersistent
@@ -36,19 +49,16 @@ internal sealed record SessionFork(long Version, string Cursor)
             return null;
         }
 
-        // A cursor also covers the messages that its own subscriptions did not want.
-        return loser with
-        {
-            Subscriptions = loser.Subscriptions.RemoveAll(s => fork.Removed.Contains(s.Filter)),
-            Cursor = Includes(loser, winner.Subscriptions) ? loser.Cursor : fork.Cursor,
-            Will = null,
-        };
+        var salvaged = loser with { Fork = new(fork.Version), Will = null };
+        return FindMissing(winner.Subscriptions, fork, salvaged) is [_, ..]
+            ? salvaged with { Subscriptions = [.. fork.Keep(loser.Subscriptions)] }
+            : salvaged with { Fork = null };
     }
 
     /// <summary>Adds the subscriptions of a salvaged record to the record that is resumed.
     /// </summary>
-    /// <returns>The record, and a second cursor that also counts for it.</returns>
-    public static (SessionRecord Record, string? AlsoCovered) Merge(
+    /// <returns>The record, and how the salvaged cursor counts for it.</returns>
+    public static (SessionRecord Record, CursorMerge Cursors) Merge(
         SessionRecord resumed, SessionRecord salvaged)
     {
         var exchanges = resumed.Exchanges;
@@ -69,23 +79,32 @@ internal sealed record SessionFork(long Version, string Cursor)
             Exchanges = exchanges,
             HasUsedQos2 = resumed.HasUsedQos2 || salvaged.HasUsedQos2,
         };
-        if (FindMissing(resumed.Subscriptions, salvaged) is not [_, ..] missing)
+
+        // A cursor also covers the messages that its own subscriptions did not want.
+        var servesAll = Includes(salvaged, resumed.Subscriptions);
+        if (FindMissing(resumed.Subscriptions, resumed.Fork, salvaged) is not [_, ..] missing)
         {
-            return (merged, Includes(salvaged, resumed.Subscriptions) ? salvaged.Cursor : null);
+            return (merged, servesAll ? CursorMerge.Union : CursorMerge.None);
         }
 
         merged = merged with
         {
             Subscriptions = [.. resumed.Subscriptions, .. missing],
-            Cursor = salvaged.Cursor,
+            Cursor = servesAll ? salvaged.Cursor : resumed.Cursor,
             Exchanges = exchanges?.WithoutOutbound(),
         };
-        return (merged, null);
+        return (merged, servesAll ? CursorMerge.None : CursorMerge.Intersection);
     }
 
+    /// <summary>Returns the salvaged subscriptions that a session neither has nor has ended.
+    /// </summary>
     public static ClientSubscription[] FindMissing(
-        IEnumerable<ClientSubscription> own, SessionRecord salvaged) =>
-        [.. salvaged.Subscriptions.ExceptBy(own.Select(s => s.Filter), s => s.Filter)];
+        IEnumerable<ClientSubscription> own, SessionFork? fork, SessionRecord salvaged)
+    {
+        var offered = salvaged.Fork is null ? [] : salvaged.Subscriptions;
+        var missing = offered.ExceptBy(own.Select(s => s.Filter), s => s.Filter);
+        return [.. fork?.Keep(missing) ?? missing];
+    }
 
     /// <summary>Forgets the oldest filters if there are many, which can then come back.</summary>
     public SessionFork Without(string filter)
@@ -98,6 +117,9 @@ internal sealed record SessionFork(long Version, string Cursor)
 
         return this with { Removed = removed };
     }
+
+    private IEnumerable<ClientSubscription> Keep(IEnumerable<ClientSubscription> subscriptions) =>
+        subscriptions.Where(subscription => !Removed.Contains(subscription.Filter));
 
     private static bool Includes(SessionRecord record, IEnumerable<ClientSubscription> others) =>
         !others.Select(s => (s.Filter, s.Qos))

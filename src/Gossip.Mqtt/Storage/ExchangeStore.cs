@@ -27,10 +27,10 @@ internal sealed class ExchangeStore(
     /// <summary>Returns the last record with its exchanges and its final cursor.</summary>
     /// <param name="record">The record, with the cursor from this node's order.</param>
     /// <param name="unfinished">What the connection has left.</param>
-    /// <param name="resumed">The record with which the connection began.</param>
+    /// <param name="first">The cursors with which the connection began.</param>
     /// <param name="stop">Cancels the reads.</param>
     public async Task<SessionRecord> AddToAsync(
-        SessionRecord record, UnfinishedExchanges unfinished, SessionRecord? resumed,
+        SessionRecord record, UnfinishedExchanges unfinished, (string? Cursor, string Sent) first,
         CancellationToken stop)
     {
         var outbound = ToDeliveries(unfinished.Outbound);
@@ -42,13 +42,13 @@ internal sealed class ExchangeStore(
             Doubted = unfinished.Doubted,
         };
 
-        // The resumed cursors can cover messages that come later in this node's order.
-        var earlierSent = resumed?.Exchanges?.SentCursor is [_, ..] text ? text : resumed?.Cursor;
+        // The first cursors can cover messages that come later in this node's order.
+        var earlierSent = first.Sent.Length > 0 ? first.Sent : first.Cursor;
         var sent = await UniteAsync(unfinished.Sent.Cursor, earlierSent, stop)
             .ConfigureAwait(false);
         if (outbound.Any(delivery => delivery.HoldsCursor))
         {
-            var cursor = await UniteAsync(record.Cursor, resumed?.Cursor, stop)
+            var cursor = await UniteAsync(record.Cursor, first.Cursor, stop)
                 .ConfigureAwait(false);
             exchanges = Shrink(record.Client, exchanges with { SentCursor = sent });
             return record with { Cursor = cursor, Exchanges = exchanges };
@@ -102,6 +102,13 @@ internal sealed class ExchangeStore(
         var first = await TryResolveAsync(cursor, stop).ConfigureAwait(false);
         return await (first?.Union(second) ?? second).GetCursorAsync(stop).ConfigureAwait(false);
     }
+
+    /// <summary>Returns a cursor that covers only what both cover.</summary>
+    public async Task<string> IntersectAsync(string cursor, string other, CancellationToken stop) =>
+        await TryResolveAsync(cursor, stop).ConfigureAwait(false) is { } first
+        && await TryResolveAsync(other, stop).ConfigureAwait(false) is { } second
+            ? await first.Intersect(second).GetCursorAsync(stop).ConfigureAwait(false)
+            : Bookmark.Beginning.Cursor;
 
     private static ImmutableArray<StoredDelivery> ToDeliveries(OutboundWindow window)
     {

@@ -42,8 +42,9 @@ internal sealed class ListenerTopic(
         {
             NoteStored(await values.WriteAsync(writes, options, stop).ConfigureAwait(false));
         }
-        catch (AcknowledgementException) when (acks == MqttAcks.Available)
+        catch (AcknowledgementException e) when (acks == MqttAcks.Available)
         {
+            NoteStored(e.Published);
             peers.NoteDoubt();
             lacksCopy = true;
         }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
@@ -58,6 +59,22 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
                 "Its session record is malformed or comes from a newer release. Upgrade this node, "
                 + $"or delete the client's key in the topic '{topic.Values.Topic}'.");
 
+    /// <summary>Returns every write with a key as it arrives, also one that loses.</summary>
+    public async IAsyncEnumerable<(string Key, byte[] Value)> ReadWritesAsync(
+        [EnumeratorCancellation] CancellationToken stop)
+    {
+        await topic.ThrowIfLeftAsync(stop).ConfigureAwait(false);
+        await foreach (var write in context.Node
+            .SubscribeAsync<byte[]>(topic.Values.Topic, new() { Start = StartAt.Now }, stop)
+            .ConfigureAwait(false))
+        {
+            if (write.Headers.TryGetValue(LatestHeaders.Key, out var key))
+            {
+                yield return (key, write.Value);
+            }
+        }
+    }
+
     /// <summary>Returns what a record from an unreachable node has to add to a session.</summary>
     public async Task<SessionRecord?> FindSalvagedAsync(ClientKey client, CancellationToken stop) =>
         SalvagedIn(await topic.Values.GetAsync(SalvageKeyOf(client), stop).ConfigureAwait(false));
@@ -75,16 +92,14 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
 
     /// <summary>Saves the record on which a SUBACK or UNSUBACK depends.</summary>
     public Task SaveForAnswerAsync(SessionRecord record, CancellationToken stop) =>
-        SaveForAnswerAsync(record, replacesSalvaged: false, stop);
+        SaveForAnswerAsync(record, salvaged: null, stop);
 
     /// <summary>Saves the record on which a CONNACK depends, and can delete the salvaged one.
     /// </summary>
     public Task SaveForAnswerAsync(
-        SessionRecord record, bool replacesSalvaged, CancellationToken stop) =>
+        SessionRecord record, SessionRecord? salvaged, CancellationToken stop) =>
         topic.WriteAsync(
-            replacesSalvaged
-                ? [WriteOf(record), LatestWrite.Delete(SalvageKeyOf(record.Client))]
-                : [WriteOf(record)],
+            salvaged is null ? [WriteOf(record)] : [WriteOf(record), DeletionOf(salvaged)],
             answers: record.IsPersistent ? 1 : 0, stop);
 
     public Task SaveSalvagedAsync(IEnumerable<SessionRecord> records, CancellationToken stop) =>
@@ -103,11 +118,16 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
 
     private static string HeartbeatKeyOf(long listener) => $"{ListenerPrefix}{listener:x16}";
 
+    private static LatestWrite DeletionOf(SessionRecord salvaged) =>
+        LatestWrite.Delete(SalvageKeyOf(salvaged.Client)) with { Version = salvaged.Version + 1 };
+
+    /// <summary>Several nodes salvage the records of a client, and its newest must win.</summary>
     private static LatestWrite SalvageWriteOf(SessionRecord record)
     {
         byte[] bytes = [SalvageMark, .. SessionRecordFormat.Encode(record)];
         var message = OutgoingMessage.Of(bytes) with { TimeToLive = record.Expiry };
-        return LatestWrite.Put(SalvageKeyOf(record.Client), message);
+        var write = LatestWrite.Put(SalvageKeyOf(record.Client), message);
+        return write with { Version = record.Version };
     }
 
     private static LatestWrite WriteOf(SessionRecord record)

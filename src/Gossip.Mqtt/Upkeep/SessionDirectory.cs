@@ -69,6 +69,23 @@ internal sealed class SessionDirectory(
         }
     }
 
+    /// <summary>
+    /// Salvages the records that arrive after the one that beats them. Their own node cannot do
+    /// that if it gets the winner while its listener is not running.
+    /// </summary>
+    public async Task FollowLosersAsync(CancellationToken stop)
+    {
+        await foreach (var (key, value) in store.ReadWritesAsync(stop).ConfigureAwait(false))
+        {
+            if (_records.GetValueOrDefault(key) is { Fork: not null } winner
+                && SessionRecordFormat.TryDecode(value) is { } record
+                && record.Listener != context.Id && record.Version < winner.Version)
+            {
+                Salvage(key, record, winner);
+            }
+        }
+    }
+
     /// <summary>Stores what the clients' next connections take over from replaced records.
     /// </summary>
     public async Task SaveSalvagedAsync(CancellationToken stop)
@@ -106,6 +123,16 @@ internal sealed class SessionDirectory(
         }
     }
 
+    private void Salvage(string key, SessionRecord loser, SessionRecord winner)
+    {
+        if (SessionFork.Salvage(loser, winner) is { } salvaged
+            && loser.CanResumeAt(context.ExpiredBy))
+        {
+            _salvaged.AddOrUpdate(
+                key, salvaged, (_, other) => other.Version > salvaged.Version ? other : salvaged);
+        }
+    }
+
     private void RemoveRecord(string key)
     {
         if (_records.TryRemove(key, out var removed))
@@ -121,11 +148,9 @@ internal sealed class SessionDirectory(
             silence.Reset(record.Listener);
         }
 
-        if (_records.GetValueOrDefault(key) is { } replaced
-            && replaced.CanResumeAt(context.ExpiredBy)
-            && SessionFork.Salvage(replaced, record) is { } salvaged)
+        if (_records.GetValueOrDefault(key) is { } replaced)
         {
-            _salvaged[key] = salvaged;
+            Salvage(key, replaced, record);
         }
 
         if (record.IsOpen || record.IsPersistent)

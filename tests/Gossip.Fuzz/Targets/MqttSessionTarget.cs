@@ -36,7 +36,7 @@ internal sealed class MqttSessionTarget : Target
                     DisconnectedAt = random.Next(2) == 0 ? DateTimeOffset.UnixEpoch : null,
                     Subscriptions = [new("a/+", random.Next(3)), new("$share/g/#", 1) { Id = 9 }],
                     Cursor = "cursor",
-                    Fork = random.Next(2) == 0 ? new(3, "base") { Removed = ["b"] } : null,
+                    Fork = random.Next(2) == 0 ? new(3) { Removed = ["b"] } : null,
                     Exchanges = random.Next(2) == 0 ? Exchanges : null,
                     Will = random.Next(2) == 0 ? Will : null,
                 });

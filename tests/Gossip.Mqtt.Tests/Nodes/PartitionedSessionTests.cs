@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Storage;
 using Gossip.Tests;
 using MQTTnet.Packets;
 
@@ -35,6 +36,26 @@ public sealed class PartitionedSessionTests
     }
 
     [Fact]
+    public async Task A_subscription_survives_although_its_node_restarts_after_the_other()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers.PublishAsync(0, "right", "before the subscription");
+        await brokers[1].DisposeAsync();
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await (await brokers.SubscriberAsync(0, "s", "left")).DisconnectAsync();
+        await brokers.PublishAsync(0, "left", "waited");
+        await brokers[0].DisposeAsync();
+        await brokers.StartListenerAsync(1);
+        var client = await brokers.SubscriberAsync(1, "s", "right");
+
+        await brokers.HealAsync();
+
+        await client.ExpectDisconnectAsync(0x98);
+        await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("waited");
+    }
+
+    [Fact]
     public async Task When_two_records_meet_the_further_cursor_counts()
     {
         await using var brokers = await Brokers.StartAsync(2);
@@ -48,10 +69,12 @@ public sealed class PartitionedSessionTests
 
         await brokers.HealAsync();
         var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
-        await Brokers.UntilAsync(async () => await records.ListAsync("salvaged/") is [_]);
+        await Brokers.UntilAsync(async () =>
+            await records.ListAsync("salvaged/") is [var salvaged]
+            && SessionStore.SalvagedIn(salvaged)!.DisconnectedAt is not null);
         await brokers.PublishAsync(1, "a", "next");
 
         await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("next");
-        Assert.Empty(await records.ListAsync("salvaged/"));
+        await Brokers.UntilAsync(async () => await records.ListAsync("salvaged/") is []);
     }
 }

@@ -24,7 +24,7 @@ public sealed class PacketIdTests
                 },
             ],
         },
-        Fork = new(4, "f") { Parent = 6, Removed = ["x"] },
+        Fork = new(4) { Parent = 6, Removed = ["x"] },
     };
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class PacketIdTests
         var sections = Convert.FromHexString(
             "0A1E" + "070301" + "0473656E74" + "00" + "010500CDAB0000"
             + "01" + "0100" + "0109" + "6100" + "0001" + "016D" + "00" + "0000"
-            + "0B07" + "04016606" + "010178");
+            + "0B05" + "0406" + "010178");
         byte[] bytes = [.. plain, .. sections];
 
         Assert.Equal(bytes, SessionRecordFormat.Encode(Ended));
