@@ -89,23 +89,20 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(prefix);
-        ArgumentOutOfRangeException.ThrowIfNegative(limit);
-        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
+        return await FillPageAsync(
+            (last, room) => topic.View.List(prefix, last, room), after, limit, cancellationToken)
+            .ConfigureAwait(false);
+    }
 
-        // Values of other types leave room on the page, so it may take several rounds to fill it.
-        var values = new List<LatestValue<T>>();
-        while (true)
-        {
-            var room = limit - values.Count;
-            var writes = topic.View.List(prefix, after, room);
-            values.AddRange(writes.Select(w => DecodeOrLog(w, out _)).OfType<LatestValue<T>>());
-            if (writes.Length < room || values.Count == limit)
-            {
-                return values;
-            }
-
-            after = writes[^1].Key;
-        }
+    public async Task<IReadOnlyList<LatestValue<T>>> ListMatchingAsync(
+        string pattern, string? after = null, int limit = int.MaxValue,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(pattern);
+        var parsed = new KeyPattern(pattern);
+        return await FillPageAsync(
+            (last, room) => topic.View.List(parsed, last, room), after, limit, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     public async IAsyncEnumerable<LatestChange<T>> WatchAsync(
@@ -154,25 +151,18 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
 
     public async ValueTask<bool> FollowsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
-        where TMessage : notnull
-    {
-        ArgumentNullException.ThrowIfNull(message);
-        if (message.Topic != Topic || !message.Headers.TryGetValue(LatestHeaders.Key, out var key))
-        {
-            return false;
-        }
-
-        // Waiting also for later entries would cost a busy reader one read for each message.
-        if (!topic.Follower.HasApplied(message.Position.Position)
-            && await IsCurrentAsync(message, cancellationToken).ConfigureAwait(false))
-        {
-            return false;
-        }
-
-        return topic.View.FindWinner(key) is { } winner && (winner.Dot == message.Origin.Dot
+        where TMessage : notnull =>
+        await FindSupersedingAsync(message, cancellationToken).ConfigureAwait(false) is { } winner
+        && (winner.Dot == message.Origin.Dot
             ? winner.Index < message.Position.Index
             : message.Origin.Mark.Follows(winner.Dot, winner.Index));
-    }
+
+    public async ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull =>
+        await FindSupersedingAsync(message, cancellationToken).ConfigureAwait(false) is { } winner
+            ? new LatestValue<ReadOnlyMemory<byte>>(winner, default).Headers
+            : null;
 
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)
     {
@@ -198,6 +188,52 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
     public Task SnapshotAsync(
         bool acceptGap = false, CancellationToken cancellationToken = default) =>
         topic.SnapshotAsync(acceptGap, cancellationToken);
+
+    private async Task<IReadOnlyList<LatestValue<T>>> FillPageAsync(
+        Func<string?, int, KeyedWrite[]> list, string? after, int limit, CancellationToken stop)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(limit);
+        await PrepareReadAsync(stop).ConfigureAwait(false);
+
+        // Values of other types leave room on the page, so it may take several rounds to fill it.
+        var values = new List<LatestValue<T>>();
+        while (true)
+        {
+            var room = limit - values.Count;
+            var writes = list(after, room);
+            values.AddRange(writes.Select(w => DecodeOrLog(w, out _)).OfType<LatestValue<T>>());
+            if (writes.Length < room || values.Count == limit)
+            {
+                return values;
+            }
+
+            after = writes[^1].Key;
+        }
+    }
+
+    /// <summary>Returns the winning write of a message's key, unless it is that message.</summary>
+    private async ValueTask<KeyedWrite?> FindSupersedingAsync<TMessage>(
+        Message<TMessage> message, CancellationToken stop)
+        where TMessage : notnull
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        if (message.Topic != Topic || !message.Headers.TryGetValue(LatestHeaders.Key, out var key))
+        {
+            return null;
+        }
+
+        // Waiting also for later entries would cost a busy reader one read for each message.
+        if (!topic.Follower.HasApplied(message.Position.Position)
+            && await IsCurrentAsync(message, stop).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        return topic.View.FindWinner(key) is { } winner
+            && (winner.Dot != message.Origin.Dot || winner.Index != message.Position.Index)
+                ? winner
+                : null;
+    }
 
     private async Task<PublishReceipt> PublishAsync<TBody>(
         string key, TBody body, bool isDeletion, PublishOptions? options, CancellationToken stop)

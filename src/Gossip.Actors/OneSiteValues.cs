@@ -45,6 +45,11 @@ internal sealed class OneSiteValues<T>(
         CancellationToken cancellationToken = default) => CallAsync(
         (values, stop) => values.ListAsync(prefix, after, limit, stop), cancellationToken);
 
+    public Task<IReadOnlyList<LatestValue<T>>> ListMatchingAsync(
+        string pattern, string? after = null, int limit = int.MaxValue,
+        CancellationToken cancellationToken = default) => CallAsync(
+        (values, stop) => values.ListMatchingAsync(pattern, after, limit, stop), cancellationToken);
+
     public IAsyncEnumerable<LatestChange<T>> WatchAsync(
         string prefix = "", CancellationToken cancellationToken = default) =>
         FollowAsync((values, stop) => values.WatchAsync(prefix, stop), cancellationToken);
@@ -62,6 +67,12 @@ internal sealed class OneSiteValues<T>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull => new(CallAsync(
         (values, stop) => values.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
+
+    public ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull => new(CallAsync(
+        (values, stop) => values.GetSupersedingHeadersAsync(message, stop).AsTask(),
+        cancellationToken));
 
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)
     {

@@ -41,6 +41,11 @@ internal sealed class HostedLatestValues<T>(
         CancellationToken cancellationToken = default) =>
         ReadAsync((open, stop) => open.ListAsync(prefix, after, limit, stop), cancellationToken);
 
+    public Task<IReadOnlyList<LatestValue<T>>> ListMatchingAsync(
+        string pattern, string? after = null, int limit = int.MaxValue,
+        CancellationToken cancellationToken = default) => ReadAsync(
+        (open, stop) => open.ListMatchingAsync(pattern, after, limit, stop), cancellationToken);
+
     public IAsyncEnumerable<LatestChange<T>> WatchAsync(
         string prefix = "", CancellationToken cancellationToken = default) =>
         FollowAsync((open, stop) => open.WatchAsync(prefix, stop), cancellationToken);
@@ -58,6 +63,12 @@ internal sealed class HostedLatestValues<T>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull => new(ReadAsync(
         (open, stop) => open.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
+
+    public ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull => new(ReadAsync(
+        (open, stop) => open.GetSupersedingHeadersAsync(message, stop).AsTask(),
+        cancellationToken));
 
     public Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default) =>
         CallAsync(

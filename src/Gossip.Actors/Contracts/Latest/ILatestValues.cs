@@ -65,6 +65,23 @@ public interface ILatestValues<T>
         CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Lists as <see cref="ListAsync"/> does, but selects keys by their levels, which slashes
+    /// separate. It uses indexes, so it does not read the other keys.
+    /// </summary>
+    /// <param name="pattern">
+    /// Levels, as in <c>+/pump-7/#</c>. The level <c>+</c> matches any one level, and a final
+    /// <c>#</c> matches any number of levels, including none.
+    /// </param>
+    /// <param name="after">The last key of the previous page.</param>
+    /// <param name="limit">The most values to return.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    Task<IReadOnlyList<LatestValue<T>>> ListMatchingAsync(
+        string pattern, string? after = null, int limit = int.MaxValue,
+        CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(ListMatchingAsync)}.");
+
+    /// <summary>
     /// Returns the current values with a prefix, and then their changes until the node stops. If a
     /// key changes faster than the watcher reads, it gets only the newest state. Current values
     /// that cannot be decoded are left out.
@@ -98,6 +115,16 @@ public interface ILatestValues<T>
     ValueTask<bool> FollowsCurrentAsync<TMessage>(
         Message<TMessage> message, CancellationToken cancellationToken = default)
         where TMessage : notnull;
+
+    /// <summary>
+    /// Returns the headers of the write to which a reader's message loses, even if that write is a
+    /// deletion or has expired. It is null if the message is current or has no key.
+    /// </summary>
+    ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(GetSupersedingHeadersAsync)}.");
 
     /// <summary>Waits until this node has, for the first time, what its members have.</summary>
     /// <returns>False if no member sent the topic in time, or if entries are missing.</returns>

@@ -10,7 +10,7 @@ internal sealed class LatestTable
             ? string.CompareOrdinal(one.Key, other.Key)
             : one.Time.CompareTo(other.Time));
 
-    private readonly SortedSet<string> _keys = new(StringComparer.Ordinal);
+    private readonly KeyIndex _keys = new();
 
     /// <summary>The values that can expire and that <see cref="Expire"/> has not reached.</summary>
     private readonly SortedSet<(long Time, string Key)> _expiring = new(ByTime);
@@ -52,15 +52,12 @@ internal sealed class LatestTable
     };
 
     /// <summary>Returns the winners with a prefix, in the order of their keys.</summary>
-    public IEnumerable<KeyedWrite> List(string prefix, string? after)
-    {
-        var first = string.CompareOrdinal(after, prefix) > 0 ? after : prefix;
-        return string.CompareOrdinal(first, _keys.Max) > 0 ? [] : _keys
-            .GetViewBetween(first, _keys.Max)
-            .TakeWhile(key => key.StartsWith(prefix, StringComparison.Ordinal))
-            .Where(key => key != after)
-            .Select(key => _winners[key]);
-    }
+    public IEnumerable<KeyedWrite> List(string prefix, string? after) =>
+        _keys.List(prefix, after).Select(key => _winners[key]);
+
+    /// <summary>Returns the winners that match a pattern, in the order of their keys.</summary>
+    public IEnumerable<KeyedWrite> List(KeyPattern pattern, string? after) =>
+        _keys.List(pattern, after).Select(key => _winners[key]);
 
     /// <summary>Makes a write the winner of its key, unless a better one is.</summary>
     public void Offer(KeyedWrite write)

@@ -27,14 +27,11 @@ internal sealed class LatestView(
             ? write
             : null;
 
-    public KeyedWrite[] List(string prefix, string? after, int limit)
-    {
-        var now = Now;
-        lock (reader.Gate)
-        {
-            return [.. reader.Table.List(prefix, after).Where(w => w.IsLiveAt(now)).Take(limit)];
-        }
-    }
+    public KeyedWrite[] List(string prefix, string? after, int limit) =>
+        TakeLive(table => table.List(prefix, after), limit);
+
+    public KeyedWrite[] List(KeyPattern pattern, string? after, int limit) =>
+        TakeLive(table => table.List(pattern, after), limit);
 
     /// <summary>Returns the winning writes of all keys, including deletions.</summary>
     public KeyedWrite[] ListWinners()
@@ -77,6 +74,15 @@ internal sealed class LatestView(
             {
                 _watchers.Remove(watcher);
             }
+        }
+    }
+
+    private KeyedWrite[] TakeLive(Func<LatestTable, IEnumerable<KeyedWrite>> list, int limit)
+    {
+        var now = Now;
+        lock (reader.Gate)
+        {
+            return [.. list(reader.Table).Where(write => write.IsLiveAt(now)).Take(limit)];
         }
     }
 
