@@ -35,6 +35,7 @@ internal static class BenchmarkCommand
         ["entities"] = () => new Entities(),
         ["groups"] = () => new ConsumerGroupRate(),
         ["mqtt"] = () => new MqttRate(),
+        ["mqtt-growth"] = () => new MqttGrowth(),
         ["mqtt-sessions"] = () => new MqttSessions(),
         ["repair"] = () => new Repair(),
         ["scale"] = () => new Scale(),

@@ -127,6 +127,7 @@ internal sealed class ListenerParts
     {
         _upkeep.CloseSilent();
         _peers.Check();
+        Messages.Late.Check();
         return Task.CompletedTask;
     }
 }

@@ -22,6 +22,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     private readonly PacketFormat _format = session.Terms.Format;
     private readonly ArrayBufferWriter<byte> _replies = new();
     private volatile bool _isFinishing;
+    private Task _alarm = Task.CompletedTask;
 
     /// <summary>Queues a packet, which is sent when the session is next woken.</summary>
     /// <exception cref="MqttRefusalException">The client has too many unread replies.</exception>
@@ -118,10 +119,22 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
             sent += TryWriteMessage(next, now) ? 1 : 0;
         }
 
+        if (state.HasWaitingCorrections && _alarm.IsCompleted)
+        {
+            _alarm = WakeSoonAsync();
+        }
+
         session.Sent += sent;
         parts.Context.Reports.Sent.Add(sent);
         var gap = state.Feed.NeedsPass ? state.Feed.GapStart : null;
         return (gap, state.IsPaused ? null : state.PendingScan);
+    }
+
+    private Task WakeSoonAsync()
+    {
+        var delay = Task.Delay(CorrectionQueue.Pause / 4, parts.Context.Time);
+        _ = delay.ContinueWith(_ => session.Wake(), TaskScheduler.Default);
+        return delay;
     }
 
     private bool TryWriteMessage(Outbound next, DateTimeOffset now)

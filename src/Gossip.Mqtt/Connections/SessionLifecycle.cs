@@ -82,7 +82,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
             Will = terms.Will,
             WillDelay = terms.WillDelay,
         };
-        var subscriptions = new SubscriptionList(terms.Client, resumed?.Subscriptions ?? [])
+        var kept =
+            await parts.Messages.ResumeSubscriptionsAsync(resumed, stop).ConfigureAwait(false);
+        var subscriptions = new SubscriptionList(terms.Client, kept)
         {
             HasUsedQos2 = resumed?.HasUsedQos2 == true,
         };
@@ -90,6 +92,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
             ? await parts.Messages.FindPlaceAsync(resumed!, stop).ConfigureAwait(false)
             : parts.Live.Place;
         var state = new Session(subscriptions, terms.Reading, start);
+        var names = resumed?.Corrections ?? [];
+        state.AddCorrections(
+            await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
         var session = new ActiveSession(context, claim.Control, terms, state, record);
         if (start.Stored is { } stored)
         {

@@ -20,6 +20,12 @@ internal sealed class SubscriptionChanges(
     {
         var end = await parts.Messages.ResolveAsync(StartAt.Now, session.Control.Closing)
             .ConfigureAwait(false);
+        var madeAt = parts.Messages.Late.Check();
+        var start = session.Record.IsPersistent
+            ? new SubscriptionStart(
+                await end.GetCursorAsync(session.Control.Closing).ConfigureAwait(false),
+                end.Position)
+            : null;
         SetPaused(true);
         var codes = new List<MqttSubscribeReasonCode>();
         foreach (var wish in packet.TopicFilters)
@@ -30,6 +36,8 @@ internal sealed class SubscriptionChanges(
                 RetainAsPublished = wish.RetainAsPublished,
                 Id = packet.SubscriptionIdentifier,
                 Since = end.Position,
+                Start = start,
+                MadeAt = madeAt,
                 GroupStart = TopicFilter.IsShared(wish.Topic)
                     ? await end.GetCursorAsync(session.Control.Closing).ConfigureAwait(false)
                     : "",
@@ -89,7 +97,7 @@ internal sealed class SubscriptionChanges(
             (Reason.FilterInvalid, "A filter is malformed."),
         _ when !session.Terms.MaySubscribe(filter) =>
             (Reason.NotAuthorized, "It may not subscribe to this filter."),
-        _ when isNew && Subscriptions.All.Length >= parts.Context.Options.MaxSubscriptions =>
+        _ when isNew && Subscriptions.Count >= parts.Context.Options.MaxSubscriptions =>
             (Reason.QuotaExceeded, "It has reached MaxSubscriptions."),
         _ when isNew && session.Record.IsPersistent
             && parts.Quota.IsExceededBy(session.Terms.Client.Name) =>

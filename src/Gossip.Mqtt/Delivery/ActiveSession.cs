@@ -79,7 +79,8 @@ internal sealed class ActiveSession(
             {
                 Writes = _writes++,
                 SeenAt = context.Now - control.Silence,
-                Subscriptions = first.IsPersistent ? state.Subscriptions.All : [],
+                Subscriptions = first.IsPersistent ? state.SubscriptionsToStore(live) : [],
+                Corrections = first.IsPersistent ? state.CorrectionsToStore : [],
                 Cursor = first.IsPersistent ? state.Progress(live).Cursor : "",
                 HasUsedQos2 = state.Subscriptions.HasUsedQos2,
             };

@@ -103,7 +103,8 @@ internal sealed class LiveReader(
             ReportMissed(reader.Current.MissedEntries);
             if (after.IsAfter(_place))
             {
-                var message = await messages.PlaceAsync(_place, after, stop).ConfigureAwait(false);
+                var message =
+                    await messages.PlaceLiveAsync(_place, after, stop).ConfigureAwait(false);
                 Advance(message, after);
             }
         }

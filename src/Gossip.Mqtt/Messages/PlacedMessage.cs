@@ -9,6 +9,12 @@ internal sealed record PlacedMessage(Publication Content, Bookmark Before, Bookm
     /// </summary>
     public Publication? Correction { get; init; }
 
+    /// <summary>The current retained value, if it comes later but a pass leaves it out.</summary>
+    public Publication? SkippedValue { get; init; }
+
+    /// <summary>Set if the message was published while its node was unreachable.</summary>
+    public Lateness? Lateness { get; init; }
+
     /// <summary>The bytes that it keeps in memory, which include the previous message's.</summary>
     public int Size => field > 0 ? field : field = Content.Size + (Before.Last?.Value.Length ?? 0);
 }

@@ -22,9 +22,7 @@ internal sealed class Publication(
 
     public IReadOnlyDictionary<string, string> Headers => headers;
 
-    /// <summary>An application's message has QoS 1 unless it says otherwise.</summary>
-    public int Qos { get; } =
-        headers.GetValueOrDefault(MqttHeaders.Qos) switch { "0" => 0, "2" => 2, _ => 1 };
+    public int Qos { get; } = QosIn(headers);
 
     public bool IsRetained { get; init; }
 
@@ -32,6 +30,10 @@ internal sealed class Publication(
 
     /// <summary>About how many bytes it has.</summary>
     public int Size => field > 0 ? field : field = SizeOf(payload.Length, headers);
+
+    /// <summary>An application's message has QoS 1 unless it says otherwise.</summary>
+    public static int QosIn(IReadOnlyDictionary<string, string> headers) =>
+        headers.GetValueOrDefault(MqttHeaders.Qos) switch { "0" => 0, "2" => 2, _ => 1 };
 
     /// <summary>Returns null for a message without a valid MQTT name.</summary>
     public static Publication? Of<T>(Message<T> message, ReadOnlyMemory<byte> payload)

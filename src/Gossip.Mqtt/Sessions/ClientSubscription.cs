@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Sessions;
@@ -19,6 +20,18 @@ internal sealed record ClientSubscription(string Filter, int Qos)
     /// </summary>
     public MessagePosition Since { get; init; }
 
+    /// <summary>The stored form of <see cref="Since"/>, for a persistent session.</summary>
+    public SubscriptionStart? Start { get; init; }
+
+    /// <summary>When the client subscribed, counted from the start of the listener.</summary>
+    public TimeSpan? MadeAt { get; init; }
+
+    /// <summary>
+    /// In a record, the name after which the client still lacks retained messages. It is empty if
+    /// the client lacks all of them, and null if it lacks none.
+    /// </summary>
+    public string? RetainedAfter { get; init; }
+
     /// <summary>
     /// For a shared subscription, the cursor at which the client subscribed; otherwise empty. The
     /// session can outlast the group, which then begins here again instead of skipping messages.
@@ -26,4 +39,10 @@ internal sealed record ClientSubscription(string Filter, int Qos)
     public string GroupStart { get; init; } = "";
 
     public bool IsShared { get; } = TopicFilter.IsShared(Filter);
+
+    /// <summary>Whether a message was published before the subscription began.</summary>
+    public bool BeganAfter(PlacedMessage message) =>
+        !message.After.IsAfter(Since)
+        || Start?.Resolved?.Covers(message.After.Last!) == true
+        || message.Lateness?.Includes(MadeAt) == true;
 }

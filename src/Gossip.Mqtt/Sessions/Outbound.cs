@@ -14,6 +14,12 @@ internal sealed class Outbound(Publication message, PublishFields fields)
     /// </summary>
     public PlacedMessage? Source { get; init; }
 
+    /// <summary>For a retained message, the scan that would read it next.</summary>
+    public RetainedScan? Scan { get; init; }
+
+    /// <summary>Whether it comes from the <see cref="CorrectionQueue"/>.</summary>
+    public bool IsCorrection { get; init; }
+
     /// <summary>Tells a shared subscription whether the client has taken the message.</summary>
     public Action<bool>? Settle { get; init; }
 

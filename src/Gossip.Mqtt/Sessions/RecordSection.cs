@@ -16,6 +16,10 @@ internal sealed record RecordSection(
 {
     private static readonly RecordSection[] All =
     [
+        SubscriptionSections.Starts,
+        SubscriptionSections.Scans,
+        SubscriptionSections.Corrections,
+        SubscriptionSections.Times,
     ];
 
     public static void WriteAll(BinaryWriter writer, SessionRecord record)

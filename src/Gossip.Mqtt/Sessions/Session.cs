@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 using MQTTnet.Packets;
@@ -11,10 +13,19 @@ namespace Gossip.Mqtt.Sessions;
 /// </summary>
 internal sealed class Session(SubscriptionList subscriptions, ClientRights rights, Bookmark start)
 {
+    /// <summary>Beyond this number, every name counts as one of <see cref="_sentNames"/>.</summary>
+    private const int SentNamesMax = 1024;
+
     private readonly Bookmark _start = start;
     private readonly Queue<Outbound> _ready = new();
     private readonly Queue<Outbound> _shared = new();
-    private readonly List<RetainedScan> _scans = [];
+    private readonly RetainedQueue _retained = new(subscriptions.All);
+    private readonly CorrectionQueue _corrections = new(subscriptions);
+
+    /// <summary>The names of the retained messages that followed a stored cursor.</summary>
+    private readonly HashSet<string> _sentNames = [];
+
+    private MessagePosition _connectedAt;
     private OutboundWindow _window = new();
 
     public SubscriptionList Subscriptions => subscriptions;
@@ -40,7 +51,28 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             .Concat(_window.Messages.Select(sent => (sent.Message, sent.Size)));
 
     /// <summary>The retained messages to read now, or null.</summary>
-    public RetainedScan? PendingScan => _ready.Count == 0 && _scans.Count > 0 ? _scans[0] : null;
+    public RetainedScan? PendingScan => _retained.ToRead;
+
+    /// <summary>Whether <see cref="Next"/> will have a message merely because time has passed.
+    /// </summary>
+    public bool HasWaitingCorrections => _corrections.IsWaiting;
+
+    /// <summary>The names whose current value a later connection has to send.</summary>
+    public ImmutableArray<string> CorrectionsToStore =>
+    [
+        .. Unconfirmed.Where(m => m.IsCorrection).Select(m => m.Message.Name)
+            .Union(_corrections.Names),
+    ];
+
+    /// <summary>After the connection, the unfinished exchanges repeat these messages.</summary>
+    private IEnumerable<Outbound> Unconfirmed => IsClosed ? [] : _window.Messages;
+
+    /// <summary>
+    /// Whether retained messages come next. They follow the messages from before their scan and
+    /// precede all others, so that no older value comes after a newer one.
+    /// </summary>
+    private bool IsRetainedDue => _retained.Current is { } scan
+        && (Feed.First?.After ?? Feed.GapStart)?.IsAfter(scan.Place ?? _connectedAt) != false;
 
     /// <summary>Begins the connection.</summary>
     /// <returns>
@@ -68,6 +100,8 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     /// <inheritdoc cref="SessionFeed.Follow"/>
     public void Follow(Bookmark live)
     {
+        _connectedAt = live.Next;
+        subscriptions.RestartQos0At(live);
         Feed = subscriptions.WantsStored ? Feed : new(live);
         Feed.Follow(live);
     }
@@ -90,7 +124,6 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         Feed = new(sent);
         _ready.Clear();
         _shared.Clear();
-        _scans.Clear();
         return Inbound.Count + _window.Messages.Count > 0 ? new(Inbound, _window, sent) : null;
     }
 
@@ -99,41 +132,40 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     public Bookmark Progress(Bookmark live) =>
         Bookmark.Later(_start, EarliestOf(_window.Messages.Concat(_ready), Feed.Progress(live)));
 
+    /// <summary>Returns the subscriptions with what a later connection must know of them.</summary>
+    public ImmutableArray<ClientSubscription> SubscriptionsToStore(Bookmark live)
+    {
+        var progress = Progress(live);
+        var rests = _retained.FindRests(Unconfirmed);
+        return ImmutableArray.CreateRange(subscriptions.All, subscription => subscription with
+        {
+            Start = subscription.Start?.IsPassedBy(progress) == false ? subscription.Start : null,
+            RetainedAfter = rests.GetValueOrDefault(subscription.Filter),
+        });
+    }
+
     public void Subscribe(ClientSubscription subscription, bool wantsRetained)
     {
         subscriptions.Set(subscription);
         if (wantsRetained)
         {
-            _scans.RemoveAll(scan => scan.Subscription.Filter == subscription.Filter);
-            _scans.Add(new(subscription));
+            _retained.Begin(new(subscription) { Place = subscription.Since });
         }
     }
 
     public void Unsubscribe(string filter)
     {
         subscriptions.Remove(filter);
-        _scans.RemoveAll(scan => scan.Subscription.Filter == filter);
+        _retained.Cancel(filter);
     }
 
-    /// <summary>Adds a page of a scan, which continues after a name unless that is null.</summary>
-    public void AddRetained(RetainedScan scan, IEnumerable<Publication> page, string? last)
-    {
-        if (!_scans.Remove(scan))
-        {
-            return;
-        }
+    /// <inheritdoc cref="RetainedQueue.Add"/>
+    public void AddRetained(RetainedScan scan, IEnumerable<Publication> page, string? last) =>
+        _retained.Add(scan, page.Where(m => subscriptions.Wants(scan.Subscription, m)), last);
 
-        foreach (var message in page.Where(m => subscriptions.Wants(scan.Subscription, m)))
-        {
-            var fields = SubscriptionList.Apply(scan.Subscription, message);
-            _ready.Enqueue(new(message, fields with { Retain = true }));
-        }
-
-        if (last is not null)
-        {
-            _scans.Insert(0, scan with { After = last });
-        }
-    }
+    /// <summary>Adds the current values that an earlier connection did not get to send.</summary>
+    public void AddCorrections(List<Publication> values) =>
+        values.ForEach(value => _corrections.Add(value, now: null));
 
     public void AddShared(string filter, Publication message, Action<bool> settle)
     {
@@ -161,15 +193,15 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             return _window.NextRepeat();
         }
 
-        while (Peek() is { } next)
+        while (FindQueue(now) is var queue && queue.TryPeek(out var next))
         {
             var isWanted = !IsForbidden(next) && !(next.Message.ExpiresAt <= now);
             if (isWanted && next.Fields.Qos > 0)
             {
-                return _window.TryAdd(next) ? _ready.Dequeue() : null;
+                return _window.TryAdd(next) ? Dequeue(queue) : null;
             }
 
-            _ready.Dequeue();
+            Dequeue(queue);
             next.Settle?.Invoke(true);
             if (isWanted)
             {
@@ -220,34 +252,116 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
 
     private bool IsForbidden(Outbound message) => !rights.Allows(message.Message.Name);
 
-    private Outbound? Peek()
+    /// <summary>Returns the queue whose turn it is. It is empty if the client has to wait.
+    /// </summary>
+    private Queue<Outbound> FindQueue(DateTimeOffset now)
     {
-        // The feed waits for the scans, so that a retained value never follows a newer message.
-        if (_ready.Count == 0 && _scans.Count == 0)
+        if (_ready.Count == 0 && !IsRetainedDue)
         {
-            while (_ready.Count == 0 && Feed.Dequeue() is { } placed)
-            {
-                if (_start.Stored?.Covers(placed.After.Last!) != true)
-                {
-                    Prepare(placed.Content, placed);
-                    Prepare(placed.Correction, placed);
-                }
-            }
-
-            if (_shared.TryDequeue(out var shared))
-            {
-                _ready.Enqueue(shared);
-            }
+            Refill(now);
         }
 
-        return _ready.TryPeek(out var next) ? next : null;
+        return _corrections.Ready.Count > 0 ? _corrections.Ready
+            : _ready.Count == 0 && IsRetainedDue ? _retained.Ready
+            : _ready;
     }
 
-    private void Prepare(Publication? message, PlacedMessage source)
+    private void Refill(DateTimeOffset now)
     {
-        if (message is not null && subscriptions.Match(message, source.After) is { } fields)
+        _corrections.ReleaseDue(now, isIdle: false);
+        while (_ready.Count + _corrections.Ready.Count == 0 && !IsRetainedDue
+            && Feed.Dequeue() is { } placed)
         {
-            _ready.Enqueue(new(message, fields) { Source = source });
+            Prepare(placed, now);
         }
+
+        if (_ready.Count == 0 && Feed is { First: null, GapStart: null } && !IsRetainedDue)
+        {
+            _corrections.ReleaseDue(now, isIdle: true);
+        }
+
+        if (_shared.TryDequeue(out var shared))
+        {
+            _ready.Enqueue(shared);
+        }
+    }
+
+    private Outbound Dequeue(Queue<Outbound> queue)
+    {
+        var message = queue.Dequeue();
+        if (message.Scan is not null)
+        {
+            _corrections.Cancel(message.Message.Name);
+
+            // A scan with QoS 0 has no acknowledgements, but its end must be saved too.
+            Acknowledged += message.Fields.Qos == 0 && _retained.Current is null ? 1 : 0;
+        }
+
+        return message;
+    }
+
+    private void Prepare(PlacedMessage placed, DateTimeOffset now)
+    {
+        var content = placed.Content;
+        if (_start.Stored?.Covers(placed.After.Last!) == true)
+        {
+            // The client got this value at another node, and may have got an older one since.
+            if (content.IsRetained && placed.Correction is null && HasSent(content.Name))
+            {
+                Correct(placed.SkippedValue ?? content, placed, now);
+            }
+
+            return;
+        }
+
+        if (subscriptions.Match(content, placed) is { } fields)
+        {
+            NoteSending(content);
+            _ready.Enqueue(new(content, fields) { Source = placed });
+        }
+
+        if ((placed.Correction ?? placed.SkippedValue) is { } current)
+        {
+            Correct(current, placed, now);
+        }
+    }
+
+    private bool HasSent(string name) =>
+        _sentNames.Count == SentNamesMax || _sentNames.Contains(name);
+
+    private void NoteSending(Publication message)
+    {
+        if (!message.IsRetained)
+        {
+            _corrections.Release(message.Name);
+            return;
+        }
+
+        _corrections.Cancel(message.Name);
+        if (_start.Stored is not null && _sentNames.Count < SentNamesMax)
+        {
+            _sentNames.Add(message.Name);
+        }
+    }
+
+    /// <summary>
+    /// The current value waits if it would repeat a message with QoS 2, or if the backlog may have
+    /// further old values of its name.
+    /// </summary>
+    private void Correct(Publication current, PlacedMessage source, DateTimeOffset now)
+    {
+        if (subscriptions.Match(current, source) is not { } fields)
+        {
+            return;
+        }
+
+        if (fields.Qos == 2 || source.SkippedValue is not null)
+        {
+            _corrections.Add(current, now);
+            return;
+        }
+
+        _corrections.Cancel(current.Name);
+        _ready.Enqueue(new(current, fields) { Source = source });
     }
 }

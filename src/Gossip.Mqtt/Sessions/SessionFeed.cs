@@ -38,6 +38,8 @@ internal sealed class SessionFeed(Bookmark start)
 
     public IEnumerable<PlacedMessage> Messages => _queue.Messages.Concat(_held.Messages);
 
+    public PlacedMessage? First => _queue.First;
+
     public int QueuedBytes => _queue.Bytes;
 
     public bool NeedsPass => GapStart is not null && _pass is null && _queue.IsLow;

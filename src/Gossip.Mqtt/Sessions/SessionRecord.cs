@@ -37,6 +37,10 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
 
     public ImmutableArray<ClientSubscription> Subscriptions { get; init; } = [];
 
+    /// <summary>The names whose current value the client must get, because it has an older one.
+    /// </summary>
+    public ImmutableArray<string> Corrections { get; init; } = [];
+
     /// <inheritdoc cref="SubscriptionList.HasUsedQos2"/>
     public bool HasUsedQos2 { get; init; }
 

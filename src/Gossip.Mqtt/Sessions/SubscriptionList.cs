@@ -2,49 +2,98 @@ using System.Collections.Immutable;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
+using Table = System.Collections.Immutable.ImmutableSortedDictionary<
+    string, Gossip.Mqtt.Sessions.ClientSubscription>;
 
 namespace Gossip.Mqtt.Sessions;
 
 /// <summary>The subscriptions of a session, which decide how it gets each message.</summary>
-internal sealed class SubscriptionList(ClientKey client, ImmutableArray<ClientSubscription> stored)
+/// <remarks>Any thread may read the properties and call <see cref="Find"/>.</remarks>
+internal sealed class SubscriptionList
 {
-    /// <summary>Any thread may read it.</summary>
-    public ImmutableArray<ClientSubscription> All { get; private set; } = stored;
+    /// <summary>So few filters are tested one by one, which saves the memory of a tree.</summary>
+    private const int UnindexedMax = 8;
 
-    public IEnumerable<string> UnsharedFilters => All.Where(s => !s.IsShared).Select(s => s.Filter);
+    private readonly ClientKey _client;
+    private readonly List<ClientSubscription> _candidates = [];
+    private volatile Table _table =
+        ImmutableSortedDictionary.Create<string, ClientSubscription>(StringComparer.Ordinal);
+
+    private FilterTree<ClientSubscription>? _tree;
+    private int _wantingStored;
+
+    public SubscriptionList(ClientKey client, ImmutableArray<ClientSubscription> stored)
+    {
+        _client = client;
+        foreach (var subscription in stored)
+        {
+            Put(subscription);
+        }
+    }
+
+    /// <summary>A copy of all subscriptions.</summary>
+    public ImmutableArray<ClientSubscription> All => [.. _table.Values];
+
+    public int Count => _table.Count;
+
+    public IEnumerable<string> UnsharedFilters => Unshared.Select(s => s.Filter);
 
     /// <summary>Whether the client gets messages that arrived while it was away.</summary>
-    public bool WantsStored => All.Any(s => s is { IsShared: false, Qos: > 0 });
+    public bool WantsStored => _wantingStored > 0;
 
     /// <summary>
     /// Whether the session has ever had a subscription with QoS 2. Its exchanges can outlast it.
     /// </summary>
     public bool HasUsedQos2 { get; set; }
 
-    public ClientSubscription? Find(string filter) => All.FirstOrDefault(s => s.Filter == filter);
+    private IEnumerable<ClientSubscription> Unshared => _table.Values.Where(s => !s.IsShared);
+
+    public ClientSubscription? Find(string filter) => _table.GetValueOrDefault(filter);
 
     /// <summary>Replacing a subscription does not interrupt its messages.</summary>
     public void Set(ClientSubscription subscription)
     {
         HasUsedQos2 |= subscription.Qos == 2;
-        All = Find(subscription.Filter) is { } old
-            ? All.Replace(old, subscription with { Since = old.Since, GroupStart = old.GroupStart })
-            : All.Add(subscription);
+        Put(Find(subscription.Filter) is not { } old ? subscription : subscription with
+        {
+            Since = old.Since,
+            Start = old.Qos > 0 ? old.Start : subscription.Start,
+            MadeAt = old.MadeAt,
+            GroupStart = old.GroupStart,
+        });
     }
 
-    public void Remove(string filter) => All = All.RemoveAll(s => s.Filter == filter);
+    public void Remove(string filter)
+    {
+        var old = Find(filter);
+        _table = _table.Remove(filter);
+        Unindex(old);
+    }
+
+    /// <summary>Makes the subscriptions with QoS 0 begin anew, because nothing waits for them.
+    /// </summary>
+    public void RestartQos0At(Bookmark place)
+    {
+        foreach (var subscription in Unshared.Where(s => s.Qos == 0))
+        {
+            Put(subscription with { Since = place.Next });
+        }
+    }
 
     /// <summary>
     /// Combines all subscriptions that want a message: it is sent once, with the highest QoS and
     /// all identifiers. Returns null if there is none.
     /// </summary>
-    public PublishFields? Match(Publication message, Bookmark after)
+    /// <param name="message">The message.</param>
+    /// <param name="source">If given, the subscriptions that began after it do not count.</param>
+    public PublishFields? Match(Publication message, PlacedMessage? source = null)
     {
         PublishFields? fields = null;
-        foreach (var subscription in All)
+        _tree?.Match(message.Name, _candidates);
+        foreach (var subscription in _candidates)
         {
-            if (!subscription.IsShared && after.IsAfter(subscription.Since)
-                && Wants(subscription, message))
+            if (Wants(subscription, message)
+                && (source is null || !subscription.BeganAfter(source)))
             {
                 fields = Apply(subscription, message, fields ?? default);
             }
@@ -55,7 +104,7 @@ internal sealed class SubscriptionList(ClientKey client, ImmutableArray<ClientSu
 
     public bool Wants(ClientSubscription subscription, Publication message) =>
         TopicFilter.Matches(subscription.Filter, message.Name)
-        && !(subscription.NoLocal && MqttHeaders.PublisherIn(message.Headers) == client);
+        && !(subscription.NoLocal && MqttHeaders.PublisherIn(message.Headers) == _client);
 
     public static PublishFields Apply(
         ClientSubscription subscription, Publication message, PublishFields others = default) =>
@@ -65,4 +114,44 @@ internal sealed class SubscriptionList(ClientKey client, ImmutableArray<ClientSu
             subscription.Id == 0
                 ? others.SubscriptionIds
                 : [.. others.SubscriptionIds ?? [], subscription.Id]);
+
+    private void Put(ClientSubscription subscription)
+    {
+        var old = Find(subscription.Filter);
+        _table = _table.SetItem(subscription.Filter, subscription);
+        Unindex(old);
+        Index(subscription);
+    }
+
+    private void Index(ClientSubscription subscription)
+    {
+        if (subscription.IsShared)
+        {
+            return;
+        }
+
+        _wantingStored += subscription.Qos > 0 ? 1 : 0;
+        if (_tree is not null)
+        {
+            _tree.Add(subscription.Filter, subscription);
+            return;
+        }
+
+        _candidates.Add(subscription);
+        if (_candidates.Count > UnindexedMax)
+        {
+            _tree = new();
+            _candidates.ForEach(candidate => _tree.Add(candidate.Filter, candidate));
+        }
+    }
+
+    private void Unindex(ClientSubscription? subscription)
+    {
+        if (subscription is { IsShared: false })
+        {
+            _wantingStored -= subscription.Qos > 0 ? 1 : 0;
+            _tree?.Remove(subscription.Filter, subscription);
+            _candidates.Remove(subscription);
+        }
+    }
 }

@@ -10,8 +10,9 @@ namespace Gossip.Mqtt.Storage;
 /// <summary>Reads the messages of the MQTT topic, in order or by their retained names.</summary>
 internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
 {
-    /// <summary>A subscription to many retained messages holds only one page at a time.</summary>
-    private const int RetainedPage = 256;
+    private static readonly Dictionary<string, string> WithQos0 = new() { [MqttHeaders.Qos] = "0" };
+
+    public LateArrivals Late { get; } = new(context);
 
     /// <summary>Returns the place after the newest message.</summary>
     public async Task<Bookmark> FindEndAsync(CancellationToken stop)
@@ -37,6 +38,28 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             context.Reports.Logger.CursorUnusable(record.Client, e.Message);
             return Bookmark.Beginning;
         }
+    }
+
+    /// <summary>Returns the subscriptions of a stored session, with their starts on this node.
+    /// </summary>
+    public async Task<ImmutableArray<ClientSubscription>> ResumeSubscriptionsAsync(
+        SessionRecord? record, CancellationToken stop)
+    {
+        var stored = record?.Subscriptions ?? [];
+        var starts = new Dictionary<string, SubscriptionStart?>();
+        foreach (var cursor in stored.Select(s => s.Start?.Cursor).OfType<string>().Distinct())
+        {
+            starts[cursor] = await FindStartAsync(cursor, stop).ConfigureAwait(false);
+        }
+
+        return
+        [
+            .. stored.Select(subscription => subscription with
+            {
+                Start = subscription.Start is { } start ? starts[start.Cursor] : null,
+                MadeAt = record!.Listener == context.Id ? subscription.MadeAt : null,
+            }),
+        ];
     }
 
     /// <summary>Returns the same place with a cursor that covers nothing after it.</summary>
@@ -69,9 +92,49 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             topic.Values.Topic,
             new() { Start = StartAt.After(start.Cursor), StopAtEnd = stopAtEnd }, stop);
 
-    /// <summary>Returns the message between two places, or null if it has no MQTT name.</summary>
-    public async ValueTask<PlacedMessage?> PlaceAsync(
+    /// <summary>Places the message that the live reader has just received.</summary>
+    public ValueTask<PlacedMessage?> PlaceLiveAsync(
         Bookmark before, Bookmark after, CancellationToken stop)
+    {
+        Late.Note(after.Last!);
+        return PlaceAsync(before, after, isLive: true, stop);
+    }
+
+    /// <summary>Returns the message between two places, or null if it has no MQTT name.</summary>
+    public ValueTask<PlacedMessage?> PlaceAsync(
+        Bookmark before, Bookmark after, CancellationToken stop) =>
+        PlaceAsync(before, after, isLive: false, stop);
+
+    /// <summary>Returns the current values of names, and a deletion for each that has none.
+    /// </summary>
+    public async Task<List<Publication>> ReadCurrentAsync(
+        IEnumerable<string> names, CancellationToken stop)
+    {
+        var values = new List<Publication>();
+        foreach (var name in names)
+        {
+            values.Add(await ReadCurrentAsync(name, WithQos0, stop).ConfigureAwait(false));
+        }
+
+        return values;
+    }
+
+    /// <summary>Returns the next page of a scan, and its last name if more may follow.</summary>
+    public async Task<(Publication[] Page, string? Last)> ReadRetainedAsync(
+        RetainedScan scan, CancellationToken stop)
+    {
+        var filter = scan.Subscription.Filter;
+        var reading = TopicFilter.IsValidName(filter)
+            ? topic.Values.ListAsync(filter, scan.After, 1, stop)
+            : topic.Values.ListMatchingAsync(filter, scan.After, RetainedQueue.PageSize, stop);
+        var values = await reading.ConfigureAwait(false);
+        var page = values.Where(value => TopicFilter.Matches(filter, value.Key))
+            .Select(Publication.Of).OfType<Publication>();
+        return ([.. page], values.Count == RetainedQueue.PageSize ? values[^1].Key : null);
+    }
+
+    private async ValueTask<PlacedMessage?> PlaceAsync(
+        Bookmark before, Bookmark after, bool isLive, CancellationToken stop)
     {
         var message = after.Last!;
         if (Publication.Of(message, message.Value) is not { } content)
@@ -80,32 +143,54 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             return null;
         }
 
-        if (!content.IsRetained
-            || !await topic.Values.FollowsCurrentAsync(message, stop).ConfigureAwait(false))
+        var placed = new PlacedMessage(content, before, after) { Lateness = Late.Judge(message) };
+        if (!content.IsRetained)
         {
-            return new(content, before, after);
+            return placed;
         }
 
-        var current = await topic.Values.GetAsync(content.Name, stop).ConfigureAwait(false);
-        var correction = Publication.Of(current)
-            ?? new(content.Name, default, ImmutableDictionary<string, string>.Empty)
-            {
-                IsRetained = true,
-            };
-        return new(content, before, after) { Correction = correction };
+        var winner =
+            await topic.Values.GetSupersedingHeadersAsync(message, stop).ConfigureAwait(false);
+        if (winner is null)
+        {
+            // A subscription that began without the current value needs it, however late it is.
+            return placed.Lateness is null ? placed : placed with { Lateness = null };
+        }
+
+        if (await topic.Values.FollowsCurrentAsync(message, stop).ConfigureAwait(false))
+        {
+            var none = ImmutableDictionary<string, string>.Empty;
+            var current = await ReadCurrentAsync(content.Name, none, stop).ConfigureAwait(false);
+            return placed with { Correction = current };
+        }
+
+        if (isLive || content.Qos == 0 || Publication.QosIn(winner) > 0)
+        {
+            return placed;
+        }
+
+        var skipped = await ReadCurrentAsync(content.Name, WithQos0, stop).ConfigureAwait(false);
+        return placed with { SkippedValue = skipped };
     }
 
-    /// <summary>Returns the next candidates of a scan, and their last name if more may follow.
+    private async ValueTask<Publication> ReadCurrentAsync(
+        string name, IReadOnlyDictionary<string, string> deletionHeaders, CancellationToken stop) =>
+        Publication.Of(await topic.Values.GetAsync(name, stop).ConfigureAwait(false))
+            ?? new(name, default, deletionHeaders) { IsRetained = true };
+
+    /// <summary>Returns null for an unusable cursor, which can only cause further deliveries.
     /// </summary>
-    public async Task<(Publication[] Page, string? Last)> ReadRetainedAsync(
-        RetainedScan scan, CancellationToken stop)
+    private async Task<SubscriptionStart?> FindStartAsync(string cursor, CancellationToken stop)
     {
-        var filter = scan.Subscription.Filter;
-        var limit = TopicFilter.IsValidName(filter) ? 1 : RetainedPage;
-        var values = await topic.Values
-            .ListAsync(TopicFilter.PrefixOf(filter), scan.After, limit, stop).ConfigureAwait(false);
-        var page = values.Where(value => TopicFilter.Matches(filter, value.Key))
-            .Select(Publication.Of).OfType<Publication>();
-        return ([.. page], values.Count == RetainedPage ? values[^1].Key : null);
+        try
+        {
+            var resolved = await ResolveAsync(StartAt.After(cursor), stop).ConfigureAwait(false);
+            var end = await ResolveAsync(StartAt.Now, stop).ConfigureAwait(false);
+            return new(cursor, end.Position) { Resolved = resolved };
+        }
+        catch (GossipException e) when (IsUnusableCursor(e))
+        {
+            return null;
+        }
     }
 }

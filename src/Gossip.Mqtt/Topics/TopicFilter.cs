@@ -45,17 +45,6 @@ internal static class TopicFilter
     public static bool Overlaps(string filter, string other) =>
         Compare(filter, other, isOverlapEnough: true);
 
-    /// <summary>Returns the text with which all names of a filter begin.</summary>
-    public static string PrefixOf(string filter)
-    {
-        var wildcard = filter.AsSpan().IndexOfAny('+', '#');
-
-        // The filter a/# also matches a.
-        return wildcard < 0 ? filter
-            : filter[wildcard] == '#' ? filter[..Math.Max(0, wildcard - 1)]
-            : filter[..wildcard];
-    }
-
     private static bool Compare(
         ReadOnlySpan<char> filter, ReadOnlySpan<char> other, bool isOverlapEnough)
     {

@@ -52,9 +52,6 @@ internal sealed class MqttNamesTarget : Target
         tree.Match(name, found);
         Require(found.Count == (isMatch ? 1 : 0), "the tree matches wrongly");
         Require(TopicFilter.Matches(filter, name) == isMatch, "the filter matches wrongly");
-        Require(
-            !isMatch || name.StartsWith(TopicFilter.PrefixOf(filter), StringComparison.Ordinal),
-            "a retained message would be missed");
 
         // A client can choose any text as its id.
         var rights = new ClientRights(new() { Allow = ["{client-id}"] }, new("", filter));

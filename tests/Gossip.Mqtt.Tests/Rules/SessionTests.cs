@@ -19,7 +19,7 @@ public sealed class SessionTests
 
         var sent = Assert.Single(Drain(session)).Fields;
         Assert.Equal(2, sent.Qos);
-        Assert.Equal([7u, 9u], sent.SubscriptionIds);
+        Assert.Equal([7u, 9u], sent.SubscriptionIds!.Order());
     }
 
     [Fact]
