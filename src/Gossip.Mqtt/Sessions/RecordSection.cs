@@ -20,6 +20,8 @@ internal sealed record RecordSection(
         SubscriptionSections.Scans,
         SubscriptionSections.Corrections,
         SubscriptionSections.Times,
+        HandoverSections.Exchanges,
+        HandoverSections.Fork,
     ];
 
     public static void WriteAll(BinaryWriter writer, SessionRecord record)

@@ -28,6 +28,9 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private MessagePosition _connectedAt;
     private OutboundWindow _window = new();
 
+    /// <summary>Covers what earlier connections have sent beyond the session's cursor.</summary>
+    private ResolvedStart? _sent;
+
     public SubscriptionList Subscriptions => subscriptions;
 
     public SessionFeed Feed { get; private set; } = new(start);
@@ -75,26 +78,18 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         && (Feed.First?.After ?? Feed.GapStart)?.IsAfter(scan.Place ?? _connectedAt) != false;
 
     /// <summary>Begins the connection.</summary>
-    /// <returns>
-    /// The ids for which to send PUBREL first. The client may still hold them from another node,
-    /// and would then take a new message with such an id for a repeat.
-    /// </returns>
+    /// <returns>The ids that the client may still hold, for which to send PUBREL first.</returns>
     public ushort[] Open(int receiveMaximum, UnfinishedExchanges? unfinished)
     {
         if (unfinished is not null)
         {
             Inbound = unfinished.Inbound;
             _window = unfinished.Outbound;
-            Feed = new(Bookmark.Later(_start, unfinished.Sent));
-        }
-
-        foreach (var forbidden in _window.Messages.Where(IsForbidden).ToArray())
-        {
-            _window.Remove(forbidden);
+            _sent = unfinished.Sent.Stored;
         }
 
         _window.Open(receiveMaximum);
-        return subscriptions.HasUsedQos2 ? [.. _window.FreeExactlyOnceIds] : [];
+        return [.. unfinished?.Doubted ?? []];
     }
 
     /// <inheritdoc cref="SessionFeed.Follow"/>
@@ -107,16 +102,18 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     }
 
     /// <summary>Ends the connection, and gives shared messages back to their groups.</summary>
-    /// <returns>Null if no exchange is unfinished.</returns>
-    public UnfinishedExchanges? Close(Bookmark live)
+    public UnfinishedExchanges Close(Bookmark live)
     {
+        var doubted = _window.Messages
+            .Where(message => message is { Settle: not null, Fields.Qos: 2, IsReceived: false })
+            .Select(message => message.Fields.PacketId).ToImmutableArray();
         var sent = EarliestOf(_ready, Feed.Progress(live));
         foreach (var message in _window.Messages.Concat(_ready).Concat(_shared).ToArray())
         {
-            if (message.Settle is { } settle)
+            message.Settle?.Invoke(message.IsReceived);
+            if (message is { Settle: not null, IsReceived: false })
             {
                 _window.Remove(message);
-                settle(false);
             }
         }
 
@@ -124,8 +121,13 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         Feed = new(sent);
         _ready.Clear();
         _shared.Clear();
-        return Inbound.Count + _window.Messages.Count > 0 ? new(Inbound, _window, sent) : null;
+        return new(Inbound, _window, sent) { Doubted = doubted };
     }
+
+    /// <summary>The QoS 2 ids that earlier connections began, and that are still open.</summary>
+    public IEnumerable<ushort> InheritedIds => _window.Messages
+        .Where(message => message is { Inherited: not null, Fields.Qos: 2 })
+        .Select(message => message.Fields.PacketId);
 
     /// <summary>Returns the place before the first message that the client may lack.</summary>
     /// <param name="live">A place up to which the live reader has offered all messages.</param>
@@ -303,7 +305,8 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private void Prepare(PlacedMessage placed, DateTimeOffset now)
     {
         var content = placed.Content;
-        if (_start.Stored?.Covers(placed.After.Last!) == true)
+        if (_start.Stored?.Covers(placed.After.Last!) == true
+            || _sent?.Covers(placed.After.Last!) == true)
         {
             // The client got this value at another node, and may have got an older one since.
             if (content.IsRetained && placed.Correction is null && HasSent(content.Name))
@@ -338,7 +341,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         }
 
         _corrections.Cancel(message.Name);
-        if (_start.Stored is not null && _sentNames.Count < SentNamesMax)
+        if ((_start.Stored ?? _sent) is not null && _sentNames.Count < SentNamesMax)
         {
             _sentNames.Add(message.Name);
         }
