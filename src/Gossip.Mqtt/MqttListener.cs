@@ -103,6 +103,7 @@ public sealed class MqttListener : IAsyncDisposable
             AnswersWithoutCopy = reports.WithoutCopy.Value,
             QueueOverflows = reports.Overflows.Value,
             SessionsOvertaken = reports.Overtaken.Value,
+            OfflineQueuesFilled = reports.FullQueues.Value,
             WillsPublished = reports.Wills.Value,
             Refusals = reports.Refusals.ToDictionary(),
             Problems = [.. _problems.FindAll().Select(problem => $"{problem}")],

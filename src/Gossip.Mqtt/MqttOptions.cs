@@ -53,6 +53,13 @@ public sealed record MqttOptions
     public long KeepBytes { get; init; } = 2L << 30;
 
     /// <summary>
+    /// The most bytes of messages that are copied for one absent session, so that retention cannot
+    /// delete them. The default holds some 500 commands, and is half of the node's largest payload,
+    /// because a queue is stored as one value.
+    /// </summary>
+    public int MaxQueueBytes { get; init; } = 128 * 1024;
+
+    /// <summary>
     /// What PUBACK and PUBREC wait for, and also CONNACK and SUBACK of persistent sessions.
     /// </summary>
     public MqttAcks Acks { get; init; } = MqttAcks.Available;
@@ -116,6 +123,9 @@ public sealed record MqttOptions
 
     /// <summary>The memory for all stalled clients. It holds some 50 unrelated queues.</summary>
     internal long MaxStalledBytes { get; init; } = 256 << 20;
+
+    /// <summary>The room for all offline queues, which is a quarter of the clients topic.</summary>
+    internal long MaxAllQueuesBytes { get; init; } = 64 << 20;
 
     /// <summary>The live data above which a latest-value topic refuses new keys.</summary>
     internal long MaxRecordBytes { get; init; } = 256 << 20;

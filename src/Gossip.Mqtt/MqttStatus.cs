@@ -41,6 +41,9 @@ public sealed record MqttStatus
     /// <summary>How often retention had deleted messages before a session reached them.</summary>
     public long SessionsOvertaken { get; init; }
 
+    /// <summary>How often the queue of an absent client had no room for a message.</summary>
+    public long OfflineQueuesFilled { get; init; }
+
     /// <summary>The wills that this listener has published.</summary>
     public long WillsPublished { get; init; }
 

@@ -33,6 +33,7 @@ public sealed class CaseTests
         "latest --count 500 --writes-per-key 3 --grace 1 --against none",
         "gossip_per_second wire_bytes live_bytes stored_bytes disk_bytes")]
     [InlineData("mqtt-sessions --clients 100", "added_memory_bytes resume_seconds")]
+    [InlineData("mqtt-resume --count 10", "resume_ms resume_ms_behind_tenfold ratio")]
     [InlineData("idle-topics --count 5", "kind heap_bytes_per_topic cpu_percent")]
     [InlineData("latest-memory --count 12", "run refused counted_bytes heap_bytes")]
     [InlineData("watchdog --count 20", "resets disk_bytes heap_bytes")]

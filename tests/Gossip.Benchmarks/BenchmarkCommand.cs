@@ -36,6 +36,7 @@ internal static class BenchmarkCommand
         ["groups"] = () => new ConsumerGroupRate(),
         ["mqtt"] = () => new MqttRate(),
         ["mqtt-sessions"] = () => new MqttSessions(),
+        ["mqtt-resume"] = () => new MqttResume(),
         ["repair"] = () => new Repair(),
         ["scale"] = () => new Scale(),
         ["faults"] = () => new NetworkFaults(),
@@ -101,7 +102,8 @@ internal static class BenchmarkCommand
         Description =
             "Payloads: catch-up 100,000; restart 1,000,000; else the time ends it. reconcile, "
             + "verify: entries. ageing: replacements, 300. latest: keys, 100,000. "
-            + "Sites: fleet 500, fleet-failover 50. Topics: joins 3,000, idle-topics 1,000.",
+            + "Sites: fleet 500, fleet-failover 50. Topics: joins 3,000, idle-topics 1,000. "
+            + "mqtt-resume: unrelated messages, 30,000.",
     };
 
     private static readonly Option<int?> Concurrency = new("--concurrency")

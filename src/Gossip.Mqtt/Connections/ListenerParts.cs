@@ -16,6 +16,7 @@ internal sealed class ListenerParts
     private readonly SessionSettler _settler;
     private readonly ConnectionUpkeep _upkeep;
     private readonly StalledClients _stalled;
+    private readonly QueueSaver _queueSaver;
 
     private ListenerParts(
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
@@ -31,6 +32,9 @@ internal sealed class ListenerParts
         Clients = new(context.Options.MaxConnections);
         Live = new(context, Messages, Clients, end);
         CatchUp = new(Messages, Live);
+        var queues = new QueueStore(clientsTopic.Values);
+        _queueSaver = new(context, queues, Records);
+        Queues = new(context, Messages, queues, _queueSaver);
         Shared = new(context, topic.Values.Topic, peers);
         Parked = new(context, peers);
         Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time);
@@ -55,6 +59,8 @@ internal sealed class ListenerParts
     public LiveReader Live { get; }
 
     public CatchUpScheduler CatchUp { get; }
+
+    public OfflineQueues Queues { get; }
 
     public SharedSubscriptions Shared { get; }
 
@@ -102,6 +108,10 @@ internal sealed class ListenerParts
             Repeat("read new messages", retry, Live.RunAsync),
             .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
                 .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
+            Repeat("follow the offline queues", retry, _queueSaver.WatchAsync),
+            Repeat(
+                "collect messages for absent clients", OfflineQueues.Interval,
+                _ => Queues.ExtendAsync(Directory.Resumable, Live.Place, stop)),
             Repeat("follow the sessions", retry, Directory.RunAsync),
             Repeat("check connections", tick, _ => CheckConnections()),
             Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),

@@ -86,16 +86,12 @@ internal sealed class SessionLifecycle(ListenerParts parts, ClientRegistry.Claim
         {
             HasUsedQos2 = resumed?.HasUsedQos2 == true,
         };
-        var start = subscriptions.WantsStored
-            ? await parts.Messages.FindPlaceAsync(resumed!, stop).ConfigureAwait(false)
-            : parts.Live.Place;
+        var (start, missed) = subscriptions.WantsStored
+            ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
+            : (parts.Live.Place, 0);
         var state = new Session(subscriptions, terms.Reading, start);
         var session = new ActiveSession(context, claim.Control, terms, state, record);
-        if (start.Stored is { } stored)
-        {
-            session.ReportMissed(await stored.CountMissedEntriesAsync(stop).ConfigureAwait(false));
-        }
-
+        session.ReportMissed(missed);
         return session;
     }
 

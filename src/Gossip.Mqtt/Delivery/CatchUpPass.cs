@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -9,8 +8,8 @@ namespace Gossip.Mqtt.Delivery;
 /// <summary>Reads a part of the topic once, for all sessions that lack messages in it.</summary>
 internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
 {
-    /// <summary>A pass ends after about a second, so that other clients get their turn.</summary>
-    private const int MessagesMax = 100_000;
+    /// <summary>A client that leaves during a pass loses at most this much of its work.</summary>
+    private const int MessagesPerCredit = 1000;
 
     private readonly Dictionary<ActiveSession, Bookmark> _starts = [];
     private readonly FilterTree<ActiveSession> _tree = new();
@@ -60,30 +59,39 @@ internal sealed class CatchUpPass(MessageStore messages, LiveReader live)
     private async Task ReadAsync(CancellationToken stop)
     {
         var start = _starts.Values.Aggregate(Bookmark.Earlier);
-        _reached = await messages.ForAnySessionAsync(start, stop).ConfigureAwait(false);
-        var readable = await messages.ResolveAsync(StartAt.Now, stop).ConfigureAwait(false);
         var count = 0;
-        await foreach (var message in
-            messages.ReadAsync(_reached, stopAtEnd: true, stop).ConfigureAwait(false))
+        await foreach (var (reached, message, missed) in
+            PassReader.ReadAsync(messages, start, _end, stop).ConfigureAwait(false))
         {
-            var after = new Bookmark(message);
-            ReportMissed(message.MissedEntries, after);
-            if (await messages.PlaceAsync(_reached, after, stop).ConfigureAwait(false)
-                is { Content.Qos: > 0 } placed)
+            ReportMissed(missed, reached);
+            if (message is { Content.Qos: > 0 })
             {
-                Offer(placed);
+                Offer(message);
             }
 
-            _reached = after;
-            if (!_end.IsAfter(after) || _starts.Count == 0 || ++count == MessagesMax)
+            _reached = reached;
+            if (++count % MessagesPerCredit == 0)
+            {
+                CreditProgress();
+            }
+
+            if (_starts.Count == 0)
             {
                 return;
             }
         }
+    }
 
-        // The remaining messages have expired or were deleted, unless the live reader got them from
-        // the store just before the node reported them. In that case, the next pass reads them.
-        _reached = _end.IsAfter(readable.Position) ? _reached : _end;
+    private void CreditProgress()
+    {
+        foreach (var session in _starts.Keys)
+        {
+            using var scope = session.Gate.EnterScope();
+            if (!session.State.Feed.AdvancePass(this, _reached))
+            {
+                _starts.Remove(session);
+            }
+        }
     }
 
     private void Offer(PlacedMessage message)

@@ -38,6 +38,7 @@ internal static class ListenerKeys
         Choice<MqttPartitioning>("partition-by"),
         Duration("keep", "1 s", "3650 d"),
         Size("keep-bytes", MiB, 1024L * 1024 * MiB),
+        Size("queue-bytes-max", KiB, 240 * KiB),
         Count("connections-max", 1, MiB),
         Size("payload-bytes-max", 1, MiB),
         Count("name-bytes-max", 1, KiB),

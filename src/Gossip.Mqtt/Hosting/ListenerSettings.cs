@@ -36,6 +36,8 @@ internal record ListenerSettings
 
     public long KeepBytes { get; init; } = Defaults.KeepBytes;
 
+    public int QueueBytesMax { get; init; } = Defaults.MaxQueueBytes;
+
     public int ConnectionsMax { get; init; } = Defaults.MaxConnections;
 
     public int PayloadBytesMax { get; init; } = Defaults.MaxPayloadBytes;
@@ -78,6 +80,7 @@ internal record ListenerSettings
         PartitionBy = PartitionBy,
         Keep = Keep,
         KeepBytes = KeepBytes,
+        MaxQueueBytes = QueueBytesMax,
         MaxConnections = ConnectionsMax,
         MaxPayloadBytes = PayloadBytesMax,
         MaxNameBytes = NameBytesMax,

@@ -16,6 +16,7 @@ internal static class OptionRules
         Require(Enum.IsDefined(o.PartitionBy), "PartitionBy must be name, client or none."),
         Require(o.Keep > TimeSpan.Zero, "Keep must be positive."),
         Require(o.KeepBytes > 0, "KeepBytes must be positive."),
+        Range(nameof(o.MaxQueueBytes), o.MaxQueueBytes, 1024, 240 * 1024),
         Require(o.MaxConnections > 0, "MaxConnections must be positive."),
         Range(nameof(o.MaxPayloadBytes), o.MaxPayloadBytes, 1, 1 << 20),
         Range(nameof(o.MaxNameBytes), o.MaxNameBytes, 1, KeyBytesMax),

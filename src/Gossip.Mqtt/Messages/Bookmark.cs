@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Sessions;
 
 namespace Gossip.Mqtt.Messages;
 
@@ -27,7 +28,7 @@ internal sealed class Bookmark
 
     public MessagePosition Next { get; }
 
-    public Message<byte[]>? Last { get; }
+    public Message<byte[]>? Last { get; init; }
 
     public string Cursor => _cursor ?? Last!.Cursor;
 
@@ -36,6 +37,12 @@ internal sealed class Bookmark
     /// because another node has another order.
     /// </summary>
     public ResolvedStart? Stored { get; init; }
+
+    /// <summary>Set for the start of a session that has an offline queue.</summary>
+    public Shortcut? Shortcut { get; init; }
+
+    /// <summary>Whether it follows a copy from an offline queue, which has no position.</summary>
+    public bool IsOfCopy => Next is { Position: 0, Index: > 0 };
 
     public static Bookmark Earlier(Bookmark first, Bookmark? second) =>
         second is not null && first.IsAfter(second) ? second : first;

@@ -10,16 +10,27 @@ namespace Gossip.Mqtt.Sessions;
 /// <remarks>
 /// The sequence is the queue, then a gap that only the store holds, and then the live messages that
 /// are held until a pass has filled the gap. A client that keeps up has no gap. If there is no room
-/// for a live message, the gap has no end until the next pass begins.
+/// for a live message, the gap has no end until the next pass begins. If the start has a
+/// <see cref="Shortcut"/>, its messages are in the queue, and the gap begins at its end.
 /// </remarks>
-internal sealed class SessionFeed(Bookmark start)
+internal sealed class SessionFeed
 {
-    private readonly Bookmark _start = start;
+    private readonly Bookmark _start;
+    private readonly Shortcut? _shortcut;
     private readonly MessageQueue _queue = new();
     private MessageQueue _held = new();
-    private MessagePosition _lastLive = start.Next;
+    private MessagePosition _lastLive;
     private Bookmark? _gapEnd;
     private (object Owner, Bookmark End)? _pass;
+
+    public SessionFeed(Bookmark start)
+    {
+        _shortcut = start.Shortcut;
+        _shortcut?.PlaceAfter(start).ForEach(_queue.Enqueue);
+        _start = _shortcut?.End ?? start;
+        _lastLive = _start.Next;
+        GapStart = _start;
+    }
 
     public enum Outcome
     {
@@ -34,7 +45,7 @@ internal sealed class SessionFeed(Bookmark start)
     }
 
     /// <summary>Null if the client keeps up with the live reader.</summary>
-    public Bookmark? GapStart { get; private set; } = start;
+    public Bookmark? GapStart { get; private set; }
 
     public IEnumerable<PlacedMessage> Messages => _queue.Messages.Concat(_held.Messages);
 
@@ -44,8 +55,9 @@ internal sealed class SessionFeed(Bookmark start)
 
     /// <summary>Returns the place before the first message that has not been dequeued.</summary>
     /// <param name="live">A place up to which the live reader has offered all messages.</param>
-    public Bookmark Progress(Bookmark live) =>
-        Bookmark.Later(_start, _queue.First?.Before ?? GapStart ?? live);
+    public Bookmark Progress(Bookmark live) => _queue.First is { After.IsOfCopy: true } copy
+        ? copy.Before
+        : Bookmark.Later(_start, _queue.First?.Before ?? GapStart ?? live);
 
     public PlacedMessage? Dequeue() => _queue.Dequeue();
 
@@ -61,7 +73,8 @@ internal sealed class SessionFeed(Bookmark start)
 
     public Outcome OfferLive(PlacedMessage message)
     {
-        if (!message.After.IsAfter(_lastLive) || (GapStart is not null && _gapEnd is null))
+        if (!message.After.IsAfter(_lastLive) || (GapStart is not null && _gapEnd is null)
+            || _shortcut?.Covers(message) == true)
         {
             return Outcome.None;
         }
@@ -101,7 +114,8 @@ internal sealed class SessionFeed(Bookmark start)
     public Outcome OfferStored(object pass, PlacedMessage message)
     {
         if (_pass is not var (owner, end) || owner != pass
-            || !message.After.IsAfter(GapStart!) || message.After.IsAfter(end))
+            || !message.After.IsAfter(GapStart!) || message.After.IsAfter(end)
+            || _shortcut?.Covers(message) == true)
         {
             return Outcome.None;
         }
@@ -116,12 +130,23 @@ internal sealed class SessionFeed(Bookmark start)
         return Enqueue(message);
     }
 
+    /// <summary>Notes how far a pass has read. Returns false if the client has left it.</summary>
+    public bool AdvancePass(object pass, Bookmark reached)
+    {
+        if (_pass is not var (owner, end) || owner != pass)
+        {
+            return false;
+        }
+
+        GapStart = Bookmark.Later(GapStart!, Bookmark.Earlier(end, reached));
+        return true;
+    }
+
     public void EndPass(object pass, Bookmark reached)
     {
-        if (_pass is var (owner, end) && owner == pass)
+        if (AdvancePass(pass, reached))
         {
             _pass = null;
-            GapStart = Bookmark.Later(GapStart!, Bookmark.Earlier(end, reached));
             CloseGapIfEmpty();
         }
     }

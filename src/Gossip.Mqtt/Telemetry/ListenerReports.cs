@@ -32,6 +32,8 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     public Total Overtaken { get; } = new();
 
+    public Total FullQueues { get; } = new();
+
     public Total Wills { get; } = new();
 
     public IReadOnlyDictionary<string, long> Refusals => _refusals;
@@ -48,6 +50,13 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
         _refusals.AddOrUpdate(name, 1, static (_, count) => count + 1);
         var level = MayWarn(name) ? LogLevel.Warning : LogLevel.Debug;
         logger.Refused(level, client, name, detail, error);
+    }
+
+    public void ReportFullQueue(object client, int bytes)
+    {
+        FullQueues.Add(1);
+        var level = MayWarn(nameof(FullQueues)) ? LogLevel.Warning : LogLevel.Debug;
+        logger.QueueFull(level, client, bytes);
     }
 
     /// <summary>Logs the first message whose subject is not that of an MQTT name.</summary>

@@ -22,6 +22,14 @@ internal static partial class MqttLog
         + "the client may have lost messages. To keep more, raise Keep or KeepBytes.")]
     public static partial void Overtaken(this ILogger logger, ClientKey client, long entries);
 
+    [LoggerMessage(
+        EventId = 1035,
+        Message = "The offline queue of the MQTT session {client} is full at {bytes} bytes. Its "
+            + "further messages remain only until retention deletes them. The limit is "
+            + "MaxQueueBytes, or less if the queues of its name use much of the room for all.")]
+    public static partial void QueueFull(
+        this ILogger logger, LogLevel level, object client, int bytes);
+
     [LoggerMessage(1024, LogLevel.Warning,
         "This node cannot use the cursor of the MQTT session {client}, so the client gets all "
         + "stored messages again. {detail}")]

@@ -31,6 +31,9 @@ internal sealed class MqttMeter : IDisposable
         Counter(
             "sessions.overtaken", "MQTT sessions that retention overtook.",
             s => s.SessionsOvertaken);
+        Counter(
+            "offline_queues.filled", "Times that the queue of an absent MQTT client became full.",
+            s => s.OfflineQueuesFilled);
         Counter("wills", "Wills that this node published.", s => s.WillsPublished);
         _meter.CreateObservableCounter(
             "gossip.mqtt.refusals",

@@ -39,6 +39,10 @@ internal sealed class SessionDirectory(
             {
                 ApplyHeartbeat(listener, value?.Author);
             }
+            else if (value is not null && QueueStore.ClientOf(key) is { } owner)
+            {
+                quota.Update(key, owner.Name, value.Value.Length);
+            }
             else if (value is not null && SessionRecordFormat.TryDecode(value.Value) is { } record)
             {
                 quota.Update(key, record.Client.Name, value.Value.Length);

@@ -41,6 +41,7 @@ public sealed class MqttKeyTests : IDisposable
         ["mqtt.partition-by"] = ("client", new() { PartitionBy = MqttPartitioning.Client }),
         ["mqtt.keep"] = ("1 h", new() { Keep = TimeSpan.FromHours(1) }),
         ["mqtt.keep-bytes"] = ("8 GiB", new() { KeepBytes = 8L << 30 }),
+        ["mqtt.queue-bytes-max"] = ("2 KiB", new() { MaxQueueBytes = 2048 }),
         ["mqtt.connections-max"] = ("7", new() { MaxConnections = 7 }),
         ["mqtt.connect-timeout"] = ("1 h", new() { ConnectTimeout = TimeSpan.FromHours(1) }),
         ["mqtt.node-timeout"] = ("1 h", new() { NodeTimeout = TimeSpan.FromHours(1) }),

@@ -143,11 +143,11 @@ public sealed class ResumeTests
     {
         var quick = TimeSpan.FromMilliseconds(100);
         await using var brokers = await Brokers.StartAsync(
-            1, Brokers.Defaults with { KeepBytes = 1 },
+            1, Brokers.Defaults with { KeepBytes = 1, MaxQueueBytes = 1024 },
             new GossipRetentionOptions { Grace = quick, SweepInterval = quick });
         var node = brokers.Cluster[0].Node;
         await (await brokers.SubscriberAsync(0, "s", "a")).DisconnectAsync();
-        await brokers.PublishAsync(0, "a", "deleted");
+        await brokers.PublishAsync(0, "a", "too large to copy".PadRight(1024));
         await brokers.PublishAsync(0, "b", "other");
         await (await node.OpenLatestAsync("mqtt")).SnapshotAsync();
         await Brokers.UntilAsync(

@@ -1,0 +1,50 @@
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>A session with its offline queue. Other threads read only the queue.</summary>
+internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bookmark place)
+{
+    private readonly SubscriptionList _subscriptions = new(record.Client, record.Subscriptions);
+    private readonly Bookmark _first = place;
+    private bool _isInTree;
+
+    public SessionRecord Record => record;
+
+    public OfflineQueue Queue { get; set; } = queue;
+
+    /// <summary>The end of the queue in this node's order.</summary>
+    public Bookmark Place { get; set; } = place;
+
+    /// <summary>The last state of the queue that need not be written.</summary>
+    public OfflineQueue? Saved { get; set; }
+
+    /// <summary>A queue rests while its client is connected, which soon makes it useless.</summary>
+    public bool IsCollecting => record.DisconnectedAt is not null && !Queue.IsFull;
+
+    public bool Wants(PlacedMessage message) =>
+        _subscriptions.Match(message.Content, message.After) is { Qos: > 0 }
+        && _first.Stored?.Covers(message.After.Last!) != true;
+
+    public void Join(FilterTree<AbsentSession> tree)
+    {
+        foreach (var filter in _isInTree ? [] : _subscriptions.UnsharedFilters)
+        {
+            tree.Add(filter, this);
+        }
+
+        _isInTree = true;
+    }
+
+    public void Leave(FilterTree<AbsentSession> tree)
+    {
+        foreach (var filter in _isInTree ? _subscriptions.UnsharedFilters : [])
+        {
+            tree.Remove(filter, this);
+        }
+
+        _isInTree = false;
+    }
+}

@@ -1,0 +1,136 @@
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>Reads a part of the topic once, and extends the queues of absent sessions.</summary>
+internal sealed class QueuePass(
+    ListenerContext context, MessageStore messages, FilterTree<AbsentSession> tree, QueueRoom room)
+{
+    /// <summary>About what the topic adds to a message.</summary>
+    private const int MessageOverhead = 256;
+
+    private readonly Dictionary<AbsentSession, Draft> _drafts = [];
+    private readonly List<AbsentSession> _matches = [];
+    private int _full;
+
+    /// <summary>Returns about how many bytes it has read.</summary>
+    public async Task<long> RunAsync(
+        IEnumerable<AbsentSession> sessions, Bookmark end, CancellationToken stop)
+    {
+        foreach (var session in sessions)
+        {
+            session.Join(tree);
+            _drafts[session] = new(session.Queue, session.Place);
+        }
+
+        var reached = _drafts.Values.Select(draft => draft.Place).Aggregate(Bookmark.Earlier);
+        var bytes = 0L;
+        await foreach (var step in
+            PassReader.ReadAsync(messages, reached, end, stop).ConfigureAwait(false))
+        {
+            reached = step.Reached;
+            bytes += MessageOverhead + (step.Message?.Content.Size ?? 0);
+            if (step.Message is { Content.Qos: > 0 } message)
+            {
+                Offer(message);
+            }
+
+            if (_full == _drafts.Count)
+            {
+                break;
+            }
+        }
+
+        await CommitAsync(reached, stop).ConfigureAwait(false);
+        return bytes;
+    }
+
+    private void Offer(PlacedMessage message)
+    {
+        QueuedMessage? copy = null;
+        tree.Match(message.Content.Name, _matches);
+        foreach (var session in _matches)
+        {
+            if (_drafts.GetValueOrDefault(session) is not { Queue.IsFull: false } draft
+                || !message.After.IsAfter(draft.Place) || !session.Wants(message))
+            {
+                continue;
+            }
+
+            copy ??= QueuedMessage.Of(message);
+            if (TryAdd(session.Record.Client.Name, draft, copy))
+            {
+                draft.Place = message.After;
+            }
+            else
+            {
+                MarkFull(session, draft, Bookmark.Later(draft.Place, message.Before));
+            }
+        }
+    }
+
+    private void MarkFull(AbsentSession session, Draft draft, Bookmark end)
+    {
+        // The place may stay for days, so it must not keep its message in memory.
+        draft.Place = end.Last is null ? end : new(end.Next, end.Cursor);
+        draft.Queue = draft.Queue with { IsFull = true };
+        session.Leave(tree);
+        context.Reports.ReportFullQueue(session.Record.Client, draft.Queue.Bytes);
+        _full++;
+    }
+
+    private bool TryAdd(string name, Draft draft, QueuedMessage copy)
+    {
+        if (!room.Admits(name, draft.Queue, copy.Bytes.Length))
+        {
+            Replace(draft.Queue.WithoutExpired(context.ExpiredBy));
+        }
+
+        var fits = room.Admits(name, draft.Queue, copy.Bytes.Length);
+        if (fits)
+        {
+            Replace(draft.Queue.Add(copy));
+        }
+
+        return fits;
+
+        void Replace(OfflineQueue queue)
+        {
+            room.Charge(name, queue.Bytes - draft.Queue.Bytes);
+            draft.Queue = queue;
+        }
+    }
+
+    /// <summary>
+    /// Only now is it known what retention has deleted ahead of the pass, so a client that resumes
+    /// must not see a draft.
+    /// </summary>
+    private async Task CommitAsync(Bookmark reached, CancellationToken stop)
+    {
+        var ends = new QueueEnds(messages);
+        foreach (var (session, draft) in _drafts)
+        {
+            var queue = draft.Queue;
+            var place = queue.IsFull ? draft.Place : Bookmark.Later(draft.Place, reached);
+            if (place != session.Place)
+            {
+                var (_, deleted) =
+                    await ends.FindAsync(session.Record, queue, stop).ConfigureAwait(false);
+                queue = queue with { End = place.Cursor, Missed = queue.Missed + deleted };
+            }
+
+            session.Queue = queue;
+            session.Place = place;
+        }
+    }
+
+    private sealed class Draft(OfflineQueue queue, Bookmark place)
+    {
+        public OfflineQueue Queue { get; set; } = queue;
+
+        public Bookmark Place { get; set; } = place;
+    }
+}

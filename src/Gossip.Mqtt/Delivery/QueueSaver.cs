@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>
+/// Keeps the stored offline queues current. It writes seldom, because the topic itself holds the
+/// newest messages, but long before retention deletes those.
+/// </summary>
+internal sealed class QueueSaver(ListenerContext context, QueueStore store, SessionStore records)
+{
+    /// <summary>A restarted node reads this much traffic in about a tenth of a second.</summary>
+    private const long TrafficMin = 2 << 20;
+
+    /// <summary>Saving adds at most an eighth to what the topic's traffic writes.</summary>
+    private const int TrafficPerSavedByte = 8;
+
+    /// <summary>About the size of a stored queue without messages.</summary>
+    private const int QueueOverhead = 400;
+
+    /// <summary>So many queues share their writes to disk.</summary>
+    private const int Concurrency = 128;
+
+    private static readonly TimeSpan IntervalMax = TimeSpan.FromHours(1);
+
+    private readonly ConcurrentDictionary<ClientKey, bool> _stored = new();
+    private readonly ConcurrentDictionary<ClientKey, bool> _replaced = new();
+    private long _savedAt = context.Time.GetTimestamp();
+    private long _traffic;
+
+    /// <summary>Follows the stored queues. It runs beside the other methods.</summary>
+    public async Task WatchAsync(CancellationToken stop)
+    {
+        var self = context.Node.Did.ToString();
+        await foreach (var (key, value) in store.WatchAsync(stop).ConfigureAwait(false))
+        {
+            if (QueueStore.ClientOf(key) is not { } client)
+            {
+                continue;
+            }
+
+            if (value is null)
+            {
+                _stored.TryRemove(client, out _);
+            }
+            else
+            {
+                _stored[client] = true;
+            }
+
+            if (value?.Author != self)
+            {
+                _replaced[client] = true;
+            }
+        }
+    }
+
+    /// <summary>Returns the clients whose queues others have changed since the last call.</summary>
+    public HashSet<ClientKey> RemoveReplaced() =>
+        [.. _replaced.Keys.Where(client => _replaced.TryRemove(client, out _))];
+
+    public void NoteTraffic(long bytes) => _traffic += bytes;
+
+    public async Task SaveIfDueAsync(
+        IReadOnlyDictionary<ClientKey, AbsentSession> sessions, CancellationToken stop)
+    {
+        var changed = sessions.Select(pair => pair.Value)
+            .Where(session => !ReferenceEquals(session.Queue, session.Saved));
+        if (!IsDue(changed.Sum(session => (long)session.Queue.Bytes + QueueOverhead)))
+        {
+            return;
+        }
+
+        _traffic = 0;
+        _savedAt = context.Time.GetTimestamp();
+        var deletions = _stored.Keys.Where(client => !sessions.ContainsKey(client))
+            .Select(client => DeleteIfUnusedAsync(client, stop));
+        var writes = deletions.Concat(changed.Select(session => SaveAsync(session, stop)));
+        foreach (var chunk in writes.Select(ReportFailureAsync).Chunk(Concurrency))
+        {
+            await Task.WhenAll(chunk).ConfigureAwait(false);
+        }
+    }
+
+    private bool IsDue(long changedBytes)
+    {
+        var options = context.Options;
+        var elapsed = context.Time.GetElapsedTime(_savedAt);
+        return _traffic >= Math.Max(TrafficMin, TrafficPerSavedByte * changedBytes)
+            || _traffic > options.KeepBytes / 4
+            || elapsed >= IntervalMax
+            || elapsed >= options.Keep / 4;
+    }
+
+    private async Task SaveAsync(AbsentSession session, CancellationToken stop)
+    {
+        await store.SaveAsync(session.Record, session.Queue, stop).ConfigureAwait(false);
+        session.Saved = session.Queue;
+    }
+
+    /// <summary>It asks the store, because the sessions follow their records with a delay.
+    /// </summary>
+    private async Task DeleteIfUnusedAsync(ClientKey client, CancellationToken stop)
+    {
+        var record = await records.FindAsync(client, stop).ConfigureAwait(false);
+        if (record is null || await store.FindAsync(record, stop).ConfigureAwait(false) is null)
+        {
+            await store.DeleteAsync(client, stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ReportFailureAsync(Task write)
+    {
+        try
+        {
+            await write.ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is GossipException or MqttRefusalException)
+        {
+            // One queue that cannot be stored must not hold up the others.
+            context.Reports.ReportFailure("save an offline queue", e);
+        }
+    }
+}
