@@ -28,14 +28,32 @@ public sealed class ResolvedStart
     /// <summary>Reads all messages from <see cref="Position"/> on, covered or not.</summary>
     public StartAt FromPosition => new StartAt.AtOffset(_start.Offset);
 
+    /// <summary>
+    /// Returns whether this cursor is known to cover all that another one covers, including the
+    /// messages that this node has deleted or never had. It is false for starts that are not
+    /// cursors, except that every start includes the beginning.
+    /// </summary>
+    /// <param name="other">A start in the same topic.</param>
+    public bool Includes(ResolvedStart other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return other._start is { Cursor: { } others, IsFromOffset: false }
+            ? _start.Cursor is { } own && others.Seen.Except(own.Seen).IsEmpty
+            : other._start is { Cursor: null } && other._start.Offset == default;
+    }
+
     /// <summary>Returns whether a reader with this start would leave a message out.</summary>
-    /// <param name="message">A message that this node has read from the same topic.</param>
+    /// <param name="message">
+    /// A message that this node has read from the same topic. If the start is a cursor, it can also
+    /// be a copy that has a <see cref="Message{T}.Slot"/> and no position.
+    /// </param>
     public bool Covers<T>(Message<T> message)
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(message);
         var (position, index) = message.Position;
-        return new MessageOffset(position - 1, index).IsBefore(_start.Offset)
+        var isCopy = position == 0 && message.Origin.Dot is not null;
+        return (!isCopy && new MessageOffset(position - 1, index).IsBefore(_start.Offset))
             || (_start.Cursor is { } cursor && message.Origin.Dot is { } dot
                 && cursor.Seen.Contains(_frontiers.Logs.KeyOf(dot.Log), new(dot.Seq, index)));
     }

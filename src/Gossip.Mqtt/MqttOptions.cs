@@ -54,7 +54,7 @@ public sealed record MqttOptions
 
     /// <summary>
     /// The most bytes of messages that are copied for one absent session, so that retention cannot
-    /// delete them. The default holds some 500 commands, and is half of the node's largest payload,
+    /// delete them. The default holds some 400 commands, and is half of the node's largest payload,
     /// because a queue is stored as one value.
     /// </summary>
     public int MaxQueueBytes { get; init; } = 128 * 1024;

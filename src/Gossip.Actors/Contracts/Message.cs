@@ -115,6 +115,26 @@ public sealed class Message<T>
     }
 
     /// <summary>
+    /// Where the message is in its author's log, as opaque text that is the same on every node.
+    /// Store it with a copy of the message. If you later create a message with this slot and no
+    /// position, <see cref="ResolvedStart.Covers{T}"/> judges it like the original, even if
+    /// retention has deleted that.
+    /// </summary>
+    /// <exception cref="FormatException">The text is not the slot of a message.</exception>
+    public string Slot
+    {
+        get => _origin.Dot is { } dot ? SlotText.Format(dot, _index) : "";
+        init
+        {
+            if (value is not "")
+            {
+                (var dot, _index) = SlotText.Parse(value);
+                _origin = _origin with { Dot = dot };
+            }
+        }
+    }
+
+    /// <summary>
     /// The headers of the message. Names are case-sensitive. If a name occurs several times, this
     /// has its first value.
     /// </summary>

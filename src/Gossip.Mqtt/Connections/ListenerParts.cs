@@ -33,8 +33,8 @@ internal sealed class ListenerParts
         Live = new(context, Messages, Clients, end);
         CatchUp = new(Messages, Live);
         var queues = new QueueStore(clientsTopic.Values);
-        _queueSaver = new(context, queues, Records);
-        Queues = new(context, Messages, queues, _queueSaver);
+        _queueSaver = new(context, Messages, queues, Records);
+        Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
         Shared = new(context, topic.Values.Topic, peers);
         Parked = new(context, peers);
         Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time);

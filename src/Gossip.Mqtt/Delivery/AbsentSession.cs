@@ -7,7 +7,6 @@ namespace Gossip.Mqtt.Delivery;
 /// <summary>A session with its offline queue. Other threads read only the queue.</summary>
 internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bookmark place)
 {
-    private readonly SubscriptionList _subscriptions = new(record.Client, record.Subscriptions);
     private readonly Bookmark _first = place;
     private bool _isInTree;
 
@@ -24,13 +23,12 @@ internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bo
     /// <summary>A queue rests while its client is connected, which soon makes it useless.</summary>
     public bool IsCollecting => record.DisconnectedAt is not null && !Queue.IsFull;
 
-    public bool Wants(PlacedMessage message) =>
-        _subscriptions.Match(message.Content, message.After) is { Qos: > 0 }
-        && _first.Stored?.Covers(message.After.Last!) != true;
+    /// <summary>A queue that began on another node can cover messages after its place.</summary>
+    public bool Covers(PlacedMessage message) => _first.Stored?.Covers(message.After.Last!) == true;
 
     public void Join(FilterTree<AbsentSession> tree)
     {
-        foreach (var filter in _isInTree ? [] : _subscriptions.UnsharedFilters)
+        foreach (var filter in _isInTree ? [] : OfflineQueue.FiltersOf(record))
         {
             tree.Add(filter, this);
         }
@@ -40,7 +38,7 @@ internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bo
 
     public void Leave(FilterTree<AbsentSession> tree)
     {
-        foreach (var filter in _isInTree ? _subscriptions.UnsharedFilters : [])
+        foreach (var filter in _isInTree ? OfflineQueue.FiltersOf(record) : [])
         {
             tree.Remove(filter, this);
         }

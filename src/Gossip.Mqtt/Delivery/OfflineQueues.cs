@@ -12,7 +12,8 @@ namespace Gossip.Mqtt.Delivery;
 /// nothing while no session is absent.
 /// </summary>
 internal sealed class OfflineQueues(
-    ListenerContext context, MessageStore messages, QueueStore store, QueueSaver saver)
+    ListenerContext context, string topic, MessageStore messages, QueueStore store,
+    QueueSaver saver)
 {
     /// <summary>A session that resumes reads at most about this much of the traffic.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -25,19 +26,22 @@ internal sealed class OfflineQueues(
     public async Task<(Bookmark Start, long MissedEntries)> FindStartAsync(
         SessionRecord record, CancellationToken stop)
     {
-        var stored = await store.FindAsync(record, stop).ConfigureAwait(false);
-        var (queue, end, missed) = await new QueueEnds(messages)
-            .ChooseAsync(record, [FindOwn(record), stored], stop).ConfigureAwait(false);
+        var chooser = new QueueChooser(messages);
+        var (own, stored) = await FindQueuesAsync(record, chooser, stop).ConfigureAwait(false);
+        var (queue, missed) =
+            await chooser.ChooseAsync(record, [own, stored], stop).ConfigureAwait(false);
+        var place = await chooser.FindPlaceAsync(record, record.Cursor, stop).ConfigureAwait(false);
         if (queue.End == record.Cursor && queue.Messages.IsEmpty)
         {
-            return (end, missed);
+            return (place, missed);
         }
 
-        var place = await messages.FindPlaceAsync(record, stop).ConfigureAwait(false);
+        var end = await chooser.FindPlaceAsync(record, queue.End, stop).ConfigureAwait(false);
+        var copies = await PlaceCopiesAsync(record, queue, stop).ConfigureAwait(false);
         var start = new Bookmark(default, record.Cursor)
         {
             Stored = place.Stored,
-            Shortcut = new(queue, end),
+            Shortcut = new(copies, end),
         };
         return (start, missed);
     }
@@ -65,27 +69,54 @@ internal sealed class OfflineQueues(
         await saver.SaveIfDueAsync(_sessions, stop).ConfigureAwait(false);
     }
 
-    private static bool IsAbsent(SessionRecord record) => record.DisconnectedAt is not null
-        && new SubscriptionList(record.Client, record.Subscriptions).WantsStored;
+    private async Task<(OfflineQueue? Own, OfflineQueue? Stored)> FindQueuesAsync(
+        SessionRecord record, QueueChooser chooser, CancellationToken stop)
+    {
+        var own = _sessions.GetValueOrDefault(record.Client)?.Queue;
+        var stored = await store.FindAsync(record.Client, stop).ConfigureAwait(false);
+        return (
+            await chooser.FitAsync(record, own, stop).ConfigureAwait(false),
+            await chooser.FitAsync(record, stored, stop).ConfigureAwait(false));
+    }
 
-    private OfflineQueue? FindOwn(SessionRecord record) =>
-        _sessions.GetValueOrDefault(record.Client)?.Queue.RemainderFor(record);
+    private async Task<List<PlacedMessage>> PlaceCopiesAsync(
+        SessionRecord record, OfflineQueue queue, CancellationToken stop)
+    {
+        List<PlacedMessage> copies = [];
+        HashSet<string> ids = [];
+        var before = new Bookmark(default, record.Cursor);
+        foreach (var copy in queue.Messages)
+        {
+            var after = before.AfterCopy(copy.ToMessage(topic));
+            if (ids.Add(after.Last!.Id)
+                && await messages.PlaceAsync(before, after, stop).ConfigureAwait(false) is { } next)
+            {
+                copies.Add(copy.NeedsCorrection
+                    ? await messages.CorrectAsync(next, stop).ConfigureAwait(false)
+                    : next);
+                before = after;
+            }
+        }
+
+        return copies;
+    }
 
     private async Task FollowAsync(IEnumerable<SessionRecord> records, CancellationToken stop)
     {
         var replaced = saver.RemoveReplaced();
-        var ends = new QueueEnds(messages);
+        var chooser = new QueueChooser(messages);
         HashSet<ClientKey> kept = [];
         foreach (var record in records)
         {
             var known = _sessions.GetValueOrDefault(record.Client);
+            var isAbsent = record.DisconnectedAt is not null;
             if (ReferenceEquals(known?.Record, record) && !replaced.Contains(record.Client))
             {
                 kept.Add(record.Client);
             }
-            else if (IsAbsent(record) || FindOwn(record) is not null)
+            else if ((isAbsent || known is not null) && OfflineQueue.FiltersOf(record).Any()
+                && await LoadAsync(record, chooser, stop).ConfigureAwait(false) is { } session)
             {
-                var session = await LoadAsync(record, ends, stop).ConfigureAwait(false);
                 known?.Leave(_tree);
                 _sessions[record.Client] = session;
                 kept.Add(record.Client);
@@ -99,17 +130,20 @@ internal sealed class OfflineQueues(
         }
     }
 
-    /// <summary>
-    /// Prefers the stored queue. All nodes then have the same cursors for its messages, so a client
-    /// that has received some of them at one node gets the rest at another.
-    /// </summary>
-    private async Task<AbsentSession> LoadAsync(
-        SessionRecord record, QueueEnds ends, CancellationToken stop)
+    /// <summary>Prefers the stored queue, so that one node's write saves it for all.</summary>
+    /// <returns>Null if the client is connected and has passed its queue.</returns>
+    private async Task<AbsentSession?> LoadAsync(
+        SessionRecord record, QueueChooser chooser, CancellationToken stop)
     {
-        var own = FindOwn(record);
-        var stored = await store.FindAsync(record, stop).ConfigureAwait(false);
-        var (queue, end, _) =
-            await ends.ChooseAsync(record, [stored, own], stop).ConfigureAwait(false);
+        var (own, stored) = await FindQueuesAsync(record, chooser, stop).ConfigureAwait(false);
+        if (record.DisconnectedAt is null && (own ?? stored) is null)
+        {
+            return null;
+        }
+
+        var (queue, _) =
+            await chooser.ChooseAsync(record, [stored, own], stop).ConfigureAwait(false);
+        var end = await chooser.FindPlaceAsync(record, queue.End, stop).ConfigureAwait(false);
         return new(record, queue, end) { Saved = ReferenceEquals(queue, own) ? null : queue };
     }
 

@@ -55,7 +55,7 @@ internal sealed class QueuePass(
         foreach (var session in _matches)
         {
             if (_drafts.GetValueOrDefault(session) is not { Queue.IsFull: false } draft
-                || !message.After.IsAfter(draft.Place) || !session.Wants(message))
+                || !message.After.IsAfter(draft.Place) || session.Covers(message))
             {
                 continue;
             }
@@ -110,15 +110,15 @@ internal sealed class QueuePass(
     /// </summary>
     private async Task CommitAsync(Bookmark reached, CancellationToken stop)
     {
-        var ends = new QueueEnds(messages);
+        var chooser = new QueueChooser(messages);
         foreach (var (session, draft) in _drafts)
         {
             var queue = draft.Queue;
             var place = queue.IsFull ? draft.Place : Bookmark.Later(draft.Place, reached);
             if (place != session.Place)
             {
-                var (_, deleted) =
-                    await ends.FindAsync(session.Record, queue, stop).ConfigureAwait(false);
+                var deleted = await chooser.CountDeletedAsync(session.Record, queue, stop)
+                    .ConfigureAwait(false);
                 queue = queue with { End = place.Cursor, Missed = queue.Missed + deleted };
             }
 

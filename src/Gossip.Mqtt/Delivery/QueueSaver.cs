@@ -10,7 +10,8 @@ namespace Gossip.Mqtt.Delivery;
 /// Keeps the stored offline queues current. It writes seldom, because the topic itself holds the
 /// newest messages, but long before retention deletes those.
 /// </summary>
-internal sealed class QueueSaver(ListenerContext context, QueueStore store, SessionStore records)
+internal sealed class QueueSaver(
+    ListenerContext context, MessageStore messages, QueueStore store, SessionStore records)
 {
     /// <summary>A restarted node reads this much traffic in about a tenth of a second.</summary>
     private const long TrafficMin = 2 << 20;
@@ -106,7 +107,10 @@ internal sealed class QueueSaver(ListenerContext context, QueueStore store, Sess
     private async Task DeleteIfUnusedAsync(ClientKey client, CancellationToken stop)
     {
         var record = await records.FindAsync(client, stop).ConfigureAwait(false);
-        if (record is null || await store.FindAsync(record, stop).ConfigureAwait(false) is null)
+        var queue = await store.FindAsync(client, stop).ConfigureAwait(false);
+        var chooser = new QueueChooser(messages);
+        if (record is null
+            || await chooser.FitAsync(record, queue, stop).ConfigureAwait(false) is null)
         {
             await store.DeleteAsync(client, stop).ConfigureAwait(false);
         }

@@ -28,7 +28,7 @@ internal sealed class Bookmark
 
     public MessagePosition Next { get; }
 
-    public Message<byte[]>? Last { get; init; }
+    public Message<byte[]>? Last { get; private init; }
 
     public string Cursor => _cursor ?? Last!.Cursor;
 
@@ -49,6 +49,13 @@ internal sealed class Bookmark
 
     public static Bookmark Later(Bookmark first, Bookmark second) =>
         second.IsAfter(first) ? second : first;
+
+    /// <summary>
+    /// Returns the place after the next copy from an offline queue. The topic's positions begin at
+    /// 1, so copies take the places of position 0, which precede all that the node holds.
+    /// </summary>
+    public Bookmark AfterCopy(Message<byte[]> copy) =>
+        new(new(0, Next.Index + 1), copy.Cursor) { Last = copy };
 
     public bool IsAfter(Bookmark other) => IsAfter(other.Next);
 

@@ -20,8 +20,6 @@ internal sealed class Publication(
 
     public string Name => name;
 
-    public ReadOnlyMemory<byte> Payload => payload;
-
     public IReadOnlyDictionary<string, string> Headers => headers;
 
     /// <summary>An application's message has QoS 1 unless it says otherwise.</summary>

@@ -1,21 +1,22 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using Gossip.Actors;
 
 namespace Gossip.Mqtt.Sessions;
 
 /// <summary>
-/// Copies of all messages between two cursors that a set of subscriptions gets with QoS 1 or 2. A
+/// Copies of all messages with QoS 1 or 2 between two cursors that match a set of filters. A
 /// session that resumes is sent these, and need not read that part of the topic.
 /// </summary>
 /// <remarks>
 /// It states a fact about the topic that is true on every node and never becomes false. Any node
 /// may therefore write it at any time, and an outdated one only fails to fit the session's record.
 /// </remarks>
-/// <param name="Subscriptions">A hash of the subscriptions.</param>
+/// <param name="Filters">A hash of the filters.</param>
 /// <param name="Start">The cursor before the first message.</param>
 /// <param name="End">The cursor up to which the topic has been searched.</param>
-internal sealed record OfflineQueue(string Subscriptions, string Start, string End)
+internal sealed record OfflineQueue(string Filters, string Start, string End)
 {
     public ImmutableList<QueuedMessage> Messages { get; private init; } = [];
 
@@ -31,22 +32,22 @@ internal sealed record OfflineQueue(string Subscriptions, string Start, string E
     public static OfflineQueue EmptyFor(SessionRecord record) =>
         new(HashOf(record), record.Cursor, record.Cursor);
 
-    /// <summary>Returns the part that a session still lacks, or null if it does not fit.</summary>
-    public OfflineQueue? RemainderFor(SessionRecord record)
+    /// <summary>The filters for which messages wait while the session is absent.</summary>
+    public static IEnumerable<string> FiltersOf(SessionRecord record) =>
+        record.Subscriptions.Where(s => s is { IsShared: false, Qos: > 0 }).Select(s => s.Filter);
+
+    public bool HasFiltersOf(SessionRecord record) => HashOf(record) == Filters;
+
+    /// <summary>Whether a cursor is that of a client which has just received one of the copies.
+    /// </summary>
+    public bool HasMessageWith(string cursor) =>
+        Messages.Exists(message => message.ToMessage().Cursor == cursor);
+
+    /// <summary>Returns the part after a cursor that lies between the start and the end.</summary>
+    public OfflineQueue After(string cursor, ResolvedStart resolved)
     {
-        if (HashOf(record) != Subscriptions)
-        {
-            return null;
-        }
-
-        if (record.Cursor == Start)
-        {
-            return this;
-        }
-
-        var received = Messages.FindIndex(message => message.Cursor == record.Cursor) + 1;
-        var rest = Messages.RemoveRange(0, received);
-        return received == 0 ? null : With(rest) with { Start = record.Cursor, IsFull = false };
+        var rest = Messages.RemoveAll(message => resolved.Covers(message.ToMessage()));
+        return With(rest) with { Start = cursor, IsFull = IsFull && rest.Count == Messages.Count };
     }
 
     public OfflineQueue Add(QueuedMessage message) =>
@@ -57,9 +58,8 @@ internal sealed record OfflineQueue(string Subscriptions, string Start, string E
 
     private static string HashOf(SessionRecord record)
     {
-        var lines = record.Subscriptions.Where(s => s is { IsShared: false, Qos: > 0 })
-            .Select(s => $"{s.NoLocal} {s.Filter}").Order(StringComparer.Ordinal);
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', lines)));
+        var filters = string.Join('\0', FiltersOf(record).Order(StringComparer.Ordinal));
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(filters));
         return Convert.ToBase64String(hash, 0, 18);
     }
 

@@ -13,7 +13,7 @@ internal static class OfflineQueueFormat
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);
         writer.Write(Version);
-        writer.Write(queue.Subscriptions);
+        writer.Write(queue.Filters);
         writer.Write(queue.Start);
         writer.Write(queue.End);
         writer.Write7BitEncodedInt64(queue.Missed);

@@ -25,8 +25,12 @@ internal sealed class SessionFeed
 
     public SessionFeed(Bookmark start)
     {
-        _shortcut = start.Shortcut;
-        _shortcut?.PlaceAfter(start).ForEach(_queue.Enqueue);
+        if (start.Shortcut?.RemoveCopies() is { } copies)
+        {
+            _shortcut = start.Shortcut;
+            copies.ForEach(_queue.Enqueue);
+        }
+
         _start = _shortcut?.End ?? start;
         _lastLive = _start.Next;
         GapStart = _start;

@@ -2,29 +2,29 @@ using Gossip.Mqtt.Messages;
 
 namespace Gossip.Mqtt.Sessions;
 
-/// <summary>An offline queue that takes a resumed session past a part of the topic.</summary>
-internal sealed class Shortcut(OfflineQueue queue, Bookmark end)
+/// <summary>The messages of an offline queue, which take a session past a part of the topic.
+/// </summary>
+internal sealed class Shortcut(List<PlacedMessage> copies, Bookmark end)
 {
-    private readonly HashSet<string> _ids = [];
+    /// <summary>It is nearly always empty, because the end covers the copies.</summary>
+    private readonly HashSet<string> _uncoveredIds =
+    [
+        .. from copy in copies
+           where end.Stored?.Covers(copy.After.Last!) != true
+           select copy.After.Last!.Id,
+    ];
 
-    /// <summary>Where the session continues after the queue.</summary>
+    private List<PlacedMessage>? _copies = copies;
+
+    /// <summary>Where the session continues after the copies.</summary>
     public Bookmark End => end;
 
-    /// <summary>Returns the queue's messages, each with a place that follows the start.</summary>
-    public List<PlacedMessage> PlaceAfter(Bookmark start)
+    /// <summary>Returns the copies only once, so that they do not stay in memory.</summary>
+    public List<PlacedMessage>? RemoveCopies()
     {
-        List<PlacedMessage> messages = [];
-        _ids.Clear();
-        foreach (var copy in queue.Messages)
-        {
-            var message = copy.PlaceAfter(messages.Count == 0 ? start : messages[^1].After);
-            if (_ids.Add(message.After.Last!.Id))
-            {
-                messages.Add(message);
-            }
-        }
-
-        return messages;
+        var removed = _copies;
+        _copies = null;
+        return removed;
     }
 
     /// <summary>
@@ -33,5 +33,5 @@ internal sealed class Shortcut(OfflineQueue queue, Bookmark end)
     /// </summary>
     public bool Covers(PlacedMessage message) =>
         end.Stored?.Covers(message.After.Last!) == true
-        || (_ids.Count > 0 && _ids.Contains(message.After.Last!.Id));
+        || (_uncoveredIds.Count > 0 && _uncoveredIds.Contains(message.After.Last!.Id));
 }

@@ -86,13 +86,17 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             return new(content, before, after);
         }
 
-        var current = await topic.Values.GetAsync(content.Name, stop).ConfigureAwait(false);
+        return await CorrectAsync(new(content, before, after), stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Adds the current value to a retained message that followed a newer one.</summary>
+    public async ValueTask<PlacedMessage> CorrectAsync(PlacedMessage late, CancellationToken stop)
+    {
+        var name = late.Content.Name;
+        var current = await topic.Values.GetAsync(name, stop).ConfigureAwait(false);
         var correction = Publication.Of(current)
-            ?? new(content.Name, default, ImmutableDictionary<string, string>.Empty)
-            {
-                IsRetained = true,
-            };
-        return new(content, before, after) { Correction = correction };
+            ?? new(name, default, ImmutableDictionary<string, string>.Empty) { IsRetained = true };
+        return late with { Correction = correction };
     }
 
     /// <summary>Returns the next candidates of a scan, and their last name if more may follow.

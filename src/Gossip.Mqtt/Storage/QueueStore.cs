@@ -19,10 +19,10 @@ internal sealed class QueueStore(ILatestValues<ReadOnlyMemory<byte>> values)
     public IAsyncEnumerable<LatestChange<ReadOnlyMemory<byte>>> WatchAsync(
         CancellationToken stop) => values.WatchAsync(Prefix, stop);
 
-    /// <summary>Returns what a session lacks of its queue, or null if none fits it.</summary>
-    public async Task<OfflineQueue?> FindAsync(SessionRecord record, CancellationToken stop) =>
-        await values.GetAsync(KeyOf(record.Client), stop).ConfigureAwait(false) is { } stored
-            ? OfflineQueueFormat.TryDecode(stored.Value)?.RemainderFor(record)
+    /// <summary>Returns null if the client has no queue that this release can read.</summary>
+    public async Task<OfflineQueue?> FindAsync(ClientKey client, CancellationToken stop) =>
+        await values.GetAsync(KeyOf(client), stop).ConfigureAwait(false) is { } stored
+            ? OfflineQueueFormat.TryDecode(stored.Value)
             : null;
 
     /// <summary>The queue expires, in case no listener remains that would delete it.</summary>

@@ -1,5 +1,8 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
@@ -103,7 +106,7 @@ public sealed class SleepingClientTests
     [Fact]
     public async Task The_rest_of_a_full_queue_comes_from_the_topic_and_the_queue_is_then_deleted()
     {
-        var options = Brokers.Defaults with { MaxQueueBytes = 1024, Keep = TimeSpan.FromSeconds(1) };
+        var options = Small with { MaxQueueBytes = 1024, Keep = TimeSpan.FromSeconds(1) };
         await using var brokers = await Brokers.StartAsync(1, options);
         await SleepAsync(brokers, "s");
         var texts = Enumerable.Range(0, 50).Select(n => $"{n}").ToList();
@@ -115,6 +118,55 @@ public sealed class SleepingClientTests
 
         await resumed.ExpectTextsAsync([.. texts, "live"]);
         await Brokers.UntilAsync(async () => await StoredAsync(brokers, "s") is null);
+    }
+
+    [Fact]
+    public async Task A_queue_fits_only_its_own_filters_and_the_cursors_within_it()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var node = brokers.Cluster[0].Node;
+        await (await brokers.ConnectAsync(0, "p")).PublishAllAsync("a", ["0", "1", "2", "3", "4"]);
+        var all = await node.SubscribeAsync<byte[]>("mqtt", new() { StopAtEnd = true })
+            .Select(message => new Bookmark(message)).ToListAsync();
+        var context = new ListenerContext(node, Brokers.Defaults, TimeProvider.System, null!);
+        var topic = new ListenerTopic(context, await node.OpenLatestAsync("mqtt"), null!);
+        var chooser = new QueueChooser(new(context, topic));
+        var record = new SessionRecord(new("", "s"), 1, 1) { Subscriptions = [new("a", 1)] };
+        var queue = (OfflineQueue.EmptyFor(At(1)) with { End = all[4].Cursor })
+            .Add(CopyOf(2)).Add(CopyOf(4));
+
+        Assert.Null(await FitAsync(At(0)));
+        Assert.Equal(2, await FitAsync(At(1)));
+        Assert.Equal(1, await FitAsync(At(2)));
+        Assert.Equal(1, await FitAsync(At(3)));
+        Assert.Null(await FitAsync(At(4)));
+        Assert.Null(await FitAsync(At(1) with { Subscriptions = [new("a", 1), new("b", 1)] }));
+        Assert.Throws<FormatException>(() => new Message<string>("") { Slot = "a.1.0" });
+
+        SessionRecord At(int index) => record with { Cursor = all[index].Cursor };
+
+        QueuedMessage CopyOf(int index) => QueuedMessage.Of(new(null!, all[index - 1], all[index]));
+
+        async Task<int?> FitAsync(SessionRecord session) =>
+            (await chooser.FitAsync(session, queue, default))?.Messages.Count;
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_late_retained_message_is_followed_by_the_current_value()
+    {
+        await using var brokers = await Brokers.StartAsync(1, Small with { KeepBytes = 1 });
+        await SleepAsync(brokers, "s");
+        var values = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt");
+        var now = LatestWrite.VersionAt(TimeProvider.System.GetUtcNow());
+        await values.WriteAsync([Write("new", now), Write("old", now - 1)]);
+        await Brokers.UntilAsync(
+            async () => await StoredAsync(brokers, "s") is { Messages.Count: 2 });
+
+        await (await brokers.ConnectAsync(0, "s")).ExpectTextsAsync("new", "old", "new");
+
+        static LatestWrite Write(string text, long version) =>
+            LatestWrite.Put("s", OutgoingMessage.Of(text) with { Subject = "s" })
+                with { Version = version };
     }
 
     private static async Task SleepAsync(Brokers brokers, string id)

@@ -13,16 +13,6 @@ public sealed class OfflineQueueTests
         .Add(QueuedMessage.Of(Message(3))).Add(QueuedMessage.Of(Message(5)));
 
     [Fact]
-    public void A_queue_fits_only_its_own_subscriptions_and_cursors()
-    {
-        Assert.Same(Queue, Queue.RemainderFor(Record));
-        var rest = Queue.RemainderFor(Record with { Cursor = "3" })!;
-        Assert.Equal("5", Assert.Single(rest.Messages).Cursor);
-        Assert.Null(Queue.RemainderFor(Record with { Cursor = "4" }));
-        Assert.Null(Queue.RemainderFor(Record with { Subscriptions = [new("a", 1), new("b", 1)] }));
-    }
-
-    [Fact]
     public void A_stored_queue_is_no_session_record_and_a_cut_one_is_ignored()
     {
         var bytes = OfflineQueueFormat.Encode(Queue with { Missed = 7, IsFull = true });
@@ -46,7 +36,11 @@ public sealed class OfflineQueueTests
     [Fact]
     public void The_cursor_moves_through_the_copies_to_the_end_and_a_copy_is_not_repeated()
     {
-        var feed = new SessionFeed(new(default, "0") { Shortcut = new(Queue, After(9)) });
+        var start = new Bookmark(default, "0");
+        var first = Message(3) with { Before = start, After = start.AfterCopy(Original(3)) };
+        var second = new PlacedMessage(
+            first.Content, first.After, first.After.AfterCopy(Original(5)));
+        var feed = new SessionFeed(new(default, "0") { Shortcut = new([first, second], After(9)) });
         feed.Follow(After(8));
         feed.OfferLive(Message(10, id: 5));
 
@@ -99,10 +93,12 @@ public sealed class OfflineQueueTests
     private static PlacedMessage Message(int position, int? id = null) => new(
         new("a", new byte[1], new Dictionary<string, string>()),
         After(position - 1),
-        new(new Message<byte[]>([])
-        {
-            Id = $"{id ?? position}",
-            Position = new(position, 0),
-            Cursor = $"{position}",
-        }));
+        new(Original(position, id)));
+
+    private static Message<byte[]> Original(int position, int? id = null) => new([1])
+    {
+        Id = $"{id ?? position}",
+        Position = new(position, 0),
+        Cursor = $"{position}",
+    };
 }
