@@ -105,6 +105,7 @@ public sealed class MqttListener : IAsyncDisposable
             AnswersWithoutCopy = reports.WithoutCopy.Value,
             QueueOverflows = reports.Overflows.Value,
             SessionsOvertaken = reports.Overtaken.Value,
+            OfflineQueuesFilled = reports.FullQueues.Value,
             WillsPublished = reports.Wills.Value,
             IncompleteHandovers = reports.IncompleteHandovers.Value,
             Refusals = reports.Refusals.ToDictionary(),

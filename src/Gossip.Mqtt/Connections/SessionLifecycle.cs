@@ -130,9 +130,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         {
             HasUsedQos2 = resumed?.HasUsedQos2 == true,
         };
-        var start = subscriptions.WantsStored
-            ? await parts.Messages.FindPlaceAsync(resumed!, stop).ConfigureAwait(false)
-            : parts.Live.Place;
+        var (start, missed) = subscriptions.WantsStored
+            ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
+            : (parts.Live.Place, 0);
         var (record, unfinished) = await InheritAsync(Open, terms, start, stop)
             .ConfigureAwait(false);
         var state = new Session(subscriptions, terms.Reading, start);
@@ -141,11 +141,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
         _toRelease = state.Open(terms.ReceiveMaximum, unfinished);
         var session = new ActiveSession(context, _claim.Control, terms, state, record);
-        if (start.Stored is { } stored)
-        {
-            session.ReportMissed(await stored.CountMissedEntriesAsync(stop).ConfigureAwait(false));
-        }
-
+        session.ReportMissed(missed);
         return session;
 
         SessionRecord Open() =>

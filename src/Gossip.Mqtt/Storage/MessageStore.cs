@@ -100,6 +100,14 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
         Bookmark before, Bookmark after, CancellationToken stop) =>
         PlaceAsync(before, after, isLive: false, stop);
 
+    /// <summary>Adds the current value to a retained message that followed a newer one.</summary>
+    public async ValueTask<PlacedMessage> CorrectAsync(PlacedMessage late, CancellationToken stop)
+    {
+        var none = ImmutableDictionary<string, string>.Empty;
+        var current = await ReadCurrentAsync(late.Content.Name, none, stop).ConfigureAwait(false);
+        return late with { Correction = current };
+    }
+
     /// <summary>Returns the current values of names, and a deletion for each that has none.
     /// </summary>
     public async Task<List<Publication>> ReadCurrentAsync(
@@ -154,9 +162,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
 
         if (await topic.Values.FollowsCurrentAsync(message, stop).ConfigureAwait(false))
         {
-            var none = ImmutableDictionary<string, string>.Empty;
-            var current = await ReadCurrentAsync(content.Name, none, stop).ConfigureAwait(false);
-            return placed with { Correction = current };
+            return await CorrectAsync(placed, stop).ConfigureAwait(false);
         }
 
         if (isLive || content.Qos == 0 || Publication.QosIn(winner) > 0)

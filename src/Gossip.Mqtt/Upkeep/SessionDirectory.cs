@@ -51,6 +51,10 @@ internal sealed class SessionDirectory(
             {
                 clients.Find(salvaged.Client)?.Session?.ReconnectIfItLacks(salvaged);
             }
+            else if (value is not null && QueueStore.ClientOf(key) is { } owner)
+            {
+                quota.Update(key, owner.Name, value.Value.Length);
+            }
             else if (value is not null && SessionRecordFormat.TryDecode(value.Value) is { } record)
             {
                 quota.Update(key, record.Client.Name, value.Value.Length);

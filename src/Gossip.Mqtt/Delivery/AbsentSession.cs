@@ -1,0 +1,53 @@
+using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Topics;
+
+namespace Gossip.Mqtt.Delivery;
+
+/// <summary>A session with its offline queue. Other threads read only the queue.</summary>
+internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bookmark place)
+{
+    private readonly Bookmark _first = place;
+    private bool _isInTree;
+
+    public SessionRecord Record => record;
+
+    public OfflineQueue Queue { get; set; } = queue;
+
+    /// <summary>The end of the queue in this node's order.</summary>
+    public Bookmark Place { get; set; } = place;
+
+    /// <summary>The last state of the queue that need not be written.</summary>
+    public OfflineQueue? Saved { get; set; }
+
+    /// <summary>A queue rests while its client is connected, which soon makes it useless.</summary>
+    public bool IsCollecting => record.DisconnectedAt is not null && !Queue.IsFull;
+
+    /// <summary>A queue that began on another node can cover messages after its place.</summary>
+    public bool Covers(PlacedMessage message) => _first.Stored?.Covers(message.After.Last!) == true;
+
+    /// <summary>Whether a late message is older than all subscriptions that match it.</summary>
+    public bool SubscribedAfter(PlacedMessage message) => message.Lateness is { } lateness
+        && record.Subscriptions.Where(s => TopicFilter.Matches(s.Filter, message.Content.Name))
+            .All(s => lateness.Includes(s.MadeAt));
+
+    public void Join(FilterTree<AbsentSession> tree)
+    {
+        foreach (var filter in _isInTree ? [] : OfflineQueue.FiltersOf(record))
+        {
+            tree.Add(filter, this);
+        }
+
+        _isInTree = true;
+    }
+
+    public void Leave(FilterTree<AbsentSession> tree)
+    {
+        foreach (var filter in _isInTree ? OfflineQueue.FiltersOf(record) : [])
+        {
+            tree.Remove(filter, this);
+        }
+
+        _isInTree = false;
+    }
+}
