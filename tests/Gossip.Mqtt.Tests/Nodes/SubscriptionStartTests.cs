@@ -32,9 +32,9 @@ public sealed class SubscriptionStartTests
         await subscriber.ExpectAsync<MqttPublishPacket>();
         await brokers.PublishAsync(0, "b", "before");
         await subscriber.SubscribeAsync("b");
-        await subscriber.DisconnectAsync();
         await brokers.PublishAsync(0, "b", "after");
         await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.CrashAsync(0);
 
         await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("unacknowledged", "after");
     }
