@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using MQTTnet.Packets;
 
@@ -27,9 +28,11 @@ public sealed class CurrentValueTests
     }
 
     [Theory]
-    [InlineData("online")]
-    [InlineData("")]
-    public async Task A_backlog_ends_with_the_current_value_even_if_that_has_qos_0(string current)
+    [InlineData("online", 0)]
+    [InlineData("online", 4)]
+    [InlineData("", 0)]
+    public async Task A_backlog_ends_with_the_current_value_even_if_that_has_qos_0(
+        string current, int queueRounds)
     {
         await using var brokers = await Brokers.StartAsync(1);
         await (await brokers.SubscriberAsync(0, "s", "a")).DisconnectAsync();
@@ -40,14 +43,17 @@ public sealed class CurrentValueTests
         await publisher.SendAsync(Retained(current, qos: 0));
         await publisher.PublishAsync("b", "end");
         await watcher.ExpectTextsAsync("older", "offline", current, "end");
+        await Task.Delay(OfflineQueues.Interval * queueRounds, TimeProvider.System);
 
         await (await brokers.ConnectAsync(0, "s")).ExpectTextsAsync("older", "offline", current);
     }
 
     [Theory]
-    [InlineData("closed")]
-    [InlineData("")]
-    public async Task A_session_that_moves_gets_the_current_value_after_an_older_one(string current)
+    [InlineData("closed", 0)]
+    [InlineData("closed", 4)]
+    [InlineData("", 0)]
+    public async Task A_session_that_moves_gets_the_current_value_after_an_older_one(
+        string current, int queueRounds)
     {
         await using var brokers = await Brokers.StartAsync(2);
         var subscriber = await brokers.SubscriberAsync(0, "s", "#");
@@ -59,6 +65,7 @@ public sealed class CurrentValueTests
         await subscriber.DisconnectAsync();
         await brokers.HealAsync();
         await brokers.PublishAsync(1, "b", "end");
+        await Task.Delay(OfflineQueues.Interval * queueRounds, TimeProvider.System);
 
         await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("open", current, "end");
     }

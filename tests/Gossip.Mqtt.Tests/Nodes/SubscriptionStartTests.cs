@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using MQTTnet.Packets;
 
@@ -56,6 +57,7 @@ public sealed class SubscriptionStartTests
 
         await earlier.ExpectTextsAsync("before", "current", "after");
         await later.ExpectTextsAsync("current", "after");
+        await Task.Delay(OfflineQueues.Interval * 4, TimeProvider.System);
         await (await brokers.ConnectAsync(0, "absent")).ExpectTextsAsync("current", "after");
     }
 }
