@@ -129,13 +129,15 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             Will = terms.Will,
             WillDelay = terms.WillDelay,
         };
-        var subscriptions = new SubscriptionList(terms.Client, resumed?.Subscriptions ?? [])
+        var kept =
+            await parts.Messages.ResumeSubscriptionsAsync(resumed, stop).ConfigureAwait(false);
+        var subscriptions = new SubscriptionList(terms.Client, kept)
         {
             HasUsedQos2 = resumed?.HasUsedQos2 == true,
         };
-        var start = subscriptions.WantsStored
-            ? await parts.Messages.FindPlaceAsync(resumed!, stop).ConfigureAwait(false)
-            : parts.Live.Place;
+        var (start, missed) = subscriptions.WantsStored
+            ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
+            : (parts.Live.Place, 0);
         var record = SessionRules.Open(own, previous, resumed, terms.IsCleanStart, reach);
         var unfinished = await parts.Exchanges
             .TryLoadAsync(record.Exchanges!, start, terms.Reading, stop).ConfigureAwait(false);
@@ -147,13 +149,12 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         }
 
         var state = new Session(subscriptions, terms.Reading, start);
+        var names = resumed?.Corrections ?? [];
+        state.AddCorrections(
+            await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
         _toRelease = state.Open(terms.ReceiveMaximum, unfinished);
         var session = new ActiveSession(context, _claim.Control, terms, state, record);
-        if (start.Stored is { } stored)
-        {
-            session.ReportMissed(await stored.CountMissedEntriesAsync(stop).ConfigureAwait(false));
-        }
-
+        session.ReportMissed(missed);
         return session;
     }
 

@@ -89,7 +89,9 @@ internal sealed record SessionFork(long Version)
 
         merged = merged with
         {
-            Subscriptions = [.. resumed.Subscriptions, .. missing],
+            // The times of another listener mean nothing to the one that wrote this record.
+            Subscriptions =
+                [.. resumed.Subscriptions, .. missing.Select(s => s with { MadeAt = null })],
             Cursor = servesAll ? salvaged.Cursor : resumed.Cursor,
             Exchanges = exchanges?.WithoutOutbound(),
         };

@@ -28,6 +28,38 @@ public sealed class ResolvedStartTests
     }
 
     [Fact]
+    public async Task Two_cursors_can_be_united_and_intersected_for_any_node()
+    {
+        await using var cluster = await TestCluster.StartAsync(2, null, new() { Topics = ["t"] });
+        await cluster[0].PublishAsync("t", "common");
+        await cluster.WaitForConvergenceAsync();
+        cluster.Partition(0);
+        await cluster[0].PublishAsync("t", "left");
+        await cluster[1].PublishAsync("t", "right");
+        var left = await cluster[0].SubscribeAsync<string>("t").Take(2).LastAsync();
+        var right = await cluster[1].SubscribeAsync<string>("t").Take(2).LastAsync();
+        cluster.Heal();
+        await cluster.WaitForConvergenceAsync();
+        await cluster[0].PublishAsync("t", "later");
+        await cluster.WaitForConvergenceAsync();
+
+        var first = await cluster[0].Node.ResolveStartAsync("t", StartAt.After(left.Cursor));
+        var second = await cluster[0].Node.ResolveStartAsync("t", StartAt.After(right.Cursor));
+        var foreign = await cluster[1].Node.ResolveStartAsync("t", StartAt.Now);
+
+        Assert.Equal(["later"], await ReadAfterAsync(first.Union(second)));
+        Assert.Equal(["right", "left", "later"], await ReadAfterAsync(first.Intersect(second)));
+        Assert.Throws<ArgumentException>(() => first.Union(foreign));
+
+        async Task<List<string>> ReadAfterAsync(ResolvedStart start)
+        {
+            var options = Stored with { Start = StartAt.After(await start.GetCursorAsync()) };
+            return await cluster[1].SubscribeAsync<string>("t", options)
+                .Select(message => message.Value).ToListAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_shutdown_is_not_mistaken_for_the_end_of_the_topic()
     {
         await using var cluster = await TestCluster.StartAsync(1);
