@@ -14,6 +14,15 @@ public sealed partial class GossipNode
     /// </summary>
     public long LatestMemoryLimit => _node.Latest.MemoryLimit;
 
+    /// <summary>The part of <see cref="LatestMemoryLimit"/> that is in use.</summary>
+    public long LatestMemoryUsed => _node.Latest.MemoryUsed;
+
+    /// <summary>
+    /// How long a deleted or expired key still takes up memory, as the setting
+    /// <see cref="GossipRetentionOptions.KeepDeletions"/> gives it.
+    /// </summary>
+    public TimeSpan LatestDeletionsKeptFor => Options.Retention.KeepDeletions;
+
     internal LatestTopics Latest => _node.Latest;
 
     /// <summary>

@@ -8,6 +8,12 @@ namespace Gossip.Actors;
 /// <summary>Operations that publish to a topic.</summary>
 public sealed partial class GossipNode : IGossipPublisher
 {
+    /// <summary>
+    /// The most bytes of a message that this node publishes, as the setting
+    /// <see cref="GossipLimitOptions.PayloadBytesMax"/> gives them.
+    /// </summary>
+    public int PayloadLimit => Options.Sizes.PayloadBytesMax;
+
     private BatchWriter Writer => _node.Outgoing.Writer;
 
     /// <inheritdoc/>

@@ -40,6 +40,22 @@ public sealed class ResolvedStart
                 && cursor.Seen.Contains(_frontiers.Logs.KeyOf(dot.Log), new(dot.Seq, index)));
     }
 
+    /// <summary>
+    /// Returns whether a reader with this start would leave out every message that a reader with
+    /// another start would. Messages that this node knows as deleted or lost do not count.
+    /// </summary>
+    /// <param name="other">A start that this node has resolved in the same topic.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="GossipException">store-…, stopped.</exception>
+    public async Task<bool> CoversAsync(
+        ResolvedStart other, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        var own = await FindCoveredAsync(cancellationToken).ConfigureAwait(false);
+        var others = await other.FindCoveredAsync(cancellationToken).ConfigureAwait(false);
+        return others.Except(own).Except(_frontiers.Missing).IsEmpty;
+    }
+
     /// <summary>Returns a cursor for this start, which is valid on every node.</summary>
     /// <exception cref="GossipException">topic-unknown, store-…, stopped.</exception>
     public async Task<string> GetCursorAsync(CancellationToken cancellationToken = default)
@@ -65,5 +81,11 @@ public sealed class ResolvedStart
         var deleted = await _frontiers.DeletedBeyondAsync(cursor.Seen, cancellationToken)
             .ConfigureAwait(false);
         return deleted.Except(cursor.Reported).CountEntries();
+    }
+
+    private async Task<MessageFrontier> FindCoveredAsync(CancellationToken stop)
+    {
+        var before = await _frontiers.BeforeAsync(_start.Offset, stop).ConfigureAwait(false);
+        return before.Union(_start.Cursor?.Seen ?? MessageFrontier.Empty);
     }
 }

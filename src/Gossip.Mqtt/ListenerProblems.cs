@@ -28,7 +28,7 @@ internal sealed class ListenerProblems(ListenerParts parts)
             yield return new(
                 MqttProblemCodes.Full,
                 $"The MQTT listener is at its limit of {options.MaxConnections} clients.",
-                "Raise its maximum of connections, or connect clients to other nodes.");
+                "Raise mqtt.connections-max, or connect clients to other nodes.");
         }
 
         if (options.Acks == MqttAcks.Always && !parts.Topic.HasPeer)

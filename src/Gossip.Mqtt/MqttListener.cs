@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Gossip.Actors;
 using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Hosting;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Transport;
@@ -67,6 +68,8 @@ public sealed class MqttListener : IAsyncDisposable
         time ??= TimeProvider.System;
         ThrowIfUnsafe(node, options);
         var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
+        NodeLimits.WarnOfDefeated(options, node.PayloadLimit, logger);
+        options = NodeLimits.Apply(options, node.PayloadLimit);
         var context = new ListenerContext(node, options, time, new(logger, time));
         var parts = await ListenerParts.OpenAsync(context, cancellationToken).ConfigureAwait(false);
         var listener = new MqttListener(parts, hasOwnHealthCheck);

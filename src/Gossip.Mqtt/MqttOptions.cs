@@ -66,8 +66,16 @@ public sealed record MqttOptions
     /// <summary>The most clients. By default, 10,000 can join 10,000 when a node fails.</summary>
     public int MaxConnections { get; init; } = 20_000;
 
-    /// <summary>The most bytes of a payload. The node's limit has the same default.</summary>
-    public int MaxPayloadBytes { get; init; } = 256 * 1024;
+    /// <summary>
+    /// The most bytes of a payload. Unless it is set, the listener uses the node's
+    /// <see cref="Actors.GossipLimitOptions.PayloadBytesMax"/>, which it can never exceed. Both
+    /// have the same default.
+    /// </summary>
+    public int MaxPayloadBytes
+    {
+        get => OwnPayloadLimit ?? (256 * 1024);
+        init => OwnPayloadLimit = value;
+    }
 
     /// <summary>
     /// The most bytes of a name or filter. It cannot be raised, because a retained name is a key.
@@ -75,7 +83,7 @@ public sealed record MqttOptions
     public int MaxNameBytes { get; init; } = OptionRules.KeyBytesMax;
 
     /// <summary>The most subscriptions of a client. All are part of its stored record.</summary>
-    public int MaxSubscriptions { get; init; } = 100;
+    public int MaxSubscriptions { get; init; } = 2000;
 
     /// <summary>The most shared subscriptions. Each of them reads the whole topic.</summary>
     public int MaxSharedSubscriptions { get; init; } = 64;
@@ -114,10 +122,13 @@ public sealed record MqttOptions
     /// </summary>
     public TimeSpan SharedAckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>Null unless <see cref="MaxPayloadBytes"/> was set.</summary>
+    internal int? OwnPayloadLimit { get; init; }
+
     /// <summary>The memory for all stalled clients. It holds some 50 unrelated queues.</summary>
     internal long MaxStalledBytes { get; init; } = 256 << 20;
 
-    /// <summary>The live data above which a latest-value topic refuses new keys.</summary>
+    /// <summary>The live data above which each of the two topics refuses new keys.</summary>
     internal long MaxRecordBytes { get; init; } = 256 << 20;
 
     /// <summary>Leaves 16 KiB for the properties of the largest message.</summary>

@@ -70,7 +70,7 @@ internal static class Handshake
             || options.AllowedOrigins.Contains(origin, StringComparer.OrdinalIgnoreCase)
             || (Uri.TryCreate(origin, UriKind.Absolute, out var page) && page.IsLoopback);
         MqttRefusalException.ThrowIf(
-            !isAllowed, Reason.NotAuthorized, "Its web page is not in AllowedOrigins.");
+            !isAllowed, Reason.NotAuthorized, "Its web page is not in mqtt.origins.");
     }
 
     private static async Task<MqttAccess?> AuthenticateAsync(

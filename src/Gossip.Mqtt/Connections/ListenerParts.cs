@@ -16,6 +16,7 @@ internal sealed class ListenerParts
     private readonly SessionSettler _settler;
     private readonly ConnectionUpkeep _upkeep;
     private readonly StalledClients _stalled;
+    private readonly RetainedQuota _retained;
 
     private ListenerParts(
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
@@ -25,18 +26,24 @@ internal sealed class ListenerParts
         _peers = peers;
         Context = context;
         Topic = topic;
+        Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time)
+        {
+            MemoryUsed = () => context.Node.LatestMemoryUsed,
+        };
+        _retained = new(context, topic, () => Quota.HasAuthenticated);
+        Writer = new(topic, _retained);
         Messages = new(context, topic);
-        Wills = new(context, topic);
+        Wills = new(context, topic, _retained);
         Records = new(context, clientsTopic);
         Clients = new(context.Options.MaxConnections);
         Live = new(context, Messages, Clients, end);
         CatchUp = new(Messages, Live);
         Shared = new(context, topic.Values.Topic, peers);
         Parked = new(context, peers);
-        Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time);
         Directory = new(context, Records, Clients, Parked, Quota, silence, peers);
         _settler = new(context, Records, Wills, Directory, Clients, silence);
         _upkeep = new(Clients, Records, Live);
+        Restarts = new(context, Messages, clientsTopic, Records, Directory, peers);
         _stalled = new(Clients, context.Options.MaxStalledBytes);
     }
 
@@ -45,6 +52,8 @@ internal sealed class ListenerParts
     public ListenerTopic Topic { get; }
 
     public MessageStore Messages { get; }
+
+    public MessageWriter Writer { get; }
 
     public WillPublisher Wills { get; }
 
@@ -55,6 +64,8 @@ internal sealed class ListenerParts
     public LiveReader Live { get; }
 
     public CatchUpScheduler CatchUp { get; }
+
+    public SharedRestarts Restarts { get; }
 
     public SharedSubscriptions Shared { get; }
 
@@ -108,6 +119,11 @@ internal sealed class ListenerParts
             Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
             Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
             Repeat("write its heartbeat", _settler.HeartbeatInterval, _settler.SendHeartbeatAsync),
+            Repeat("follow the retained messages", retry, _retained.RunAsync),
+            Repeat("check skipped shared messages", GroupCleanupInterval, Restarts.RepairAsync),
+            Repeat(
+                "leave unused topics", LeftoverTopics.Interval,
+                _ => LeftoverTopics.LeaveEmptyAsync(Context.Node, stop)),
             Repeat(
                 "delete unused groups", GroupCleanupInterval,
                 _ => Shared.DeleteUnusedAsync(Directory.SharedFilters, stop)),

@@ -1,6 +1,7 @@
-using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -30,14 +31,8 @@ internal sealed class PublishBatcher(
     /// <exception cref="MqttRefusalException">The message is invalid.</exception>
     public bool Add(MqttPublishPacket packet, PropertySet present, int packetBytes)
     {
-        var message = session.Terms.Publishing.Read(packet, present);
-        var reason = message is null ? Reason.NotAuthorized : Reason.Success;
+        var (message, reason) = Read(packet, present);
         var answer = Replies.ToPublish(packet, reason);
-        if (message is null)
-        {
-            RefuseName(needsAnswer: answer is not null);
-        }
-
         var write = (message is { IsRetained: true }
             ? message.From(session.Record.Connection)
             : message)?.ToWrite(parts.Context.Options.PartitionBy);
@@ -48,7 +43,7 @@ internal sealed class PublishBatcher(
             && !session.State.Inbound.TryBegin(packet.PacketIdentifier, message, ExchangesMax);
         if (write is not null && !isRepeat)
         {
-            batch.Writes.Add(write);
+            batch.Writes.Add(new(message!, write, answer));
         }
 
         if (answer is not null)
@@ -90,6 +85,32 @@ internal sealed class PublishBatcher(
         }
     }
 
+    /// <summary>Returns the message, or else the reason with which it is answered.</summary>
+    private (ClientMessage? Message, Reason Reason) Read(
+        MqttPublishPacket packet, PropertySet present)
+    {
+        var rules = session.Terms.Publishing;
+        var message = rules.Read(packet, present);
+        if (rules.IsTooLarge(packet))
+        {
+            MqttRefusalException.ThrowIf(
+                !session.Terms.Format.IsVersion5, Reason.PacketTooLarge, rules.TooLarge);
+            ReportRefusal(Reason.PacketTooLarge, rules.TooLarge);
+
+            // PUBACK and PUBREC have no code for a size.
+            return (null, Reason.QuotaExceeded);
+        }
+
+        if (message is null)
+        {
+            var qos = packet.QualityOfServiceLevel;
+            RefuseName(needsAnswer: qos != MqttQualityOfServiceLevel.AtMostOnce);
+            return (null, Reason.NotAuthorized);
+        }
+
+        return (message, Reason.Success);
+    }
+
     private void RefuseName(bool needsAnswer)
     {
         const string Detail = "It may not publish under this name.";
@@ -97,7 +118,57 @@ internal sealed class PublishBatcher(
         // Version 3.1.1 has no negative answer, and a positive one would promise delivery.
         MqttRefusalException.ThrowIf(
             needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, Detail);
-        parts.Context.Reports.ReportRefusal(session.Terms.Client, Reason.NotAuthorized, Detail);
+        ReportRefusal(Reason.NotAuthorized, Detail);
+    }
+
+    private void ReportRefusal(Reason reason, string detail) =>
+        parts.Context.Reports.ReportRefusal(session.Terms.Client, reason, detail);
+
+    /// <summary>Refuses a message for which there was no room.</summary>
+    private void RefuseWrite(PendingWrite write)
+    {
+        if (write.Answer is not null)
+        {
+            WithdrawAnswer(write.Answer);
+        }
+
+        if (write.Answer is null || session.Terms.Format.IsVersion5)
+        {
+            ReportRefusal(Reason.QuotaExceeded, write.Refusal!);
+        }
+        else
+        {
+            // Version 3.1.1 has no negative answer. The other answers are still sent.
+            session.Control.Refuse(Reason.QuotaExceeded, write.Refusal!);
+        }
+    }
+
+    /// <summary>Also withdraws the answers to repeats of a QoS 2 message, which have no write.
+    /// </summary>
+    private void WithdrawAnswer(MqttPacket answer)
+    {
+        using var scope = session.Gate.EnterScope();
+        var exchange = (answer as MqttPubRecPacket)?.PacketIdentifier;
+        if (exchange is { } id)
+        {
+            session.State.Inbound.End(id);
+        }
+
+        foreach (var batch in new[] { _inFlight, _waiting }.OfType<Batch>())
+        {
+            if (session.Terms.Format.IsVersion5)
+            {
+                batch.Answers.FindAll(IsAffected)
+                    .ForEach(packet => Replies.SetReason(packet, Reason.QuotaExceeded));
+            }
+            else
+            {
+                batch.Answers.RemoveAll(IsAffected);
+            }
+        }
+
+        bool IsAffected(MqttPacket other) => other == answer
+            || (other is MqttPubRecPacket repeat && repeat.PacketIdentifier == exchange);
     }
 
     private Batch? BeginNext()
@@ -116,13 +187,10 @@ internal sealed class PublishBatcher(
         {
             for (var batch = _inFlight; batch is not null; batch = BeginNext())
             {
-                if (batch.Writes.Count > 0)
-                {
-                    await parts.Topic.WriteAsync(batch.Writes, batch.Answers.Count, abort)
-                        .ConfigureAwait(false);
-                }
-
-                parts.Context.Reports.Received.Add(batch.Writes.Count);
+                await parts.Writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
+                var refused = batch.Writes.FindAll(write => write.Refusal is not null);
+                refused.ForEach(RefuseWrite);
+                parts.Context.Reports.Received.Add(batch.Writes.Count - refused.Count);
                 lock (session.Gate)
                 {
                     batch.Answers.ForEach(sender.Reply);
@@ -139,7 +207,7 @@ internal sealed class PublishBatcher(
 
     private sealed class Batch
     {
-        public List<LatestWrite> Writes { get; } = [];
+        public List<PendingWrite> Writes { get; } = [];
 
         public List<MqttPacket> Answers { get; } = [];
 

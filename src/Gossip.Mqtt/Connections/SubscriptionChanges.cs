@@ -16,12 +16,16 @@ internal sealed class SubscriptionChanges(
 {
     private SubscriptionList Subscriptions => session.State.Subscriptions;
 
+    private RecordRoom Room => field ??= new(
+        parts.Context.Node.PayloadLimit, session.Record with { Cursor = parts.Live.Place.Cursor });
+
     public async Task SubscribeAsync(MqttSubscribePacket packet)
     {
         var end = await parts.Messages.ResolveAsync(StartAt.Now, session.Control.Closing)
             .ConfigureAwait(false);
         SetPaused(true);
         var codes = new List<MqttSubscribeReasonCode>();
+        var joins = new List<Task>();
         foreach (var wish in packet.TopicFilters)
         {
             var subscription = new ClientSubscription(wish.Topic, (int)wish.QualityOfServiceLevel)
@@ -34,8 +38,10 @@ internal sealed class SubscriptionChanges(
                     ? await end.GetCursorAsync(session.Control.Closing).ConfigureAwait(false)
                     : "",
             };
-            codes.Add(await AddAsync(subscription, wish.RetainHandling).ConfigureAwait(false));
+            codes.Add(Add(subscription, wish.RetainHandling, joins));
         }
+
+        await Task.WhenAll(joins).ConfigureAwait(false);
 
         // If the first page were read later, it could repeat a retained message after the SUBACK.
         for (var pages = 0; pages < codes.Count && FindPendingScan() is { } scan; pages++)
@@ -57,17 +63,25 @@ internal sealed class SubscriptionChanges(
         sender.Reply(new MqttUnsubAckPacket { PacketIdentifier = id, ReasonCodes = codes });
     }
 
-    private async Task<MqttSubscribeReasonCode> AddAsync(
-        ClientSubscription subscription, MqttRetainHandling retained)
+    /// <summary>Adds the join of a shared subscription to a list, because each takes a while.
+    /// </summary>
+    private MqttSubscribeReasonCode Add(
+        ClientSubscription subscription, MqttRetainHandling retained, List<Task> joins)
     {
         MqttRefusalException.ThrowIf(
             subscription is { IsShared: true, NoLocal: true },
             Reason.ProtocolError, "A shared subscription cannot have the option No Local.");
         var isNew = Subscriptions.Find(subscription.Filter) is null;
-        if (FindRefusal(subscription.Filter, isNew) is var (reason, detail))
+        if ((FindRefusal(subscription.Filter, isNew) ?? FindLackOfRoom(subscription, isNew))
+            is var (reason, detail))
         {
             parts.Context.Reports.ReportRefusal(session.Terms.Client, reason, detail);
             return (MqttSubscribeReasonCode)reason;
+        }
+
+        if (isNew && session.Record.IsPersistent)
+        {
+            parts.Quota.Reserve(session.Terms.Client, RecordRoom.SizeOf(subscription));
         }
 
         var wantsRetained = retained == MqttRetainHandling.SendAtSubscribe
@@ -75,7 +89,11 @@ internal sealed class SubscriptionChanges(
         parts.Live.Subscribe(session, subscription, wantsRetained && !subscription.IsShared);
         if (subscription.IsShared)
         {
-            await parts.Shared.JoinAsync(session, subscription.Filter).ConfigureAwait(false);
+            Func<Task>? restart = isNew
+                ? () => parts.Restarts.RestartIfEndedAsync(
+                    session.Terms.Client, subscription, session.Control.Closing)
+                : null;
+            joins.Add(parts.Shared.JoinAsync(session, subscription.Filter, restart));
         }
 
         return (MqttSubscribeReasonCode)subscription.Qos;
@@ -84,18 +102,27 @@ internal sealed class SubscriptionChanges(
     private (Reason, string)? FindRefusal(string filter, bool isNew) => filter switch
     {
         _ when Encoding.UTF8.GetByteCount(filter) > parts.Context.Options.MaxNameBytes =>
-            (Reason.FilterInvalid, "A filter is longer than MaxNameBytes."),
+            (Reason.FilterInvalid, "A filter is longer than mqtt.name-bytes-max."),
         _ when !TopicFilter.IsValid(TopicFilter.WithoutShare(filter)) =>
             (Reason.FilterInvalid, "A filter is malformed."),
         _ when !session.Terms.MaySubscribe(filter) =>
             (Reason.NotAuthorized, "It may not subscribe to this filter."),
         _ when isNew && Subscriptions.All.Length >= parts.Context.Options.MaxSubscriptions =>
-            (Reason.QuotaExceeded, "It has reached MaxSubscriptions."),
-        _ when isNew && session.Record.IsPersistent
-            && parts.Quota.IsExceededBy(session.Terms.Client.Name) =>
-            (Reason.QuotaExceeded, RecordQuota.Refusal),
+            (Reason.QuotaExceeded, "It has reached mqtt.subscriptions-max."),
         _ when TopicFilter.IsShared(filter) && !parts.Shared.HasRoomFor(filter) =>
-            (Reason.QuotaExceeded, "The listener has reached MaxSharedSubscriptions."),
+            (Reason.QuotaExceeded, "The listener has reached mqtt.shared-subscriptions-max."),
+        _ => null,
+    };
+
+    /// <summary>Only the new subscriptions of a persistent session make its record larger.
+    /// </summary>
+    private (Reason, string)? FindLackOfRoom(ClientSubscription added, bool isNew) => added switch
+    {
+        _ when !isNew || !session.Record.IsPersistent => null,
+        _ when parts.Quota.IsExceededBy(session.Terms.Client.Name) =>
+            (Reason.QuotaExceeded, RecordQuota.Refusal),
+        _ when !Room.Fits(Subscriptions.All.Append(added)) =>
+            (Reason.QuotaExceeded, "Its session record would exceed sizes.payload-bytes-max."),
         _ => null,
     };
 

@@ -34,6 +34,9 @@ internal readonly record struct SharedGroup(string Hash)
     /// <summary>A new group has its start only once a worker has finished joining it.</summary>
     public static bool HasJoined(GroupWorkerStatus worker) => worker.State != "joining";
 
+    /// <summary>A worker leaves when its node has no more members.</summary>
+    public static bool IsLeaving(GroupWorkerStatus worker) => worker.State == "leaving";
+
     private static SharedGroup? After(string prefix, string name) =>
         name.Length == prefix.Length + (2 * HashBytes)
         && name.StartsWith(prefix, StringComparison.Ordinal)

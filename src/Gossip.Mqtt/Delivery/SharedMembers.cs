@@ -58,7 +58,8 @@ internal sealed class SharedMembers(ListenerContext context)
             && context.Time.GetElapsedTime(member.ActiveAt) > context.Options.SharedAckTimeout))
         {
             member.Session.Control.Refuse(
-                Reason.QuotaExceeded, "It acknowledged no shared message for SharedAckTimeout.");
+                Reason.QuotaExceeded,
+                "It acknowledged no shared message for mqtt.shared-ack-timeout.");
         }
     }
 

@@ -33,7 +33,11 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
             || groups.Contains(GroupOf(filter));
     }
 
-    public Task JoinAsync(ActiveSession session, string filter)
+    /// <summary>Completes when the group will get all messages that are published later.</summary>
+    /// <param name="session">The new member.</param>
+    /// <param name="filter">Its filter.</param>
+    /// <param name="prepare">Runs before the group is joined, unless it has a member here.</param>
+    public Task JoinAsync(ActiveSession session, string filter, Func<Task>? prepare = null)
     {
         var group = GroupOf(filter);
         using var scope = _gate.EnterScope();
@@ -41,7 +45,8 @@ internal sealed class SharedSubscriptions(ListenerContext context, string topic,
         {
             var start = session.State.Subscriptions.Find(filter)!.GroupStart;
             worker = _workers[group] = new(context, filter, start);
-            worker.Start(_endings.Remove(group, out var ending) ? ending : Task.CompletedTask);
+            var previous = _endings.Remove(group, out var ending) ? ending : Task.CompletedTask;
+            worker.Start(previous, prepare);
         }
 
         worker.Members.Add(session);

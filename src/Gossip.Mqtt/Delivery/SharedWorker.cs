@@ -42,19 +42,23 @@ internal sealed class SharedWorker(ListenerContext context, string filter, strin
     public Task Ended { get; private set; } = Task.CompletedTask;
 
     /// <summary>Starts after the previous worker has ended, as a node can have only one.</summary>
-    public void Start(Task previous)
+    public void Start(Task previous, Func<Task>? prepare)
     {
-        var joining = JoinAsync(previous);
+        var joining = JoinAsync(previous, prepare);
         Joined = WaitForGroupAsync(joining);
         Ended = RunAsync(joining);
     }
 
     public void Leave() => _ = _leaving.CancelAsync();
 
-    private async Task<ConsumerGroupWorker> JoinAsync(Task previous)
+    private async Task<ConsumerGroupWorker> JoinAsync(Task previous, Func<Task>? prepare)
     {
         await previous.ConfigureAwait(
             ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+
+        // Other members may be waiting too, so the group is joined even if this fails.
+        await (prepare?.Invoke() ?? Task.CompletedTask)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var (node, options, _, _) = context;
         _existed = node.Groups.Find(options.Topic, _group.Name) is { Workers: [] };
         var start = await FindStartAsync().ConfigureAwait(false);

@@ -39,7 +39,7 @@ internal static class ListenerKeys
         Duration("keep", "1 s", "3650 d"),
         Size("keep-bytes", MiB, 1024L * 1024 * MiB),
         Count("connections-max", 1, MiB),
-        Size("payload-bytes-max", 1, MiB),
+        Size("payload-bytes-max", 1, MiB).OrNull("as sizes.payload-bytes-max"),
         Count("name-bytes-max", 1, KiB),
         Count("subscriptions-max", 1, 10_000),
         Count("shared-subscriptions-max", 1, KiB),

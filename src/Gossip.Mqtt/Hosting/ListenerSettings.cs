@@ -38,7 +38,7 @@ internal record ListenerSettings
 
     public int ConnectionsMax { get; init; } = Defaults.MaxConnections;
 
-    public int PayloadBytesMax { get; init; } = Defaults.MaxPayloadBytes;
+    public int? PayloadBytesMax { get; init; }
 
     public int NameBytesMax { get; init; } = Defaults.MaxNameBytes;
 
@@ -79,7 +79,7 @@ internal record ListenerSettings
         Keep = Keep,
         KeepBytes = KeepBytes,
         MaxConnections = ConnectionsMax,
-        MaxPayloadBytes = PayloadBytesMax,
+        OwnPayloadLimit = PayloadBytesMax,
         MaxNameBytes = NameBytesMax,
         MaxSubscriptions = SubscriptionsMax,
         MaxSharedSubscriptions = SharedSubscriptionsMax,

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gossip.Actors;
 using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Messages;
@@ -21,6 +22,10 @@ internal static class MqttHeaders
     public const string ResponseTopic = "mqtt-response-topic";
     public const string CorrelationData = "mqtt-correlation-data";
     public const string UserProperties = "mqtt-user-properties";
+
+    /// <summary>Whether a header holds a client's id or a property that it has sent.</summary>
+    public static bool ComesFromClient(string header) => header is ClientId or User or ResponseTopic
+        or CorrelationData or UserProperties or MessageTypes.ContentType;
 
     public static ClientKey? PublisherIn(IReadOnlyDictionary<string, string> headers) =>
         headers.TryGetValue(ClientId, out var id)

@@ -21,6 +21,13 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
     /// <summary>Messages without properties share their headers while the QoS stays.</summary>
     private (MqttQualityOfServiceLevel Qos, Dictionary<string, string>? Headers) _plain;
 
+    public string TooLarge =>
+        $"A payload is larger than {options.MaxPayloadBytes} bytes. The limit is "
+        + "sizes.payload-bytes-max, or mqtt.payload-bytes-max if that is lower.";
+
+    public bool IsTooLarge(MqttPublishPacket packet) =>
+        packet.Payload.Length > options.MaxPayloadBytes;
+
     /// <summary>Returns null if the client has no right to the name.</summary>
     /// <exception cref="MqttRefusalException">The message is invalid.</exception>
     public ClientMessage? Read(MqttPublishPacket packet, PropertySet present)
@@ -35,10 +42,7 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
             Reason.NameInvalid, "A topic name is empty or contains a wildcard.");
         MqttRefusalException.ThrowIf(
             Encoding.UTF8.GetByteCount(packet.Topic) > options.MaxNameBytes,
-            Reason.NameInvalid, "A topic name is longer than MaxNameBytes.");
-        MqttRefusalException.ThrowIf(
-            packet.Payload.Length > options.MaxPayloadBytes,
-            Reason.PacketTooLarge, "A payload is larger than MaxPayloadBytes.");
+            Reason.NameInvalid, "A topic name is longer than mqtt.name-bytes-max.");
         return rights.Allows(packet.Topic)
             ? ClientMessage.Of(packet, present, HeadersOf(packet, present))
             : null;
@@ -60,6 +64,7 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
             ResponseTopic = connect.WillResponseTopic,
             UserProperties = connect.WillUserProperties,
         };
+        MqttRefusalException.ThrowIf(IsTooLarge(packet), Reason.PacketTooLarge, TooLarge);
         return Read(packet, present) ?? throw new MqttRefusalException(
             Reason.NotAuthorized, "The client may not publish under the name of its will.");
     }

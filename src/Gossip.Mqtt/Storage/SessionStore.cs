@@ -54,7 +54,7 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         $"{ListenerPrefix}{context.Id:x16}", default,
         new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
 
-    private static string KeyOf(ClientKey client) =>
+    public static string KeyOf(ClientKey client) =>
         $"client/{Uri.EscapeDataString(client.Name)}/{client.Id}";
 
     private static LatestWrite WriteOf(SessionRecord record)

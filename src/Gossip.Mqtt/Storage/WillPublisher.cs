@@ -8,7 +8,8 @@ using Gossip.Mqtt.Wire;
 namespace Gossip.Mqtt.Storage;
 
 /// <summary>Publishes the will of a session record, if it has one.</summary>
-internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic)
+internal sealed class WillPublisher(
+    ListenerContext context, ListenerTopic topic, RetainedQuota quota)
 {
     public async Task PublishAsync(SessionRecord record, CancellationToken stop)
     {
@@ -49,6 +50,7 @@ internal sealed class WillPublisher(ListenerContext context, ListenerTopic topic
             .ToWrite(context.Options.PartitionBy, MessageIdOf(record));
         if (will.IsRetained)
         {
+            await quota.ThrowIfExceededAsync(will, write, stop).ConfigureAwait(false);
             var current = await topic.Values.GetAsync(will.Name, stop).ConfigureAwait(false);
             write = write with { Version = WillRules.VersionOf(record, current) };
         }

@@ -19,7 +19,7 @@ internal static partial class MqttLog
 
     [LoggerMessage(1022, LogLevel.Warning,
         "Retention deleted {entries} entries before the MQTT session {client} had passed them, so "
-        + "the client may have lost messages. To keep more, raise Keep or KeepBytes.")]
+        + "the client may have lost messages. To keep more, raise mqtt.keep or mqtt.keep-bytes.")]
     public static partial void Overtaken(this ILogger logger, ClientKey client, long entries);
 
     [LoggerMessage(1024, LogLevel.Warning,
@@ -30,6 +30,25 @@ internal static partial class MqttLog
     [LoggerMessage(1025, LogLevel.Information,
         "The MQTT listener waits up to {timeout} for a peer that may have newer sessions.")]
     public static partial void WaitingForPeers(this ILogger logger, TimeSpan timeout);
+
+    [LoggerMessage(1040, LogLevel.Warning,
+        "The setting mqtt.payload-bytes-max is {own}, but sizes.payload-bytes-max limits payloads "
+        + "to {limit} bytes. To admit larger ones, raise sizes.payload-bytes-max, which can be at "
+        + "most 942 KiB.")]
+    public static partial void PayloadLimitDefeated(this ILogger logger, int own, int limit);
+
+    [LoggerMessage(1041, LogLevel.Warning,
+        "The setting mqtt.subscriptions-max is {own}, but with sizes.payload-bytes-max at {limit}, "
+        + "a persistent session has room for only about {fitting} subscriptions. Further ones are "
+        + "refused. To admit more, raise sizes.payload-bytes-max.")]
+    public static partial void SubscriptionLimitDefeated(
+        this ILogger logger, int own, int limit, int fitting);
+
+    [LoggerMessage(1042, LogLevel.Warning,
+        "The MQTT client {client} may get messages from before its shared subscription, because "
+        + "the consumer group could not begin again. {detail}")]
+    public static partial void SharedNotRestarted(
+        this ILogger logger, ClientKey client, string detail);
 
     [LoggerMessage(1026, LogLevel.Warning,
         "The message {message} reaches no MQTT client, because its subject '{subject}' is not that "

@@ -1,13 +1,13 @@
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Upkeep;
 
 /// <summary>
 /// Keeps the clients of one authenticated name from filling the topic of sessions, which would lock
-/// out all new clients. A name may use as much as remains free, so it never gets more than half.
-/// Thread-safe.
+/// out all new clients. Thread-safe.
 /// </summary>
 /// <param name="topicBytesMax">The limit of the topic's live data.</param>
 /// <param name="memoryMax">The node's limit for the memory of all latest values.</param>
@@ -18,63 +18,57 @@ internal sealed class RecordQuota(long topicBytesMax, long memoryMax, TimeProvid
         "The sessions of its name use more space than remains for all others. Stop the client "
         + "that connects with ever new ids.";
 
-    /// <summary>What the topic adds to a key and its value.</summary>
-    private const int RecordOverhead = 64;
-
-    /// <summary>What they take in memory besides their bytes.</summary>
-    private const int MemoryOverhead = 512;
-
     /// <summary>A will of this size is about as harmless as the rest of a record.</summary>
     private const int SmallWillBytes = 1024;
 
-    private readonly Lock _gate = new();
-    private readonly Dictionary<string, Charge> _charges = [];
-    private readonly Dictionary<string, long> _bytesByName = [];
-    private readonly Queue<(long At, string Key, Charge Charge)> _expired = [];
-    private long _bytes;
+    private readonly NameShares _shares =
+        new(new(topicBytesMax, memoryMax), SessionStore.KeepExpired, time);
 
-    private long BytesMax => Math.Min(topicBytesMax, memoryMax);
+    /// <summary>Returns the memory of all latest values, including those of other topics.</summary>
+    public Func<long> MemoryUsed { get; init; } = () => 0;
 
-    /// <summary>Scaled so that the quota is used up before either limit is reached.</summary>
-    private int Overhead => (int)Math.Max(RecordOverhead, MemoryOverhead * BytesMax / memoryMax);
+    /// <summary>Whether an authenticated name has a record.</summary>
+    public bool HasAuthenticated => _shares.HasAuthenticated;
 
-    public bool IsExceededBy(string name)
+    /// <summary>While all clients are anonymous, other topics do not reduce their share.</summary>
+    public bool IsExceededBy(string name) =>
+        _shares.IsExceededBy(name, HasAuthenticated ? MemoryUsed() : 0);
+
+    /// <summary>
+    /// A known client may return, unless its will could take up much more space. The space of an
+    /// admitted client is reserved.
+    /// </summary>
+    public bool Admits(ConnectionTerms terms, SessionRecord? previous)
     {
-        lock (_gate)
+        var client = terms.Client;
+        if (previous is not null && !AddsCostlyWill(terms, previous))
         {
-            ReleaseForgotten();
-            return _bytesByName.GetValueOrDefault(name) > BytesMax - _bytes;
+            return true;
         }
+
+        if (IsExceededBy(client.Name))
+        {
+            return false;
+        }
+
+        var key = SessionStore.KeyOf(client);
+        _shares.SetEndedIfUnknown(key, client.Name, Footprint.OfValue(key.Length, 0));
+        Reserve(client, SizeOf(terms.Will));
+        return true;
     }
 
-    /// <summary>A known client may return, unless its will could take up much more space.</summary>
-    public bool Admits(ConnectionTerms terms, SessionRecord? previous) =>
-        (previous is not null && !AddsCostlyWill(terms, previous))
-        || !IsExceededBy(terms.Client.Name);
+    /// <summary>
+    /// Charges the growth of a record until it is stored. Otherwise, many connections at once could
+    /// each take the same free space.
+    /// </summary>
+    public void Reserve(ClientKey client, int bytes) =>
+        _shares.Raise(SessionStore.KeyOf(client), client.Name, Footprint.OfBytes(bytes));
 
-    public void Update(string key, string name, int valueBytes)
-    {
-        var charge = new Charge(name, key.Length + valueBytes + Overhead);
-        lock (_gate)
-        {
-            Release(key);
-            _charges[key] = charge;
-            Add(name, charge.Bytes);
-        }
-    }
+    public void Update(string key, string name, int valueBytes) =>
+        _shares.Set(key, new(name, Footprint.OfValue(key.Length, valueBytes)));
 
     /// <summary>An expired record takes up its space until snapshots omit it.</summary>
-    public void NoteExpired(string key)
-    {
-        lock (_gate)
-        {
-            ReleaseForgotten();
-            if (_charges.TryGetValue(key, out var charge))
-            {
-                _expired.Enqueue((time.GetTimestamp(), key, charge));
-            }
-        }
-    }
+    public void NoteExpired(string key) => _shares.End(key);
 
     /// <summary>A will with a delay stays in its record after the connection has ended.</summary>
     private static bool AddsCostlyWill(ConnectionTerms terms, SessionRecord previous)
@@ -86,37 +80,4 @@ internal sealed class RecordQuota(long topicBytesMax, long memoryMax, TimeProvid
     private static int SizeOf(ClientMessage? will) => will is null
         ? 0
         : will.Name.Length + will.Payload.Length + will.Headers.Values.Sum(text => text.Length);
-
-    private void ReleaseForgotten()
-    {
-        while (_expired.TryPeek(out var oldest)
-            && time.GetElapsedTime(oldest.At) >= SessionStore.KeepExpired)
-        {
-            _expired.Dequeue();
-            if (ReferenceEquals(_charges.GetValueOrDefault(oldest.Key), oldest.Charge))
-            {
-                Release(oldest.Key);
-            }
-        }
-    }
-
-    private void Release(string key)
-    {
-        if (_charges.Remove(key, out var charge))
-        {
-            Add(charge.Name, -charge.Bytes);
-        }
-    }
-
-    private void Add(string name, long bytes)
-    {
-        _bytes += bytes;
-        _bytesByName[name] = _bytesByName.GetValueOrDefault(name) + bytes;
-        if (_bytesByName[name] == 0)
-        {
-            _bytesByName.Remove(name);
-        }
-    }
-
-    private sealed record Charge(string Name, int Bytes);
 }

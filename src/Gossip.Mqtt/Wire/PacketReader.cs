@@ -13,6 +13,9 @@ internal sealed class PacketReader(int maxPacketBytes)
     private const byte ConnectHeader = 0x10;
     private const int FixedHeaderBytesMax = 5;
 
+    private const string LimitSource =
+        "It follows from sizes.payload-bytes-max, or from mqtt.payload-bytes-max if that is lower.";
+
     private bool _hasConnected;
 
     public bool IsVersion5 { get; private set; }
@@ -67,7 +70,9 @@ internal sealed class PacketReader(int maxPacketBytes)
         var start = bytes.Length - fields.Remaining;
         var limit = _hasConnected ? maxPacketBytes : Math.Min(maxPacketBytes, ConnectBytesMax);
         return start + length <= limit ? (bytes[0], start, length) : throw new MqttRefusalException(
-            Reason.PacketTooLarge, $"A packet has {start + length} bytes; the limit is {limit}.");
+            Reason.PacketTooLarge,
+            $"A packet has {start + length} bytes, but the limit is {limit}. "
+            + (limit == ConnectBytesMax ? "That is the most for a CONNECT." : LimitSource));
     }
 
     private void ReadVersion(ReadOnlySpan<byte> connect)

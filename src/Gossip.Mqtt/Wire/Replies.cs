@@ -23,6 +23,13 @@ internal static class Replies
             _ => null,
         };
 
+    /// <summary>Changes the reason in an answer from <see cref="ToPublish"/>.</summary>
+    public static void SetReason(MqttPacket answer, Reason reason)
+    {
+        (answer as MqttPubAckPacket)?.ReasonCode = (MqttPubAckReasonCode)reason;
+        (answer as MqttPubRecPacket)?.ReasonCode = (MqttPubRecReasonCode)reason;
+    }
+
     /// <summary>Returns null if version 3.1.1 requires closing without an answer.</summary>
     public static MqttPacket? RefuseConnect(Reason reason, bool isVersion5)
     {

@@ -22,7 +22,7 @@ public sealed class MqttKeyTests : IDisposable
         Row("anonymous.deny-subscribe", "[a]", "NotAuthorized", (_, c) => c.SubscribeAsync("a")),
         Row("topic", "plant", "OK", (rig, _) => StatusOfAsync(rig, "/topics/plant")),
         Row("clients-topic", "plant", "OK", (rig, _) => StatusOfAsync(rig, "/topics/plant")),
-        Row("payload-bytes-max", "2", "PacketTooLarge", (_, c) => c.PublishAsync("a", "123")),
+        Row("payload-bytes-max", "2", "QuotaExceeded", (_, c) => c.PublishAsync("a", "123")),
         Row("name-bytes-max", "2", "TopicNameInvalid", (_, c) => c.PublishAsync("abc")),
         Row("subscriptions-max", "1", "QuotaExceeded", (_, c) => SubscribeTwiceAsync(c, "")),
         Row("shared-subscriptions-max", "1", "QuotaExceeded",

@@ -54,7 +54,7 @@ public sealed class LimitTests
         var bystander = await brokers.SubscriberAsync(0, "bystander", "#");
         (string Hex, int Reason)[] packets =
         [
-            ("30040001FF00", 0x81), ("30FFFFFF7F", 0x95), ("3009000161000102030405", 0x95),
+            ("30040001FF00", 0x81), ("30FFFFFF7F", 0x95),
             ("300400012300", 0x90), ("3006000361616100", 0x90), ("300700016103230000", 0x94),
             ("3006000003230001", 0x82),
         ];

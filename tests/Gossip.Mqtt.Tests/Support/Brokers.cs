@@ -29,15 +29,19 @@ internal sealed class Brokers(TestCluster cluster, MqttOptions options, ILoggerF
 
     public static async Task<Brokers> StartAsync(
         int nodes, MqttOptions? options = null, GossipRetentionOptions? retention = null,
-        ILoggerFactory? logs = null)
+        ILoggerFactory? logs = null, GossipLimitOptions? sizes = null)
     {
         logs ??= NullLoggerFactory.Instance;
         var cluster = await TestCluster.StartAsync(nodes, null, new()
         {
             Topics = ["mqtt", "mqtt.clients"],
             LoggerFactory = logs,
-            ConfigureNode = (_, node) =>
-                node with { MembersOnly = true, Retention = retention ?? node.Retention },
+            ConfigureNode = (_, node) => node with
+            {
+                MembersOnly = true,
+                Retention = retention ?? node.Retention,
+                Sizes = sizes ?? node.Sizes,
+            },
         });
         var brokers = new Brokers(cluster, options ?? Defaults, logs);
         await brokers.WaitForPeersAsync(nodes - 1);

@@ -20,16 +20,12 @@ internal static class Buckets
     public const string KeyHeader = "partition-key";
 
     private const string KeylessPrefix = "mqtt-spread-";
-    private const int KeylessDigits = 32;
 
     /// <summary>
     /// Whether a group ignores partition keys, as those of MQTT's shared subscriptions do. It
     /// follows from the name, so that the workers of a group cannot disagree about it.
     /// </summary>
-    public static bool AreKeylessIn(string group) =>
-        group.Length == KeylessPrefix.Length + KeylessDigits
-        && group.StartsWith(KeylessPrefix, StringComparison.Ordinal)
-        && group[KeylessPrefix.Length..].All(char.IsAsciiHexDigitLower);
+    public static bool AreKeylessIn(string group) => GroupId.IsMqttName(group, KeylessPrefix);
 
     /// <summary>The copies of a message share a bucket, so that one worker sees them all.</summary>
     public static int Of(EntryId entry, int index, Payload payload, bool isKeyless = false) =>

@@ -8,11 +8,27 @@ internal readonly record struct GroupId(TopicId Topic, string Name)
 
     private const string DeadLetterPrefix = "dead-letters/";
 
+    private const int MqttHashDigits = 32;
+
     /// <summary>
     /// The name contains the id of the source, so that every node can tell whose access rules
     /// apply to it. See <see cref="SharedTopics"/>.
     /// </summary>
     public TopicRef DeadLetterTopic => TopicRef.Public(new($"{DeadLetterPrefix}{Name}/{Topic}"));
+
+    /// <summary>
+    /// MQTT's shared subscriptions never give up on a message, so members do not join a dead-letter
+    /// topic for their groups in advance.
+    /// </summary>
+    public bool ExpectsDeadLetters =>
+        !Buckets.AreKeylessIn(Name) && !IsMqttName(Name, "mqtt-share-");
+
+    /// <summary>Whether a name consists of a prefix and the hash of a shared subscription.
+    /// </summary>
+    public static bool IsMqttName(string name, string prefix) =>
+        name.Length == prefix.Length + MqttHashDigits
+        && name.StartsWith(prefix, StringComparison.Ordinal)
+        && name[prefix.Length..].All(char.IsAsciiHexDigitLower);
 
     public static bool IsName(string name) => name.Length is > 0 and <= NameLengthMax
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-');

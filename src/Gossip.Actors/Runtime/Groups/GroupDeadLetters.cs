@@ -59,16 +59,24 @@ internal sealed class GroupDeadLetters(
 
     /// <inheritdoc cref="DeadLetterIndex.Count"/>
     public long Count(GroupId group, GroupState state) =>
-        Follow(group, state.Epoch.SentBack).Count(state.Epoch.SentBack);
+        MayHaveLetters(group) ? Follow(group, state.Epoch.SentBack).Count(state.Epoch.SentBack) : 0;
 
     /// <inheritdoc cref="DeadLetterIndex.ListAsync"/>
     public async Task<List<FailedMessage>> ListAsync(
         GroupId group, GroupState state, CancellationToken stop)
     {
+        if (!MayHaveLetters(group))
+        {
+            return [];
+        }
+
         await JoinAsync(group).ConfigureAwait(false);
         var closed = state.Epoch.SentBack;
         return await Follow(group, closed).ListAsync(closed, stop).ConfigureAwait(false);
     }
+
+    private bool MayHaveLetters(GroupId group) =>
+        group.ExpectsDeadLetters || topics.Has(group.DeadLetterTopic.Id);
 
     /// <summary>While the job fails, the count of dead letters remains an upper bound.</summary>
     private RunningJob StartFollowing(GroupId group, DeadLetterIndex index) => jobs.Start(new(

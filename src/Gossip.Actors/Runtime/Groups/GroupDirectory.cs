@@ -85,7 +85,10 @@ internal sealed class GroupDirectory(
                 && GroupRows.Decode(bytes, changes, out isDamaged) is { } state)
             {
                 this[id].View = this[id].View with { State = state };
-                deadLetters.Follow(id, state.Epoch.SentBack);
+                if (id.ExpectsDeadLetters)
+                {
+                    deadLetters.Follow(id, state.Epoch.SentBack);
+                }
             }
 
             if (isDamaged)
@@ -112,7 +115,7 @@ internal sealed class GroupDirectory(
         }
 
         // Every member replicates the dead letters, so that they outlive the workers.
-        if (view.State.Exists && !before.State.Exists)
+        if (view.State.Exists && !before.State.Exists && view.Id.ExpectsDeadLetters)
         {
             _ = deadLetters.TryJoinAsync(view.Id);
         }

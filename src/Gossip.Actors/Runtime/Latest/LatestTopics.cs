@@ -19,6 +19,8 @@ internal sealed class LatestTopics(LatestParts parts, Func<TopicName, bool> hasA
 
     public long MemoryLimit => parts.Memory.Limit;
 
+    public long MemoryUsed => parts.Memory.Used;
+
     public LatestTopic? Find(TopicId topic) => _open.GetValueOrDefault(topic);
 
     public IEnumerable<NodeProblem> FindProblems() =>

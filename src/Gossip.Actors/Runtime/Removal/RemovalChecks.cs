@@ -13,8 +13,8 @@ internal sealed class RemovalChecks(
     public async Task CheckLeaveAsync(TopicRef[] topics, bool force, CancellationToken stop)
     {
         var name = topics[0].Name;
-        if (groups.Directory.All.FirstOrDefault(group =>
-            group.View.State.Exists && group.Id.DeadLetterTopic.Name == name) is { } group)
+        if (groups.Directory.All.FirstOrDefault(group => group.Id.ExpectsDeadLetters
+            && group.View.State.Exists && group.Id.DeadLetterTopic.Name == name) is { } group)
         {
             throw Refused(name, "left",
                 $"it has the dead letters of consumer group '{group.Id.Name}'. Purge it, or leave "

@@ -39,8 +39,8 @@ internal static class PublishValidator
                 throw new GossipException(
                     "payload-too-large",
                     $"Message {i} has {payloads[i].Data.Length} bytes, but the limit is "
-                    + $"{sizes.PayloadBytesMax} (payload-bytes-max). Store the content elsewhere "
-                    + "and publish a reference to it.");
+                    + $"{sizes.PayloadBytesMax} (sizes.payload-bytes-max). Store the content "
+                    + "elsewhere and publish a reference to it.");
             }
         }
     }

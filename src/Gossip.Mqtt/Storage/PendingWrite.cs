@@ -1,0 +1,23 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Messages;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Storage;
+
+/// <summary>A client's message on its way into the topic.</summary>
+internal sealed class PendingWrite(ClientMessage message, LatestWrite write, MqttPacket? answer)
+{
+    public ClientMessage Message => message;
+
+    public LatestWrite Write { get; private set; } = write;
+
+    /// <summary>The packet that promises the write. It is null for QoS 0.</summary>
+    public MqttPacket? Answer => answer;
+
+    /// <summary>Says why the message is not stored. It is null unless there is no room.</summary>
+    public string? Refusal { get; set; }
+
+    /// <summary>Makes it a message that only subscribers get, and that therefore needs no room.
+    /// </summary>
+    public void DropKey() => Write = LatestWrite.WithoutKey(Write.Message);
+}

@@ -1,0 +1,138 @@
+using Gossip.Mqtt.Delivery;
+using MQTTnet.Packets;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>A shared subscription ends with its last session, and leaves nothing behind.</summary>
+public sealed class SharedEndTests
+{
+    private const string Filter = "$share/g/x";
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    public async Task A_later_subscriber_gets_nothing_from_the_time_between(
+        int nodes, bool isPeerDown)
+    {
+        await using var brokers = await Brokers.StartAsync(nodes);
+        var first = await brokers.SubscriberAsync(nodes - 1, "first", Filter);
+        await EndAsync(brokers, first);
+        if (isPeerDown)
+        {
+            await brokers.CrashAsync(1);
+        }
+
+        await (await brokers.ConnectAsync(0, "p")).PublishAllAsync("x", ["1", "2", "3"]);
+        var later = await brokers.SubscriberAsync(0, "later", Filter);
+
+        await brokers.PublishAsync(0, "x", "new");
+        await later.ExpectTextsAsync("new");
+        await brokers.Cluster[0].Node.Groups
+            .WaitUntilIdleAsync("mqtt", SharedSubscriptions.GroupOf(Filter))
+            .WaitAsync(Brokers.Patience);
+        Assert.Equal(1, brokers[0].Status().MessagesSent);
+        Assert.Empty(await ListDeadLetterTopicsAsync(brokers));
+    }
+
+    [Fact]
+    public async Task A_new_member_gets_what_waits_for_a_sleeping_one()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        await (await brokers.SubscriberAsync(0, "sleeper", Filter)).DisconnectAsync();
+        await brokers.PublishAsync(0, "x", "waiting");
+
+        var other = await brokers.SubscriberAsync(0, "other", Filter);
+
+        await other.ExpectTextsAsync("waiting");
+    }
+
+    [Fact]
+    public async Task A_member_beyond_a_partition_gets_the_messages_that_were_skipped()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await EndAsync(brokers, await brokers.SubscriberAsync(0, "first", Filter));
+        await brokers.PartitionAsync();
+        await (await brokers.SubscriberAsync(1, "unknown", Filter)).DisconnectAsync();
+        await brokers.PublishAsync(0, "x", "skipped");
+
+        // With the second restart, this side's progress wins over that of the other side.
+        for (var i = 0; i < 2; i++)
+        {
+            await UnsubscribeAsync(await brokers.SubscriberAsync(0, $"later{i}", Filter));
+        }
+
+        await brokers.HealAsync();
+
+        await (await brokers.ConnectAsync(1, "unknown")).ExpectTextsAsync("skipped");
+    }
+
+    [Fact]
+    public async Task The_groups_of_one_packet_are_joined_together()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var client = await brokers.ConnectAsync(0, "many");
+        var groups = brokers.Cluster[0].Node.Groups;
+
+        await client.SendAsync(new MqttSubscribePacket
+        {
+            PacketIdentifier = 1,
+            TopicFilters = [.. Enumerable.Range(0, 20)
+                .Select(n => new MqttTopicFilter { Topic = $"$share/g/{n}" })],
+        });
+
+        var answer = await client.ExpectAsync<MqttSubAckPacket>();
+        Assert.All(answer.ReasonCodes, code => Assert.Equal(0, (int)code));
+        Assert.Equal(20, groups.List().Count(group => group.Workers.Any(SharedGroup.HasJoined)));
+    }
+
+    [Fact]
+    public async Task Only_the_empty_dead_letter_topics_of_shared_subscriptions_are_left()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        await (await brokers.SubscriberAsync(0, "sleeper", Filter)).DisconnectAsync();
+        await brokers[0].DisposeAsync();
+        var node = brokers.Cluster[0].Node;
+        var (group, source) = (SharedGroup.Of(Filter), node.GetTopic(new("mqtt")).Id);
+        string[] kept = [NameOf("application"), NameOf(SharedGroup.Of("$share/g/y").Name)];
+        foreach (var topic in kept.Append(NameOf(group.Name)).Append(NameOf(group.KeyedName)))
+        {
+            await node.UseAsync(topic, default);
+        }
+
+        await node.PublishAsync(kept[1], "letter");
+
+        await brokers.StartListenerAsync(0);
+
+        await Brokers.UntilAsync(() => new[] { group.Name, group.KeyedName }
+            .All(name => node.Find(new(NameOf(name))) is null));
+        Assert.Equal(kept, await ListDeadLetterTopicsAsync(brokers));
+
+        string NameOf(string name) => $"dead-letters/{name}/{source}";
+    }
+
+    private static async Task UnsubscribeAsync(RawClient member)
+    {
+        await member.SendAsync(
+            new MqttUnsubscribePacket { PacketIdentifier = 1, TopicFilters = [Filter] });
+        await member.ExpectAsync<MqttUnsubAckPacket>();
+    }
+
+    /// <summary>Unsubscribes the last member, and waits until the other nodes know that.</summary>
+    private static async Task EndAsync(Brokers brokers, RawClient member)
+    {
+        var nodes = brokers.Cluster.Nodes.Select(node => node.Node).ToList();
+        await Brokers.UntilAsync(() => nodes.All(node => node.Groups.List().Count == 1));
+        await UnsubscribeAsync(member);
+        if (nodes.Count > 1)
+        {
+            await Brokers.UntilAsync(
+                () => nodes.All(node => node.Groups.List().All(g => g.Workers.Count == 0)));
+            await brokers.Cluster.WaitForConvergenceAsync();
+        }
+    }
+
+    private static async Task<IEnumerable<string>> ListDeadLetterTopicsAsync(Brokers brokers) =>
+        (await brokers.Cluster[0].Node.TopicsAsync()).Select(topic => topic.Name.Value)
+            .Where(name => name.StartsWith("dead-letters/", StringComparison.Ordinal)).Order();
+}

@@ -1,0 +1,112 @@
+using Gossip.Tests.Nodes;
+using MQTTnet.Packets;
+using MQTTnet.Protocol;
+
+namespace Gossip.Mqtt.Tests;
+
+public sealed class SizeLimitTests
+{
+    private const int KiB = 1024;
+
+    [Fact]
+    public async Task A_persistent_session_has_2000_ordinary_subscriptions_by_default()
+    {
+        using var logs = new LoggedWarnings();
+        await using var brokers = await Brokers.StartAsync(1, logs: logs);
+        var filters = Enumerable.Range(0, 2001).Select(n => $"{n}".PadLeft(60, 'x')).ToArray();
+        var client = await brokers.ConnectAsync(0, "home");
+
+        // Each SUBSCRIBE stores the whole record, so only the last ones are sent singly.
+        Assert.DoesNotContain(0x97, await SubscribeAsync(client, filters[..1980]));
+        foreach (var filter in filters[1980..2000])
+        {
+            Assert.Equal(1, await client.SubscribeAsync(filter));
+        }
+
+        Assert.Equal(0x97, await client.SubscribeAsync(filters[2000]));
+        await client.DisconnectAsync();
+        await brokers.PublishAsync(0, filters[1999], "heard");
+        await (await brokers.ConnectAsync(0, "home")).ExpectTextsAsync("heard");
+        Assert.Single(logs.With("mqtt.subscriptions-max"));
+    }
+
+    [Fact]
+    public async Task A_subscription_that_does_not_fit_into_the_record_is_refused()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var filters = Enumerable.Range(0, 270).Select(n => $"{n}".PadLeft(1000, 'x')).ToArray();
+        var client = await brokers.ConnectAsync(0, "many");
+        var clean = await brokers.ConnectAsync(0, "clean", c => c.SessionExpiryInterval = 0);
+
+        var codes = await SubscribeAsync(client, filters);
+
+        Assert.Equal([1, 0x97], codes.Distinct());
+        Assert.Equal(0, await client.SubscribeAsync(filters[0], qos: 0));
+        var records = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
+        var record = await records.GetAsync("client//many");
+        Assert.InRange(record!.Value.Length, 200 * KiB, 208 * KiB);
+        Assert.DoesNotContain(0x97, await SubscribeAsync(clean, filters));
+    }
+
+    [Fact]
+    public async Task The_limit_of_the_node_is_enough_to_admit_large_messages()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(2, sizes: new() { PayloadBytesMax = 900 * KiB });
+        var subscriber = await brokers.SubscriberAsync(1, "s", "devices");
+        var text = new string('x', 900 * KiB);
+
+        await brokers.PublishAsync(0, "devices", text, retain: true);
+
+        await subscriber.ExpectTextsAsync(text);
+    }
+
+    [Fact]
+    public async Task A_limit_that_the_node_defeats_is_reported_and_not_announced()
+    {
+        using var logs = new LoggedWarnings();
+        var options = Brokers.Defaults with { MaxPayloadBytes = 1 << 20, MaxSubscriptions = 5000 };
+
+        await using var brokers = await Brokers.StartAsync(1, options, logs: logs);
+
+        Assert.Collection(
+            logs.With("sizes.payload-bytes-max"),
+            line => Assert.Contains("mqtt.payload-bytes-max is 1048576", line),
+            line => Assert.Contains("mqtt.subscriptions-max is 5000", line));
+        Assert.Equal(279_552u, (await brokers.ConnectAsync(0, "c")).ConnAck.MaximumPacketSize);
+    }
+
+    [Fact]
+    public async Task A_payload_above_the_limit_is_refused_alone_in_version_5()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(1, Brokers.Defaults with { MaxPayloadBytes = 4 });
+        var subscriber = await brokers.SubscriberAsync(0, "s", "a");
+        var client = await brokers.ConnectAsync(0, "new");
+        var old = await brokers.ConnectAsync(0, "old", isVersion5: false);
+
+        await old.SendAsync(RawClient.Publish("a", "large"));
+        Assert.Null(await old.ReadAsync());
+        await client.SendAsync(
+            RawClient.Publish("a", "large", qos: 0), RawClient.Publish("a", "large", qos: 2));
+
+        Assert.Equal(0x97, (int)(await client.ExpectAsync<MqttPubRecPacket>()).ReasonCode);
+        Assert.Equal(0x97, await client.PublishAsync("a", "large"));
+        Assert.Equal(0, await client.PublishAsync("a", "fits"));
+        await subscriber.ExpectTextsAsync("fits");
+        Assert.Equal(4, brokers[0].Status().Refusals["packet-too-large"]);
+    }
+
+    private static async Task<int[]> SubscribeAsync(RawClient client, string[] filters)
+    {
+        const MqttQualityOfServiceLevel Qos = MqttQualityOfServiceLevel.AtLeastOnce;
+        await client.SendAsync(new MqttSubscribePacket
+        {
+            PacketIdentifier = 1,
+            TopicFilters = [.. filters.Select(
+                filter => new MqttTopicFilter { Topic = filter, QualityOfServiceLevel = Qos })],
+        });
+        var answer = await client.ExpectAsync<MqttSubAckPacket>();
+        return [.. answer.ReasonCodes.Select(code => (int)code)];
+    }
+}
