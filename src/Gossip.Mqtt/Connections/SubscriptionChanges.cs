@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
@@ -14,6 +15,10 @@ namespace Gossip.Mqtt.Connections;
 internal sealed class SubscriptionChanges(
     ListenerParts parts, ActiveSession session, PacketSender sender)
 {
+    /// <summary>The hash of the record that the last answer waited for, without its progress.
+    /// </summary>
+    private byte[] _savedContent = [];
+
     private SubscriptionList Subscriptions => session.State.Subscriptions;
 
     private RecordRoom Room => field ??= new(
@@ -142,10 +147,30 @@ internal sealed class SubscriptionChanges(
         return MqttUnsubscribeReasonCode.Success;
     }
 
-    private Task SaveAsync() => session.Record.IsPersistent
-        ? parts.Records.SaveForAnswerAsync(
-            session.NextRecord(parts.Live.Place), session.Control.Closing)
-        : Task.CompletedTask;
+    /// <summary>
+    /// Many clients repeat their subscriptions one by one after each connect. Waiting for the whole
+    /// record each time would write a number of bytes that grows with the square.
+    /// </summary>
+    private async Task SaveAsync()
+    {
+        if (!session.Record.IsPersistent)
+        {
+            return;
+        }
+
+        var record = session.NextRecord(parts.Live.Place);
+        var content = SHA256.HashData(
+            SessionRecordFormat.Encode(record with { Writes = 0, SeenAt = default, Cursor = "" }));
+        if (content.SequenceEqual(_savedContent))
+        {
+            session.RequestSave();
+            return;
+        }
+
+        await parts.Records.SaveForAnswerAsync(record, session.Control.Closing)
+            .ConfigureAwait(false);
+        _savedContent = content;
+    }
 
     private RetainedScan? FindPendingScan()
     {

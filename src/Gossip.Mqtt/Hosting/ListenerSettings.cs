@@ -38,7 +38,7 @@ internal record ListenerSettings
 
     public int ConnectionsMax { get; init; } = Defaults.MaxConnections;
 
-    public int? PayloadBytesMax { get; init; }
+    public long? PayloadBytesMax { get; init; }
 
     public int NameBytesMax { get; init; } = Defaults.MaxNameBytes;
 
@@ -79,7 +79,7 @@ internal record ListenerSettings
         Keep = Keep,
         KeepBytes = KeepBytes,
         MaxConnections = ConnectionsMax,
-        OwnPayloadLimit = PayloadBytesMax,
+        OwnPayloadLimit = (int?)PayloadBytesMax,
         MaxNameBytes = NameBytesMax,
         MaxSubscriptions = SubscriptionsMax,
         MaxSharedSubscriptions = SharedSubscriptionsMax,

@@ -68,12 +68,15 @@ public sealed class SharedEndTests
     }
 
     [Fact]
-    public async Task The_groups_of_one_packet_are_joined_together()
+    public async Task The_groups_of_one_packet_do_not_wait_for_each_other()
     {
         await using var brokers = await Brokers.StartAsync(1);
         var client = await brokers.ConnectAsync(0, "many");
         var groups = brokers.Cluster[0].Node.Groups;
 
+        // A node has one worker in a group, so the listener never joins the first one.
+        await using var obstacle = await groups.JoinAsync(
+            "mqtt", SharedSubscriptions.GroupOf("$share/g/0"), new() { JoinTimeout = default });
         await client.SendAsync(new MqttSubscribePacket
         {
             PacketIdentifier = 1,
@@ -81,9 +84,7 @@ public sealed class SharedEndTests
                 .Select(n => new MqttTopicFilter { Topic = $"$share/g/{n}" })],
         });
 
-        var answer = await client.ExpectAsync<MqttSubAckPacket>();
-        Assert.All(answer.ReasonCodes, code => Assert.Equal(0, (int)code));
-        Assert.Equal(20, groups.List().Count(group => group.Workers.Any(SharedGroup.HasJoined)));
+        await Brokers.UntilAsync(() => groups.List().Count == 20);
     }
 
     [Fact]

@@ -49,6 +49,20 @@ public sealed class SizeLimitTests
     }
 
     [Fact]
+    public async Task A_repeated_subscription_does_not_wait_for_its_record()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var client = await brokers.SubscriberAsync(0, "c", "a");
+        var before = brokers[0].Status().AnswersWithoutCopy;
+
+        await client.SubscribeAsync("a");
+        Assert.Equal(before, brokers[0].Status().AnswersWithoutCopy);
+
+        await client.SubscribeAsync("a", qos: 0);
+        Assert.Equal(before + 1, brokers[0].Status().AnswersWithoutCopy);
+    }
+
+    [Fact]
     public async Task The_limit_of_the_node_is_enough_to_admit_large_messages()
     {
         await using var brokers =
