@@ -22,6 +22,7 @@ internal sealed class ListenerParts
     private readonly ConnectionUpkeep _upkeep;
     private readonly StalledClients _stalled;
     private readonly QueueSaver _queueSaver;
+    private readonly RetainedQuota _retained;
 
     private ListenerParts(
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
@@ -31,6 +32,12 @@ internal sealed class ListenerParts
         _peers = peers;
         Context = context;
         Topic = topic;
+        Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time)
+        {
+            MemoryUsed = () => context.Node.LatestMemoryUsed,
+        };
+        _retained = new(context, topic, () => Quota.HasAuthenticated);
+        Writer = new(topic, _retained);
         Messages = new(context, topic);
         Records = new(context, clientsTopic);
         Clients = new(context.Options.MaxConnections);
@@ -39,7 +46,7 @@ internal sealed class ListenerParts
         Handover = new(context, Roster, _channel, Clients);
         Pauses = new(context, Handover);
         Gate = new(context, peers);
-        Wills = new(context, topic, Records, Roster);
+        Wills = new(context, topic, Records, Roster, _retained);
         Exchanges = new(context, topic, Messages);
         Live = new(context, Messages, Clients, end);
         CatchUp = new(Messages, Live);
@@ -47,10 +54,10 @@ internal sealed class ListenerParts
         _queueSaver = new(context, Messages, queues, Records);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
         Shared = new(context, topic.Values.Topic, peers);
-        Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time);
         Directory = new(context, Records, Clients, Roster, Quota, silence, peers);
         _settler = new(context, Records, Wills, Directory, Clients, silence, Gate, Pauses);
         _upkeep = new(Clients, Records, Live, Pauses);
+        Restarts = new(context, Messages, clientsTopic, Records, Directory, peers);
         _stalled = new(Clients, context.Options.MaxStalledBytes);
     }
 
@@ -59,6 +66,8 @@ internal sealed class ListenerParts
     public ListenerTopic Topic { get; }
 
     public MessageStore Messages { get; }
+
+    public MessageWriter Writer { get; }
 
     public WillPublisher Wills { get; }
 
@@ -71,6 +80,8 @@ internal sealed class ListenerParts
     public CatchUpScheduler CatchUp { get; }
 
     public OfflineQueues Queues { get; }
+
+    public SharedRestarts Restarts { get; }
 
     public SharedSubscriptions Shared { get; }
 
@@ -144,6 +155,11 @@ internal sealed class ListenerParts
             Repeat(
                 "write its heartbeat", Context.Options.HeartbeatInterval,
                 _settler.SendHeartbeatAsync),
+            Repeat("follow the retained messages", retry, _retained.RunAsync),
+            Repeat("check skipped shared messages", GroupCleanupInterval, Restarts.RepairAsync),
+            Repeat(
+                "leave unused topics", LeftoverTopics.Interval,
+                _ => LeftoverTopics.LeaveEmptyAsync(Context.Node, stop)),
             Repeat(
                 "delete unused groups", GroupCleanupInterval,
                 _ => Shared.DeleteUnusedAsync(Directory.SharedFilters, stop)),

@@ -40,7 +40,7 @@ internal record ListenerSettings
 
     public int ConnectionsMax { get; init; } = Defaults.MaxConnections;
 
-    public int PayloadBytesMax { get; init; } = Defaults.MaxPayloadBytes;
+    public long? PayloadBytesMax { get; init; }
 
     public int NameBytesMax { get; init; } = Defaults.MaxNameBytes;
 
@@ -84,7 +84,7 @@ internal record ListenerSettings
         KeepBytes = KeepBytes,
         MaxQueueBytes = QueueBytesMax,
         MaxConnections = ConnectionsMax,
-        MaxPayloadBytes = PayloadBytesMax,
+        OwnPayloadLimit = (int?)PayloadBytesMax,
         MaxNameBytes = NameBytesMax,
         MaxSubscriptions = SubscriptionsMax,
         MaxSharedSubscriptions = SharedSubscriptionsMax,

@@ -10,7 +10,8 @@ namespace Gossip.Mqtt.Storage;
 
 /// <summary>Publishes the will of a session record, if it has one.</summary>
 internal sealed class WillPublisher(
-    ListenerContext context, ListenerTopic topic, SessionStore records, ListenerRoster roster)
+    ListenerContext context, ListenerTopic topic, SessionStore records, ListenerRoster roster,
+    RetainedQuota quota)
 {
     public async Task PublishAsync(SessionRecord record, bool wasPaused, CancellationToken stop)
     {
@@ -85,6 +86,11 @@ internal sealed class WillPublisher(
         {
             Version = version,
         };
+        if (will.IsRetained)
+        {
+            await quota.ThrowIfExceededAsync(will, write, stop).ConfigureAwait(false);
+        }
+
         try
         {
             await topic.WriteAsync([write], answers: 0, stop).ConfigureAwait(false);
