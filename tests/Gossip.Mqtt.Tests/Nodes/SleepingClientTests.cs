@@ -158,7 +158,8 @@ public sealed class SleepingClientTests
         await SleepAsync(brokers, "s");
         var values = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt");
         var now = LatestWrite.VersionAt(TimeProvider.System.GetUtcNow());
-        await values.WriteAsync([Write("new", now), Write("old", now - 1)]);
+        await values.WriteAsync([Write("new", now)]);
+        await values.WriteAsync([Write("old", now - 1)]);
         await Brokers.UntilAsync(
             async () => await StoredAsync(brokers, "s") is { Messages.Count: 2 });
 
