@@ -42,6 +42,8 @@ public sealed partial class DomainTagTests
             1, "names the row of a topic in the application's table, and is never signed"),
         ["src/Gossip.Mqtt/Delivery/SharedGroup.cs"] = (
             1, "shortens a filter to the name of a group, and is never signed by itself"),
+        ["src/Gossip.Mqtt/Sessions/OfflineQueue.cs"] = (
+            1, "shortens the filters of a session for a comparison, and is never signed by itself"),
         ["src/Gossip.Mqtt/Storage/WillPublisher.cs"] = (
             1, "shortens a client's name for a message id, and is never signed by itself"),
         ["Entities/Runtime/EntityRegion.Commands.cs"] = (

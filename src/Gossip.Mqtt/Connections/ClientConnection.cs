@@ -109,8 +109,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         ActiveSession session, SessionLifecycle lifecycle)
     {
         var sender = new PacketSender(parts, session, link.Output);
-        var publishes = new PublishBatcher(parts, session, sender, _abort.Token);
-        var input = new PacketInput(parts, _control, link.Input, _reader, lifecycle.RecoverAsync);
+        var recover = lifecycle.RecoverIfPausedAsync;
+        var publishes = new PublishBatcher(parts, session, sender, recover, _abort.Token);
+        var input = new PacketInput(parts.Context.Time, _control, link.Input, _reader, recover);
         var receiver =
             new PacketReceiver(session, input, sender, publishes, new(parts, session, sender));
         _control.NoteActivity();

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Gossip.Mqtt.Delivery;
-using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using static Gossip.Mqtt.Delivery.ConnectionControl;
@@ -11,8 +10,8 @@ namespace Gossip.Mqtt.Connections;
 /// <summary>The packets of one client. It finds pings that are stuck behind a waiting packet.
 /// </summary>
 internal sealed class PacketInput(
-    ListenerParts parts, ConnectionControl control, PipeReader input, PacketReader reader,
-    Func<PauseWatch.Pause, Task> recover)
+    TimeProvider time, ConnectionControl control, PipeReader input, PacketReader reader,
+    Func<Task> recoverIfPaused)
 {
     /// <summary>Bounds what a client can make the listener buffer while a packet waits.</summary>
     private const int LookAheadBytesMax = 512 * 1024;
@@ -39,7 +38,7 @@ internal sealed class PacketInput(
         control.Reader = reading.IsCompleted ? ReaderState.Busy : ReaderState.Idle;
         await reading.ConfigureAwait(false);
         control.Reader = ReaderState.Busy;
-        await RecoverIfPausedAsync().ConfigureAwait(false);
+        await recoverIfPaused().ConfigureAwait(false);
         return true;
     }
 
@@ -60,11 +59,19 @@ internal sealed class PacketInput(
         return null;
     }
 
+    /// <summary>Returns the next whole packet if it has a type, or else leaves it.</summary>
+    public T? TryRead<T>()
+        where T : MqttPacket
+    {
+        var rest = _buffer;
+        return TryPeek(ref rest) is { Content: T } ? (T)TryRead()!.Value.Content : null;
+    }
+
     /// <summary>Waits for the work of a packet, and reports each ping that arrives meanwhile.
     /// </summary>
     public async Task WaitAsync(Task work, Action answerPing)
     {
-        await work.WaitAsync(LookAheadDelay, parts.Context.Time)
+        await work.WaitAsync(LookAheadDelay, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
@@ -89,7 +96,7 @@ internal sealed class PacketInput(
             control.Reader = ReaderState.Busy;
         }
 
-        await RecoverIfPausedAsync().ConfigureAwait(false);
+        await recoverIfPaused().ConfigureAwait(false);
     }
 
     /// <summary>Gives the buffer back to the connection.</summary>
@@ -102,9 +109,6 @@ internal sealed class PacketInput(
             _buffer = default;
         }
     }
-
-    private Task RecoverIfPausedAsync() =>
-        parts.Pauses.Check() is { } pause ? recover(pause) : Task.CompletedTask;
 
     private async ValueTask ReadAsync()
     {

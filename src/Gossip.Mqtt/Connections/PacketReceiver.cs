@@ -76,14 +76,28 @@ internal sealed class PacketReceiver(
 
     private async Task HandleAfterPublishesAsync(MqttPacket packet)
     {
+        // The input must be read before the first wait, during which it is searched for pings.
+        var wishes = packet is MqttSubscribePacket first ? ReadSubscribes(first) : null;
         await publishes.Idle.WaitAsync(session.Control.Closing).ConfigureAwait(false);
         await (packet switch
         {
-            MqttSubscribePacket subscribe => subscriptions.SubscribeAsync(subscribe),
+            MqttSubscribePacket => subscriptions.SubscribeAsync(wishes!),
             MqttUnsubscribePacket unsubscribe => subscriptions.UnsubscribeAsync(unsubscribe),
             _ => Task.CompletedTask,
         }).ConfigureAwait(false);
         session.Wake();
+    }
+
+    /// <summary>Adds the SUBSCRIBEs that follow directly, so that they share one write.</summary>
+    private List<MqttSubscribePacket> ReadSubscribes(MqttSubscribePacket first)
+    {
+        List<MqttSubscribePacket> packets = [first];
+        while (input.TryRead<MqttSubscribePacket>() is { } next)
+        {
+            packets.Add(next);
+        }
+
+        return packets;
     }
 
     private bool TryHandle(ClientPacket packet)

@@ -1,4 +1,3 @@
-using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
@@ -14,7 +13,8 @@ namespace Gossip.Mqtt.Connections;
 /// the next contains all that has arrived meanwhile.
 /// </summary>
 internal sealed class PublishBatcher(
-    ListenerParts parts, ActiveSession session, PacketSender sender, CancellationToken abort)
+    ListenerParts parts, ActiveSession session, PacketSender sender, Func<Task> recoverIfPaused,
+    CancellationToken abort)
 {
     /// <summary>About what fits into one entry. Beyond it, the socket is not read.</summary>
     private const int BatchBytesMax = 512 * 1024;
@@ -37,9 +37,6 @@ internal sealed class PublishBatcher(
         var write = (message is { IsRetained: true }
             ? message.From(session.Record.Connection)
             : message)?.ToWrite(parts.Context.Options.PartitionBy);
-        write = session.Control.WaitingSince is { } since && write is { Key: not null }
-            ? write with { Version = LatestWrite.VersionAt(since) }
-            : write;
         using var scope = session.Gate.EnterScope();
         var batch = _waiting ??= new();
         var isRepeat = message is not null
@@ -191,6 +188,12 @@ internal sealed class PublishBatcher(
         {
             for (var batch = _inFlight; batch is not null; batch = BeginNext())
             {
+                await recoverIfPaused().ConfigureAwait(false);
+                if (session.Control.WaitingSince is { } since)
+                {
+                    batch.Writes.ForEach(write => write.DateBack(since));
+                }
+
                 await parts.Writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
                 var refused = batch.Writes.FindAll(write => write.Refusal is not null);
                 refused.ForEach(RefuseWrite);

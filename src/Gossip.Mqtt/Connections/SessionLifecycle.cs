@@ -64,16 +64,8 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
 
     /// <summary>Waits until the node has caught up after a pause, and dates the client's input.
     /// </summary>
-    public async Task RecoverAsync(PauseWatch.Pause pause)
-    {
-        var control = _claim.Control;
-        await pause.WaitAsync(control.Closing).ConfigureAwait(false);
-        if (control.HasClientLeft
-            || await IsSupersededAsync(_claim.Session!, control.Closing).ConfigureAwait(false))
-        {
-            control.WaitingSince ??= pause.Since;
-        }
-    }
+    public Task RecoverIfPausedAsync() =>
+        parts.Pauses.Check() is { } pause ? RecoverAsync(pause) : Task.CompletedTask;
 
     /// <summary>Saves the session, publishes a will that is due, and frees the client id.</summary>
     public async Task CloseAsync(TimeSpan expiry)
@@ -101,10 +93,33 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     private static IEnumerable<string> SharedFiltersOf(ActiveSession session) =>
         session.State.Subscriptions.All.Where(s => s.IsShared).Select(s => s.Filter);
 
+    /// <summary>A connection that is closing waits too, because it still has input to store.
+    /// </summary>
+    private async Task RecoverAsync(PauseWatch.Pause pause)
+    {
+        var control = _claim.Control;
+        await pause.WaitAsync(default).ConfigureAwait(false);
+        if (control.HasClientLeft || control.IsTakenOver
+            || await IsSupersededAsync(_claim.Session!, default).ConfigureAwait(false))
+        {
+            control.WaitingSince ??= pause.Since;
+        }
+    }
+
     private async Task<SessionRecord> MergeAsync(
         SessionRecord resumed, SessionRecord salvaged, CancellationToken stop)
     {
         var (merged, cursors) = SessionFork.Merge(resumed, salvaged);
+        var empty = resumed with { Subscriptions = [], Exchanges = null };
+        if (merged.Subscriptions.Length > resumed.Subscriptions.Length
+            && !new RecordRoom(parts.Context.Node.PayloadLimit, empty).Fits(merged.Subscriptions))
+        {
+            parts.Context.Reports.ReportRefusal(
+                resumed.Client, Reason.QuotaExceeded,
+                "Its subscriptions at a node that was unreachable do not fit into its record.");
+            return resumed;
+        }
+
         var cursor = await (cursors switch
         {
             SessionFork.CursorMerge.Union =>

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
@@ -15,31 +14,50 @@ namespace Gossip.Mqtt.Connections;
 internal sealed class SubscriptionChanges(
     ListenerParts parts, ActiveSession session, PacketSender sender)
 {
-    /// <summary>The hash of the record that the last answer waited for, without its progress.
+    /// <summary>Whether a subscription differs from the record that the last answer waited for.
     /// </summary>
-    private byte[] _savedContent = [];
+    private bool _hasChanges;
 
     private SubscriptionList Subscriptions => session.State.Subscriptions;
 
     private RecordRoom Room => field ??= new(
         parts.Context.Node.PayloadLimit, session.Record with { Cursor = parts.Live.Place.Cursor });
 
-    public async Task SubscribeAsync(MqttSubscribePacket packet)
+    public async Task SubscribeAsync(List<MqttSubscribePacket> packets)
     {
         var end = await parts.Messages.ResolveAsync(StartAt.Now, session.Control.Closing)
             .ConfigureAwait(false);
         var madeAt = parts.Messages.Late.Check();
-        var start = session.Record.IsPersistent
-            ? new SubscriptionStart(
-                await end.GetCursorAsync(session.Control.Closing).ConfigureAwait(false),
-                end.Position)
-            : null;
+        var hasShared =
+            packets.SelectMany(p => p.TopicFilters).Any(wish => TopicFilter.IsShared(wish.Topic));
+        var cursor = session.Record.IsPersistent || hasShared
+            ? await end.GetCursorAsync(session.Control.Closing).ConfigureAwait(false)
+            : "";
+        var start =
+            session.Record.IsPersistent ? new SubscriptionStart(cursor, end.Position) : null;
         SetPaused(true);
-        var codes = new List<MqttSubscribeReasonCode>();
         var joins = new List<Task>();
-        foreach (var wish in packet.TopicFilters)
+        var answers = packets.ConvertAll(packet => new MqttSubAckPacket
         {
-            var subscription = new ClientSubscription(wish.Topic, (int)wish.QualityOfServiceLevel)
+            PacketIdentifier = packet.PacketIdentifier,
+            ReasonCodes = packet.TopicFilters.ConvertAll(
+                wish => Add(SubscriptionOf(wish, packet), wish.RetainHandling, joins)),
+        });
+        await Task.WhenAll(joins).ConfigureAwait(false);
+
+        // If the first page were read later, it could repeat a retained message after the SUBACK.
+        var filters = answers.Sum(answer => answer.ReasonCodes.Count);
+        for (var pages = 0; pages < filters && FindPendingScan() is { } scan; pages++)
+        {
+            await sender.QueueRetainedAsync(scan, session.Control.Closing).ConfigureAwait(false);
+        }
+
+        await SaveAsync().ConfigureAwait(false);
+        answers.ForEach(sender.Reply);
+        SetPaused(false);
+
+        ClientSubscription SubscriptionOf(MqttTopicFilter wish, MqttSubscribePacket packet) =>
+            new(wish.Topic, (int)wish.QualityOfServiceLevel)
             {
                 NoLocal = wish.NoLocal,
                 RetainAsPublished = wish.RetainAsPublished,
@@ -47,29 +65,13 @@ internal sealed class SubscriptionChanges(
                 Since = end.Position,
                 Start = start,
                 MadeAt = madeAt,
-                GroupStart = TopicFilter.IsShared(wish.Topic)
-                    ? await end.GetCursorAsync(session.Control.Closing).ConfigureAwait(false)
-                    : "",
+                GroupStart = TopicFilter.IsShared(wish.Topic) ? cursor : "",
             };
-            codes.Add(Add(subscription, wish.RetainHandling, joins));
-        }
-
-        await Task.WhenAll(joins).ConfigureAwait(false);
-
-        // If the first page were read later, it could repeat a retained message after the SUBACK.
-        for (var pages = 0; pages < codes.Count && FindPendingScan() is { } scan; pages++)
-        {
-            await sender.QueueRetainedAsync(scan, session.Control.Closing).ConfigureAwait(false);
-        }
-
-        await SaveAsync().ConfigureAwait(false);
-        var id = packet.PacketIdentifier;
-        sender.Reply(new MqttSubAckPacket { PacketIdentifier = id, ReasonCodes = codes });
-        SetPaused(false);
     }
 
     public async Task UnsubscribeAsync(MqttUnsubscribePacket packet)
     {
+        _hasChanges = true;
         packet.TopicFilters.ForEach(session.NoteUnsubscribed);
         var codes = packet.TopicFilters.ConvertAll(Remove);
         await SaveAsync().ConfigureAwait(false);
@@ -85,7 +87,8 @@ internal sealed class SubscriptionChanges(
         MqttRefusalException.ThrowIf(
             subscription is { IsShared: true, NoLocal: true },
             Reason.ProtocolError, "A shared subscription cannot have the option No Local.");
-        var isNew = Subscriptions.Find(subscription.Filter) is null;
+        var old = Subscriptions.Find(subscription.Filter);
+        var isNew = old is null;
         if ((FindRefusal(subscription.Filter, isNew) ?? FindLackOfRoom(subscription, isNew))
             is var (reason, detail))
         {
@@ -93,6 +96,7 @@ internal sealed class SubscriptionChanges(
             return (MqttSubscribeReasonCode)reason;
         }
 
+        _hasChanges |= old?.Options != subscription.Options;
         if (isNew && session.Record.IsPersistent)
         {
             parts.Quota.Reserve(session.Terms.Client, RecordRoom.SizeOf(subscription));
@@ -167,18 +171,16 @@ internal sealed class SubscriptionChanges(
             return;
         }
 
-        var record = session.NextRecord(parts.Live.Place);
-        var content = SHA256.HashData(
-            SessionRecordFormat.Encode(record with { Writes = 0, SeenAt = default, Cursor = "" }));
-        if (content.SequenceEqual(_savedContent))
+        if (!_hasChanges)
         {
             session.RequestSave();
             return;
         }
 
+        _hasChanges = false;
+        var record = session.NextRecord(parts.Live.Place);
         await parts.Records.SaveForAnswerAsync(record, session.Control.Closing)
             .ConfigureAwait(false);
-        _savedContent = content;
     }
 
     private RetainedScan? FindPendingScan()

@@ -51,6 +51,8 @@ internal sealed class ConnectionControl(
 
     public bool DiscardsWill => _discardsWill;
 
+    public bool IsTakenOver => Volatile.Read(ref _isTakenOver);
+
     public ReaderState Reader
     {
         get => _reader;

@@ -18,6 +18,8 @@ internal sealed class OfflineQueues(
     /// <summary>A session that resumes reads at most about this much of the traffic.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
+    private const int CursorsReserve = 16 * 1024;
+
     private readonly ConcurrentDictionary<ClientKey, AbsentSession> _sessions = new();
     private readonly FilterTree<AbsentSession> _tree = new();
     private Bookmark _lastEnd = Bookmark.Beginning;
@@ -151,7 +153,11 @@ internal sealed class OfflineQueues(
     {
         var options = context.Options;
         var bytesMax = Math.Min(options.MaxAllQueuesBytes, context.Node.LatestMemoryLimit / 4);
-        var room = new QueueRoom(options.MaxQueueBytes, bytesMax);
+
+        // A queue is stored as one payload, together with its cursors.
+        var payloadLimit = context.Node.PayloadLimit;
+        var fitting = payloadLimit - Math.Min(CursorsReserve, payloadLimit / 2);
+        var room = new QueueRoom(Math.Min(options.MaxQueueBytes, fitting), bytesMax);
         foreach (var (client, session) in _sessions)
         {
             room.Charge(client.Name, session.Queue.Bytes);

@@ -44,6 +44,8 @@ internal sealed class PauseWatch(ListenerContext context, SessionHandover handov
     public Pause? CheckSince(long timestamp) =>
         Check() ?? (_pause is { } last && last.EndedAt > timestamp ? last : null);
 
+    /// <summary>Ends each pause. The listener stops it only after all connections have ended.
+    /// </summary>
     public async Task RunAsync(CancellationToken stop)
     {
         await foreach (var pause in _detected.Reader.ReadAllAsync(stop).ConfigureAwait(false))

@@ -38,6 +38,10 @@ internal sealed record ClientSubscription(string Filter, int Qos)
     /// </summary>
     public string GroupStart { get; init; } = "";
 
+    /// <summary>What the client has chosen besides the filter.</summary>
+    public (int Qos, bool NoLocal, bool RetainAsPublished, uint Id) Options =>
+        (Qos, NoLocal, RetainAsPublished, Id);
+
     public bool IsShared { get; } = TopicFilter.IsShared(Filter);
 
     /// <summary>Whether a message was published before the subscription began.</summary>

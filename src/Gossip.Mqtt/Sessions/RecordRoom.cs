@@ -11,8 +11,9 @@ internal sealed class RecordRoom(int payloadLimit, SessionRecord empty)
     /// <summary>The room for the sections of a record, and for a cursor that grows.</summary>
     private const int ReserveMax = 48 * 1024;
 
-    /// <summary>The most bytes of a subscription's options, identifier and lengths.</summary>
-    private const int SubscriptionOverhead = 11;
+    /// <summary>The most bytes of a subscription's options, identifier, lengths and sections.
+    /// </summary>
+    private const int SubscriptionOverhead = 19;
 
     private const int OrdinaryFilterBytes = 60;
 

@@ -50,11 +50,11 @@ internal sealed class ExchangeStore(
         {
             var cursor = await UniteAsync(record.Cursor, first.Cursor, stop)
                 .ConfigureAwait(false);
-            exchanges = Shrink(record.Client, exchanges with { SentCursor = sent });
-            return record with { Cursor = cursor, Exchanges = exchanges };
+            exchanges = exchanges with { SentCursor = sent };
+            return Fit(record with { Cursor = cursor, Exchanges = exchanges });
         }
 
-        return record with { Cursor = sent, Exchanges = Shrink(record.Client, exchanges) };
+        return Fit(record with { Cursor = sent, Exchanges = exchanges });
     }
 
     /// <summary>Reads the unacknowledged messages of a record again.</summary>
@@ -146,17 +146,20 @@ internal sealed class ExchangeStore(
         return deliveries.DrainToImmutable();
     }
 
-    private StoredExchanges Shrink(ClientKey client, StoredExchanges exchanges)
+    private SessionRecord Fit(SessionRecord record)
     {
-        if (HandoverSections.SizeOf(exchanges) <= BytesMax)
+        var exchanges = record.Exchanges!;
+        if (exchanges is { Inbound: [], Outbound: [] }
+            || (HandoverSections.SizeOf(exchanges) <= BytesMax
+                && SessionRecordFormat.Encode(record).Length <= context.Node.PayloadLimit))
         {
-            return exchanges;
+            return record;
         }
 
         context.Reports.ReportRefusal(
-            client, Reason.QuotaExceeded,
+            record.Client, Reason.QuotaExceeded,
             "Its unfinished exchanges do not fit into its record, so their messages may repeat.");
-        return exchanges.WithoutOutbound() with { Inbound = [] };
+        return record with { Exchanges = exchanges.WithoutOutbound() with { Inbound = [] } };
     }
 
     private async Task<ResolvedStart?> TryResolveAsync(string? cursor, CancellationToken stop)

@@ -8,7 +8,7 @@ internal sealed class PeerWatch(ListenerContext context)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How long a peer counts as absent if the node does not list it.</summary>
+    /// <summary>How long a node counts as absent that has never been a direct peer.</summary>
     private static readonly TimeSpan Memory = TimeSpan.FromDays(1);
 
     /// <summary>A peer's records can arrive long after it has returned, behind a backlog.</summary>
@@ -16,6 +16,9 @@ internal sealed class PeerWatch(ListenerContext context)
 
     private readonly string _self = context.Node.Did.ToString();
     private readonly ConcurrentDictionary<string, long> _seenAt = new();
+
+    /// <summary>The node lists these peers until they are removed or replaced.</summary>
+    private readonly ConcurrentDictionary<string, bool> _direct = new();
     private long _lastDoubt;
 
     private bool HasPeer => context.Node.ConnectedPeersOf(context.Options.Topic).Count > 0
@@ -98,11 +101,14 @@ internal sealed class PeerWatch(ListenerContext context)
     {
         var connected = context.Node.ConnectedPeersOf(context.Options.ClientsTopic).ToList();
         connected.ForEach(Expect);
+        connected.ForEach(did => _direct.TryAdd(did, true));
+        HashSet<string?>? listed = null;
         foreach (var (did, seenAt) in _seenAt.Where(peer => !connected.Contains(peer.Key)))
         {
             NoteDoubt();
-            if (context.Time.GetElapsedTime(seenAt) > Memory
-                && !context.Node.Peers().Any(peer => peer.Did == did))
+            listed ??= [.. context.Node.Peers().Select(peer => peer.Did)];
+            if (!listed.Contains(did)
+                && (_direct.TryRemove(did, out _) || context.Time.GetElapsedTime(seenAt) > Memory))
             {
                 _seenAt.TryRemove(did, out _);
             }

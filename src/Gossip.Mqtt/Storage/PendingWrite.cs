@@ -17,6 +17,10 @@ internal sealed class PendingWrite(ClientMessage message, LatestWrite write, Mqt
     /// <summary>Says why the message is not stored. It is null unless there is no room.</summary>
     public string? Refusal { get; set; }
 
+    /// <summary>Lets a retained message lose to what was written after a time.</summary>
+    public void DateBack(DateTimeOffset time) =>
+        Write = Write.Key is null ? Write : Write with { Version = LatestWrite.VersionAt(time) };
+
     /// <summary>Makes it a message that only subscribers get, and that therefore needs no room.
     /// </summary>
     public void DropKey() => Write = LatestWrite.WithoutKey(Write.Message);

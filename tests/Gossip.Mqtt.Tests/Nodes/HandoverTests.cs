@@ -143,6 +143,30 @@ public sealed class HandoverTests
         await client.ExpectTextsAsync("behind");
     }
 
+    [Fact]
+    public async Task Subscriptions_that_follow_each_other_are_answered_in_order_and_stored()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var client = await brokers.ConnectAsync(0, "home");
+        var ids = Enumerable.Range(1, 2000).ToList();
+
+        await client.SendAsync(ids.Select(id => new MqttSubscribePacket
+        {
+            PacketIdentifier = (ushort)id,
+            TopicFilters = [new() { Topic = $"homeassistant/sensor/device-{id}/state" }],
+        }));
+
+        foreach (var id in ids)
+        {
+            var answer = await client.ExpectAsync<MqttSubAckPacket>();
+            Assert.Equal((id, 0), (answer.PacketIdentifier, (int)answer.ReasonCodes.Single()));
+        }
+
+        var moved = await brokers.ConnectAsync(1, "home");
+        await brokers.PublishAsync(0, "homeassistant/sensor/device-2000/state", "on");
+        await moved.ExpectTextsAsync("on");
+    }
+
     private static void AddWill(MqttConnectPacket connect) =>
         (connect.WillFlag, connect.WillTopic, connect.WillMessage) = (true, "a", [.. "will"u8]);
 }
