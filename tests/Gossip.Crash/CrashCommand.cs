@@ -55,6 +55,12 @@ internal static class CrashCommand
         "Instead kill or partition two nodes with MQTT clients so often; --control gives the "
         + "clients clean sessions");
 
+    private static readonly Option<bool> Accidents = new("--accidents")
+    {
+        Description = "With --mqtt: pause, partition and restore the nodes, and also check "
+            + "retained values and subscriptions.",
+    };
+
     private static readonly Option<int> Megabytes = Number("--megabytes", 300, 1, 100_000,
         "The size of the topic before --replace begins");
 
@@ -100,7 +106,7 @@ internal static class CrashCommand
             + "0 passed, 1 failed, 2 usage, 3 void: too little load to show anything.")
         {
             Kills, Destroys, Nodes, Rate, Seed, Keep, Control, NoPush, TopicActors, PowerCuts,
-            MqttFaults,
+            MqttFaults, Accidents,
             Entities, Groups, Replace, Megabytes, CommandRun.Json,
         };
         ((Command)root).Does(RunAsync);
@@ -143,6 +149,7 @@ internal static class CrashCommand
                 faults, result.GetValue(Rate), result.GetValue(Seed), terminal.Note)
             {
                 IsControl = isControl,
+                HasAccidents = result.GetValue(Accidents),
             };
             var found = await trial.RunAsync(stop);
             terminal.Print(JsonSerializer.Serialize(found, CrashJson.Shared.MqttReport));

@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Net;
 using Gossip.Host.Demo;
+using Gossip.Host.Output;
 
 namespace Gossip.Crash;
 
@@ -32,7 +34,7 @@ internal sealed class MqttNode(string data, int peerPort, int mqttPort, Action<s
                 "--mqtt", Address.Authority,
             ],
             log);
-        await _process.ReadyAsync(MqttRun.Deadline, TimeProvider.System);
+        await _process.ReadyAsync(MqttRig.Deadline, TimeProvider.System);
     }
 
     /// <summary>Sends SIGKILL, and waits for the process to end.</summary>
@@ -42,9 +44,41 @@ internal sealed class MqttNode(string data, int peerPort, int mqttPort, Action<s
         _process = null;
     }
 
+    public Task PauseAsync() => RunAsync("kill", "-STOP", $"{_process!.Id}");
+
+    public Task ResumeAsync() => RunAsync("kill", "-CONT", $"{_process!.Id}");
+
+    /// <summary>Copies the data directory of the paused node, as a disk snapshot does.</summary>
+    public Task TakeSnapshotAsync() => ReplaceAsync($"{data}.snapshot", source: data);
+
+    /// <summary>Gives the killed node the data directory of its last snapshot.</summary>
+    public Task RestoreAsync() => ReplaceAsync(data, source: $"{data}.snapshot");
+
     public ValueTask DisposeAsync()
     {
         Kill();
         return Proxy.DisposeAsync();
+    }
+
+    private static Task ReplaceAsync(string folder, string source)
+    {
+        if (Directory.Exists(folder))
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+
+        // File.Copy would refuse the files that the node has locked.
+        return RunAsync("cp", "-a", source, folder);
+    }
+
+    private static async Task RunAsync(string program, params string[] arguments)
+    {
+        using var process = Process.Start(program, arguments);
+        await process.WaitForExitAsync();
+        if (process.ExitCode != 0)
+        {
+            throw CommandException.Failed(
+                "mqtt-fault-failed", $"'{program} {string.Join(' ', arguments)}' failed.");
+        }
     }
 }

@@ -47,11 +47,11 @@ internal sealed class RawClient(TcpClient socket, bool isVersion5) : IDisposable
         Assert.Equal(reason, (int)(await ExpectAsync<MqttDisconnectPacket>()).ReasonCode);
 
     /// <summary>Returns null when the listener has closed the connection.</summary>
-    public async Task<MqttPacket?> ReadAsync()
+    public async Task<MqttPacket?> ReadAsync(TimeSpan? patience = null)
     {
         try
         {
-            var header = (await ReadBytesAsync(1))[0];
+            var header = (await ReadBytesAsync(1, patience))[0];
             var length = 0;
             for (int shift = 0, next = 0x80; next >= 0x80; shift += 7)
             {
@@ -127,10 +127,10 @@ internal sealed class RawClient(TcpClient socket, bool isVersion5) : IDisposable
 
     public void Dispose() => socket.Dispose();
 
-    private async Task<byte[]> ReadBytesAsync(int count)
+    private async Task<byte[]> ReadBytesAsync(int count, TimeSpan? patience = null)
     {
         var bytes = new byte[count];
-        await _input.ReadExactlyAsync(bytes).AsTask().WaitAsync(Brokers.Patience);
+        await _input.ReadExactlyAsync(bytes).AsTask().WaitAsync(patience ?? Brokers.Patience);
         return bytes;
     }
 }

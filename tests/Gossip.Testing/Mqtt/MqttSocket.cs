@@ -71,6 +71,20 @@ internal sealed class MqttSocket : IDisposable
         }
     }
 
+    /// <summary>Ends the connection in the ordinary way, whereas disposing of it can reset it.
+    /// </summary>
+    public void Close()
+    {
+        try
+        {
+            _socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // It has already ended.
+        }
+    }
+
     public void Dispose() => _socket.Dispose();
 
     /// <summary>Returns the bytes after the last complete packet.</summary>

@@ -27,6 +27,7 @@ internal sealed class PlainMqttClient(string id) : IDisposable
     private readonly HashSet<ushort> _unreleased = [];
     private TaskCompletionSource _accepted = new();
     private MqttSocket? _socket;
+    private MqttSocket? _attempt;
     private ushort _lastId;
 
     public bool IsPersistent { get; init; }
@@ -39,6 +40,9 @@ internal sealed class PlainMqttClient(string id) : IDisposable
 
     /// <summary>Receives each payload before it is acknowledged.</summary>
     public Action<ReadOnlySpan<byte>>? OnMessage { get; init; }
+
+    /// <summary>Receives each name with its payload, before it is acknowledged.</summary>
+    public Action<string, ReadOnlySpan<byte>>? OnNamedMessage { get; init; }
 
     /// <summary>Whether the server had a session at the last connect.</summary>
     public bool HasResumed { get; private set; }
@@ -67,6 +71,7 @@ internal sealed class PlainMqttClient(string id) : IDisposable
         _accepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
         socket.Send(Connect, [.. Text("MQTT"), 4, (byte)flags, 0, 0, .. Text(id), .. will]);
         Closed = ReadAsync(socket);
+        _attempt = socket;
         await await Task.WhenAny(_accepted.Task, Closed);
         return _accepted.Task.IsCompleted;
     }
@@ -80,6 +85,9 @@ internal sealed class PlainMqttClient(string id) : IDisposable
 
     /// <summary>Closes the connection without a DISCONNECT, as a failing network does.</summary>
     public void Drop() => _socket?.Dispose();
+
+    /// <summary>Closes the connection, also if it still waits for CONNACK.</summary>
+    public void GiveUp() => _attempt?.Close();
 
     public void Dispose() => Drop();
 
@@ -124,7 +132,7 @@ internal sealed class PlainMqttClient(string id) : IDisposable
                 socket.Dispose();
                 break;
             case >= Publish and < PubAck:
-                Receive(socket, qos: (header >> 1) & 3, body[(2 + Number(body))..]);
+                Receive(socket, qos: (header >> 1) & 3, body);
                 break;
             case PubRel:
                 _unreleased.Remove(Number(body));
@@ -160,11 +168,15 @@ internal sealed class PlainMqttClient(string id) : IDisposable
         _accepted.SetResult();
     }
 
-    private void Receive(MqttSocket socket, int qos, ReadOnlySpan<byte> afterName)
+    private void Receive(MqttSocket socket, int qos, ReadOnlySpan<byte> body)
     {
+        var name = body.Slice(2, Number(body));
+        var afterName = body[(2 + name.Length)..];
         if (qos < 2 || _unreleased.Add(Number(afterName)))
         {
-            OnMessage?.Invoke(qos == 0 ? afterName : afterName[2..]);
+            var payload = qos == 0 ? afterName : afterName[2..];
+            OnMessage?.Invoke(payload);
+            OnNamedMessage?.Invoke(Encoding.UTF8.GetString(name), payload);
         }
 
         if (qos > 0)

@@ -1,0 +1,172 @@
+using MQTTnet;
+
+namespace Gossip.Mqtt.Tests.Differential;
+
+/// <summary>
+/// The messages that one session must or may still receive, each at most once. Retransmissions do
+/// not reach it, because <see cref="IncomingExchanges"/> checks them.
+/// </summary>
+internal sealed class ModelSession(string client, bool getsCopyForEachSubscription)
+{
+    private readonly Dictionary<string, int> _subscriptions = [];
+    private readonly List<Delivery> _expected = [];
+    private readonly List<Accepted> _values = [];
+
+    /// <summary>Null while the client is away.</summary>
+    public Step.Connect? Connection { get; set; }
+
+    public IEnumerable<Note> Due => _expected.Where(d => d.IsRequired).Select(d => d.Message.Note);
+
+    public bool IsSubscribedTo(string filter) => _subscriptions.ContainsKey(filter);
+
+    public void Subscribe(string filter, int qos, IEnumerable<Accepted> retained)
+    {
+        _subscriptions[filter] = qos;
+        foreach (var waiting in _expected.Where(d => Matches(filter, d.Message)))
+        {
+            // MQTT does not say whether a changed subscription applies to waiting messages.
+            waiting.Levels.Add(Math.Min(qos, waiting.Message.Note.Qos));
+            waiting.Levels.Add(LevelOf(waiting.Message));
+            waiting.IsRequired &= waiting.RetainedFor != filter;
+        }
+
+        _expected.AddRange(
+            from message in retained
+            where Matches(filter, message)
+            select new Delivery(message, [Math.Min(qos, message.Note.Qos)], filter));
+    }
+
+    /// <summary>A broker may drop or deliver what waits for the subscription (3.10.4).</summary>
+    public void Unsubscribe(string filter)
+    {
+        if (!_subscriptions.Remove(filter))
+        {
+            return;
+        }
+
+        foreach (var waiting in _expected.Where(d => Matches(filter, d.Message)))
+        {
+            var isStillWanted = waiting.RetainedFor is { } source
+                ? source != filter
+                : LevelsOf(waiting.Message).Any();
+            waiting.IsRequired &= isStillWanted;
+            waiting.Levels.Add(LevelOf(waiting.Message));
+        }
+    }
+
+    /// <summary>What is under way with QoS 0 can be lost with the connection.</summary>
+    public void Disconnect()
+    {
+        Connection = null;
+        _expected.ForEach(waiting => waiting.IsRequired &= !waiting.Levels.Contains(0));
+    }
+
+    public void Offer(Accepted message)
+    {
+        if (message.Note.Retain)
+        {
+            ReplaceUnsentValue(message);
+        }
+
+        var levels = LevelsOf(message).OrderDescending().Where(q => q > 0 || Connection != null);
+        _expected.AddRange(levels.Take(getsCopyForEachSubscription ? int.MaxValue : 1)
+            .Select(level => new Delivery(message, [level], null)));
+    }
+
+    public void Receive(Note note)
+    {
+        var delivery = _expected.Where(d => d.Permits(note))
+            .OrderBy(d => d.Levels[0] != note.Qos).ThenBy(d => !d.IsRequired).FirstOrDefault();
+        if (delivery is null)
+        {
+            ReceiveCorrection(note);
+            return;
+        }
+
+        _expected.Remove(delivery);
+        if (delivery.Message.Note.Retain)
+        {
+            _values.Add(delivery.Message);
+        }
+
+        if (delivery.RetainedFor is null)
+        {
+            var skipped = _expected.FindAll(
+                d => d.RetainedFor is null && d.Message.Precedes(delivery.Message));
+            var missing = skipped.Find(d => d.IsRequired)?.Message.Note;
+            DisagreementException.ThrowUnless(
+                missing is null,
+                $"A message is lost or late: {client} got {note} before {missing}.");
+            _expected.RemoveAll(skipped.Contains);
+        }
+    }
+
+    /// <summary>A client that has had a value must not be left with an older one.</summary>
+    public void CheckValues()
+    {
+        foreach (var values in _values.GroupBy(value => value.Note.Name))
+        {
+            var newer = values.FirstOrDefault(values.Last().IsOlderValueThan);
+            DisagreementException.ThrowUnless(
+                newer is null,
+                $"An old value stays: {client} got {values.Last().Note} after {newer?.Note}.");
+        }
+    }
+
+    private static bool Matches(string filter, Accepted message) =>
+        MqttTopicFilterComparer.Compare(message.Note.Name, filter)
+        == MqttTopicFilterCompareResult.IsMatch;
+
+    private IEnumerable<int> LevelsOf(Accepted message) =>
+        from subscription in _subscriptions
+        where Matches(subscription.Key, message)
+        select Math.Min(subscription.Value, message.Note.Qos);
+
+    /// <summary>Returns -1 if no subscription matches.</summary>
+    private int LevelOf(Accepted message) => LevelsOf(message).DefaultIfEmpty(-1).Max();
+
+    /// <summary>A broker may read a retained value as late as when it sends it.</summary>
+    private void ReplaceUnsentValue(Accepted message)
+    {
+        var unsent = _expected.FindAll(
+            d => d.RetainedFor is not null && d.Message.Note.Name == message.Note.Name);
+        unsent.ForEach(waiting => waiting.IsRequired = false);
+        _expected.AddRange(
+            from filter in unsent.Select(waiting => waiting.RetainedFor!).Distinct()
+            where message.Note.Text != "" && IsSubscribedTo(filter)
+            let level = Math.Min(_subscriptions[filter], message.Note.Qos)
+            select new Delivery(message, [level], filter) { IsRequired = false });
+    }
+
+    /// <summary>
+    /// Two nodes see the retained values of a race in different orders, so one of them has to send
+    /// a value again. That must not look like a second delivery with QoS 2.
+    /// </summary>
+    private void ReceiveCorrection(Note note)
+    {
+        var value = _values.Find(v => (v.Note.Name, v.Note.Text) == (note.Name, note.Text));
+        DisagreementException.ThrowUnless(
+            value is { Race: not null } && (note.Qos < 2 || note.Retain)
+            && _values.FindLast(v => v.Note.Name == note.Name) is { } last
+            && last != value && last.Race == value.Race,
+            $"A message is unexpected or repeated: {client} got {note}.");
+        _values.Add(value);
+    }
+
+    /// <param name="message">The message.</param>
+    /// <param name="levels">The permitted QoS levels, beginning with the original one.</param>
+    /// <param name="retainedFor">The filter for which it is a retained value, or null.</param>
+    private sealed class Delivery(Accepted message, List<int> levels, string? retainedFor)
+    {
+        public Accepted Message => message;
+
+        public List<int> Levels => levels;
+
+        public string? RetainedFor => retainedFor;
+
+        public bool IsRequired { get; set; } = true;
+
+        public bool Permits(Note note) => levels.Contains(note.Qos)
+            && note == message.Note with { Qos = note.Qos, Retain = retainedFor is not null };
+    }
+}
