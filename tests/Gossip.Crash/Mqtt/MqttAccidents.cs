@@ -84,10 +84,10 @@ internal sealed class MqttAccidents(MqttRig rig, MqttProbe probe, Action<string>
     private async Task<string[]> FindStaleValuesAsync()
     {
         List<(string Name, IReadOnlyDictionary<string, string> Values)> holders =
-            [.. rig.Devices.Select(device => ($"Device {device.Index}", device.Values))];
+            [.. rig.Devices.Select(device => ($"device {device.Index}", device.Values))];
         foreach (var (index, node) in rig.Nodes.Index())
         {
-            holders.Add(($"Node {index}", await probe.ReadRetainedAsync(node, "#")));
+            holders.Add(($"node {index}", await probe.ReadRetainedAsync(node, "#")));
         }
 
         return
@@ -96,7 +96,8 @@ internal sealed class MqttAccidents(MqttRig rig, MqttProbe probe, Action<string>
                from current in _current
                let held = holder.Values.GetValueOrDefault(current.Key)
                where held != current.Value
-               select $"{holder.Name} holds '{held}' for {current.Key}, not '{current.Value}'.",
+               group $"{holder.Name} holds '{held}'" by current into wrong
+               select $"{wrong.Key.Key} is '{wrong.Key.Value}', but {string.Join(", ", wrong)}.",
         ];
     }
 
