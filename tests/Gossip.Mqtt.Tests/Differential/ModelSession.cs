@@ -10,12 +10,19 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
 {
     private readonly Dictionary<string, int> _subscriptions = [];
     private readonly List<Delivery> _expected = [];
+    private readonly List<Accepted> _offeredValues = [];
     private readonly List<Accepted> _values = [];
 
     /// <summary>Null while the client is away.</summary>
     public Step.Connect? Connection { get; set; }
 
-    public IEnumerable<Note> Due => _expected.Where(d => d.IsRequired).Select(d => d.Message.Note);
+    /// <summary>The required messages, and values after which the client got older ones.</summary>
+    public IEnumerable<string> Due =>
+        _expected.Where(d => d.IsRequired).Select(d => $"{d.Message.Note}").Concat(
+            from value in _values
+            let last = LastValueOf(value.Note.Name)
+            where last.IsOlderValueThan(value)
+            select $"{value.Note}, because the older {last.Note} followed it");
 
     public bool IsSubscribedTo(string filter) => _subscriptions.ContainsKey(filter);
 
@@ -65,6 +72,7 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
     {
         if (message.Note.Retain)
         {
+            _offeredValues.Add(message);
             ReplaceUnsentValue(message);
         }
 
@@ -101,18 +109,6 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
         }
     }
 
-    /// <summary>A client that has had a value must not be left with an older one.</summary>
-    public void CheckValues()
-    {
-        foreach (var values in _values.GroupBy(value => value.Note.Name))
-        {
-            var newer = values.FirstOrDefault(values.Last().IsOlderValueThan);
-            DisagreementException.ThrowUnless(
-                newer is null,
-                $"An old value stays: {client} got {values.Last().Note} after {newer?.Note}.");
-        }
-    }
-
     private static bool Matches(string filter, Accepted message) =>
         MqttTopicFilterComparer.Compare(message.Note.Name, filter)
         == MqttTopicFilterCompareResult.IsMatch;
@@ -138,19 +134,24 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
             select new Delivery(message, [level], filter) { IsRequired = false });
     }
 
+    private Accepted? LastValueOf(string name) => _values.FindLast(v => v.Note.Name == name);
+
     /// <summary>
-    /// Two nodes see the retained values of a race in different orders, so one of them has to send
-    /// a value again. That must not look like a second delivery with QoS 2.
+    /// A value may follow an older one out of turn in two cases. Two nodes see the values of a race
+    /// in different orders, so one must repeat a value, though not as a second QoS 2 delivery. And
+    /// a broker may keep a QoS 0 message for an absent client (4.1).
     /// </summary>
     private void ReceiveCorrection(Note note)
     {
-        var value = _values.Find(v => (v.Note.Name, v.Note.Text) == (note.Name, note.Text));
+        var value = _offeredValues.Find(v => (v.Note.Name, v.Note.Text) == (note.Name, note.Text));
+        var isPermitted = value is not null && LastValueOf(note.Name) is { } last && last != value
+            && !value.IsOlderValueThan(last) && note.Qos <= LevelOf(value)
+            && (_values.Contains(value)
+                ? value.Race is not null && value.Race == last.Race && (note.Qos < 2 || note.Retain)
+                : value.Note.Qos == 0);
         DisagreementException.ThrowUnless(
-            value is { Race: not null } && (note.Qos < 2 || note.Retain)
-            && _values.FindLast(v => v.Note.Name == note.Name) is { } last
-            && last != value && last.Race == value.Race,
-            $"A message is unexpected or repeated: {client} got {note}.");
-        _values.Add(value);
+            isPermitted, $"A message is unexpected or repeated: {client} got {note}.");
+        _values.Add(value!);
     }
 
     /// <param name="message">The message.</param>

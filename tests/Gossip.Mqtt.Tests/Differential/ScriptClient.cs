@@ -49,8 +49,8 @@ internal sealed class ScriptClient(Stage stage, string id, bool isVersion5)
     public Task FinishPublishesAsync() => ReadWhileAsync(Unanswered);
 
     /// <summary>Reads until the broker owes the client nothing.</summary>
-    public Task ReceiveAsync() => ReadWhileAsync(() => Model[id].Due.Select(note => $"{note}")
-        .Concat(_incoming.Due).Concat(Unanswered()));
+    public Task ReceiveAsync() =>
+        ReadWhileAsync(() => Model[id].Due.Concat(_incoming.Due).Concat(Unanswered()));
 
     /// <summary>Checks that the broker has closed the connections that were taken over.</summary>
     public async Task CheckTakeoversAsync()

@@ -156,7 +156,6 @@ internal sealed class ScriptRun
         foreach (var client in connected)
         {
             await client.ReceiveAsync();
-            Model[client.Id].CheckValues();
         }
 
         foreach (var client in _clients.Values)
