@@ -14,7 +14,7 @@ namespace Gossip.Mqtt.Tests.Differential;
 public sealed class DifferentialTests
 {
     private const int SeedsAtOnce = 24;
-    private const int FailuresInFull = 3;
+    private const int FailuresInFull = 10;
 
     [ShellFact($"test -x {Mosquitto.Program}")]
     public async Task Clients_see_the_same_at_Mosquitto_at_one_node_and_at_two_nodes()

@@ -57,7 +57,7 @@ internal sealed class ScriptRun
             await (turns[_turn] is Turn.Solo solo
                 ? PlayAsync(solo)
                 : PlayAsync((Turn.Race)turns[_turn]));
-            await SettleAsync();
+            await SettleAsync([.. _clients.Values.Where(client => client.IsConnected)]);
         }
 
         _stage.Log("At the end, each node must hold the retained values.");
@@ -66,7 +66,7 @@ internal sealed class ScriptRun
             await witness.SubscribeAsync(ScriptWriter.AllNames, 2);
         }
 
-        await SettleAsync();
+        await SettleAsync(_witnesses);
     }
 
     private async Task PlayAsync(Turn.Solo turn)
@@ -134,14 +134,13 @@ internal sealed class ScriptRun
     }
 
     /// <summary>
-    /// Sends each connected client a marker. A message that is missing or unexpected shows before
+    /// Sends connected clients a marker. A message that is missing or unexpected shows before
     /// the marker, because the model knows it as an ordinary message.
     /// </summary>
-    private async Task SettleAsync()
+    private async Task SettleAsync(ScriptClient[] connected)
     {
         await WaitForReplicationAsync();
         var sender = _witnesses[_turn % _witnesses.Length];
-        ScriptClient[] connected = [.. _clients.Values.Where(c => c.IsConnected), .. _witnesses];
         foreach (var client in connected)
         {
             var name = $"marker/{client.Id}";
