@@ -57,15 +57,17 @@ internal sealed class ModelBroker(Deviations deviations)
     public void End(string client, bool hasWill)
     {
         var connection = this[client].Connection!;
+
+        // The will races with the client's return, so its own session may get it even with QoS 0.
+        if (hasWill && connection.Will is { } will)
+        {
+            Accept(client, will);
+        }
+
         this[client].Disconnect();
         if (!connection.IsPersistent)
         {
             _sessions.Remove(client);
-        }
-
-        if (hasWill && connection.Will is { } will)
-        {
-            Accept(client, will);
         }
     }
 

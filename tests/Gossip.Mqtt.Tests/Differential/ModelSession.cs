@@ -10,7 +10,7 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
 {
     private readonly Dictionary<string, int> _subscriptions = [];
     private readonly List<Delivery> _expected = [];
-    private readonly List<Accepted> _offeredValues = [];
+    private readonly List<(Accepted Value, int Level)> _offeredValues = [];
     private readonly List<Accepted> _values = [];
 
     /// <summary>Null while the client is away.</summary>
@@ -72,7 +72,7 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
     {
         if (message.Note.Retain)
         {
-            _offeredValues.Add(message);
+            _offeredValues.Add((message, LevelOf(message)));
             ReplaceUnsentValue(message);
         }
 
@@ -143,9 +143,10 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
     /// </summary>
     private void ReceiveCorrection(Note note)
     {
-        var value = _offeredValues.Find(v => (v.Note.Name, v.Note.Text) == (note.Name, note.Text));
+        var (value, level) = _offeredValues.Find(
+            pair => pair.Value.Note.Name == note.Name && pair.Value.Note.Text == note.Text);
         var isPermitted = value is not null && LastValueOf(note.Name) is { } last && last != value
-            && !value.IsOlderValueThan(last) && note.Qos <= LevelOf(value)
+            && !value.IsOlderValueThan(last) && note.Qos <= Math.Max(level, LevelOf(value))
             && (_values.Contains(value)
                 ? value.Race is not null && value.Race == last.Race && (note.Qos < 2 || note.Retain)
                 : value.Note.Qos == 0);
