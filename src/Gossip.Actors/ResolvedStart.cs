@@ -28,14 +28,32 @@ public sealed class ResolvedStart
     /// <summary>Reads all messages from <see cref="Position"/> on, covered or not.</summary>
     public StartAt FromPosition => new StartAt.AtOffset(_start.Offset);
 
+    /// <summary>
+    /// Returns whether this cursor is known to cover all that another one covers, including the
+    /// messages that this node has deleted or never had. It is false for starts that are not
+    /// cursors, except that every start includes the beginning.
+    /// </summary>
+    /// <param name="other">A start in the same topic.</param>
+    public bool Includes(ResolvedStart other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return other._start is { Cursor: { } others, IsFromOffset: false }
+            ? _start.Cursor is { } own && others.Seen.Except(own.Seen).IsEmpty
+            : other._start is { Cursor: null } && other._start.Offset == default;
+    }
+
     /// <summary>Returns whether a reader with this start would leave a message out.</summary>
-    /// <param name="message">A message that this node has read from the same topic.</param>
+    /// <param name="message">
+    /// A message that this node has read from the same topic. If the start is a cursor, it can also
+    /// be a copy that has a <see cref="Message{T}.Slot"/> and no position.
+    /// </param>
     public bool Covers<T>(Message<T> message)
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(message);
         var (position, index) = message.Position;
-        return new MessageOffset(position - 1, index).IsBefore(_start.Offset)
+        var isCopy = position == 0 && message.Origin.Dot is not null;
+        return (!isCopy && new MessageOffset(position - 1, index).IsBefore(_start.Offset))
             || (_start.Cursor is { } cursor && message.Origin.Dot is { } dot
                 && cursor.Seen.Contains(_frontiers.Logs.KeyOf(dot.Log), new(dot.Seq, index)));
     }
@@ -50,13 +68,7 @@ public sealed class ResolvedStart
     /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
     public ResolvedStart Union(ResolvedStart other)
     {
-        ArgumentNullException.ThrowIfNull(other);
-        if (other._incoming != _incoming || other._topic.Id != _topic.Id)
-        {
-            throw new ArgumentException(
-                "Both starts must belong to the same topic and node.", nameof(other));
-        }
-
+        ThrowIfForeign(other);
         var later = _start.Offset.IsBefore(other._start.Offset) ? other._start : _start;
         if ((_start.Cursor, other._start.Cursor) is ({ } own, { } others))
         {
@@ -67,6 +79,21 @@ public sealed class ResolvedStart
         }
 
         return new(_incoming, _topic, later);
+    }
+
+    /// <summary>Returns a start that leaves out only messages that both starts leave out.
+    /// </summary>
+    /// <param name="other">A start in the same topic of the same node.</param>
+    /// <exception cref="ArgumentException">The other start has another topic or node.</exception>
+    public ResolvedStart Intersect(ResolvedStart other)
+    {
+        ThrowIfForeign(other);
+        var earlier = other._start.Offset.IsBefore(_start.Offset) ? other._start : _start;
+        var both = (_start.Cursor, other._start.Cursor) is ({ } own, { } others)
+            ? new CursorContent.Portable(
+                own.Seen.Intersect(others.Seen), own.Reported.Intersect(others.Reported))
+            : null;
+        return new(_incoming, _topic, earlier with { Cursor = both });
     }
 
     /// <summary>Returns a cursor for this start, which is valid on every node.</summary>
@@ -94,5 +121,15 @@ public sealed class ResolvedStart
         var deleted = await _frontiers.DeletedBeyondAsync(cursor.Seen, cancellationToken)
             .ConfigureAwait(false);
         return deleted.Except(cursor.Reported).CountEntries();
+    }
+
+    private void ThrowIfForeign(ResolvedStart other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        if (other._incoming != _incoming || other._topic.Id != _topic.Id)
+        {
+            throw new ArgumentException(
+                "Both starts must belong to the same topic and node.", nameof(other));
+        }
     }
 }

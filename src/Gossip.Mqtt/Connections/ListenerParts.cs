@@ -21,6 +21,7 @@ internal sealed class ListenerParts
     private readonly SessionSettler _settler;
     private readonly ConnectionUpkeep _upkeep;
     private readonly StalledClients _stalled;
+    private readonly QueueSaver _queueSaver;
 
     private ListenerParts(
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
@@ -42,6 +43,9 @@ internal sealed class ListenerParts
         Exchanges = new(context, topic, Messages);
         Live = new(context, Messages, Clients, end);
         CatchUp = new(Messages, Live);
+        var queues = new QueueStore(clientsTopic.Values);
+        _queueSaver = new(context, Messages, queues, Records);
+        Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
         Shared = new(context, topic.Values.Topic, peers);
         Quota = new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit, context.Time);
         Directory = new(context, Records, Clients, Roster, Quota, silence, peers);
@@ -65,6 +69,8 @@ internal sealed class ListenerParts
     public LiveReader Live { get; }
 
     public CatchUpScheduler CatchUp { get; }
+
+    public OfflineQueues Queues { get; }
 
     public SharedSubscriptions Shared { get; }
 
@@ -118,7 +124,12 @@ internal sealed class ListenerParts
             Repeat("read new messages", retry, Live.RunAsync),
             .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
                 .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
+            Repeat("follow the offline queues", retry, _queueSaver.WatchAsync),
+            Repeat(
+                "collect messages for absent clients", OfflineQueues.Interval,
+                _ => Queues.ExtendAsync(Directory.Resumable, Live.Place, stop)),
             Repeat("follow the sessions", retry, Directory.RunAsync),
+            Repeat("read replaced sessions", retry, Directory.FollowLosersAsync),
             Repeat("save salvaged sessions", PauseWatch.TickInterval, Directory.SaveSalvagedAsync),
             Repeat("catch up with the sessions", retry, Gate.RunAsync),
             Repeat("announce itself", ListenerRoster.CheckInterval, Roster.CheckAsync),
@@ -165,6 +176,7 @@ internal sealed class ListenerParts
     {
         _upkeep.CloseSilent();
         _peers.Check();
+        Messages.Late.Check();
         return Task.CompletedTask;
     }
 }

@@ -73,7 +73,7 @@ internal sealed class ActiveSession(
     public void ReconnectIfItLacks(SessionRecord salvaged)
     {
         if (first.IsPersistent
-            && SessionFork.FindMissing(state.Subscriptions.All, salvaged) is [_, ..])
+            && SessionFork.FindMissing(state.Subscriptions.All, _fork, salvaged) is [_, ..])
         {
             control.RequestReconnect("It has subscriptions at a node that was unreachable.");
         }
@@ -99,7 +99,8 @@ internal sealed class ActiveSession(
             {
                 Writes = _writes++,
                 SeenAt = context.Now - control.Silence,
-                Subscriptions = first.IsPersistent ? state.Subscriptions.All : [],
+                Subscriptions = first.IsPersistent ? state.SubscriptionsToStore(live) : [],
+                Corrections = first.IsPersistent ? state.CorrectionsToStore : [],
                 Cursor = first.IsPersistent ? state.Progress(live).Cursor : "",
                 HasUsedQos2 = state.Subscriptions.HasUsedQos2,
                 Exchanges = first.IsPersistent

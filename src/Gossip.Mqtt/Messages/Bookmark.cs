@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Sessions;
 
 namespace Gossip.Mqtt.Messages;
 
@@ -27,7 +28,7 @@ internal sealed class Bookmark
 
     public MessagePosition Next { get; }
 
-    public Message<byte[]>? Last { get; }
+    public Message<byte[]>? Last { get; private init; }
 
     public string Cursor => _cursor ?? Last!.Cursor;
 
@@ -37,11 +38,24 @@ internal sealed class Bookmark
     /// </summary>
     public ResolvedStart? Stored { get; init; }
 
+    /// <summary>Set for the start of a session that has an offline queue.</summary>
+    public Shortcut? Shortcut { get; init; }
+
+    /// <summary>Whether it follows a copy from an offline queue, which has no position.</summary>
+    public bool IsOfCopy => Next is { Position: 0, Index: > 0 };
+
     public static Bookmark Earlier(Bookmark first, Bookmark? second) =>
         second is not null && first.IsAfter(second) ? second : first;
 
     public static Bookmark Later(Bookmark first, Bookmark second) =>
         second.IsAfter(first) ? second : first;
+
+    /// <summary>
+    /// Returns the place after the next copy from an offline queue. The topic's positions begin at
+    /// 1, so copies take the places of position 0, which precede all that the node holds.
+    /// </summary>
+    public Bookmark AfterCopy(Message<byte[]> copy) =>
+        new(new(0, Next.Index + 1), copy.Cursor) { Last = copy };
 
     public bool IsAfter(Bookmark other) => IsAfter(other.Next);
 
