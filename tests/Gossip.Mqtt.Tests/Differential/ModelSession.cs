@@ -53,10 +53,8 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
 
         foreach (var waiting in _expected.Where(d => Matches(filter, d.Message)))
         {
-            var isStillWanted = waiting.RetainedFor is { } source
-                ? source != filter
-                : LevelsOf(waiting.Message).Any();
-            waiting.IsRequired &= isStillWanted;
+            waiting.Filters.Remove(filter);
+            waiting.IsRequired &= waiting.Filters.Count > 0;
             waiting.Levels.Add(LevelOf(waiting.Message));
         }
     }
@@ -65,7 +63,11 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
     public void Disconnect()
     {
         Connection = null;
-        _expected.ForEach(waiting => waiting.IsRequired &= !waiting.Levels.Contains(0));
+        foreach (var waiting in _expected)
+        {
+            waiting.Filters.RemoveAll(filter => _subscriptions[filter] == 0);
+            waiting.IsRequired &= !waiting.Levels.Contains(0);
+        }
     }
 
     public void Offer(Accepted message)
@@ -76,9 +78,15 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
             ReplaceUnsentValue(message);
         }
 
-        var levels = LevelsOf(message).OrderDescending().Where(q => q > 0 || Connection != null);
-        _expected.AddRange(levels.Take(getsCopyForEachSubscription ? int.MaxValue : 1)
-            .Select(level => new Delivery(message, [level], null)));
+        var copies =
+            from subscription in _subscriptions
+            let level = Math.Min(subscription.Value, message.Note.Qos)
+            where Matches(subscription.Key, message) && (level > 0 || Connection is not null)
+            group (subscription.Key, level) by getsCopyForEachSubscription ? subscription.Key : "";
+        _expected.AddRange(copies.Select(copy => new Delivery(message, [copy.Max(s => s.level)])
+        {
+            Filters = [.. copy.Select(subscription => subscription.Key)],
+        }));
     }
 
     public void Receive(Note note)
@@ -99,13 +107,7 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
 
         if (delivery.RetainedFor is null)
         {
-            var skipped = _expected.FindAll(
-                d => d.RetainedFor is null && d.Message.Precedes(delivery.Message));
-            var missing = skipped.Find(d => d.IsRequired)?.Message.Note;
-            DisagreementException.ThrowUnless(
-                missing is null,
-                $"A message is lost or late: {client} got {note} before {missing}.");
-            _expected.RemoveAll(skipped.Contains);
+            PassEarlierMessages(delivery.Message, note);
         }
     }
 
@@ -113,13 +115,23 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
         MqttTopicFilterComparer.Compare(message.Note.Name, filter)
         == MqttTopicFilterCompareResult.IsMatch;
 
-    private IEnumerable<int> LevelsOf(Accepted message) =>
-        from subscription in _subscriptions
-        where Matches(subscription.Key, message)
-        select Math.Min(subscription.Value, message.Note.Qos);
-
     /// <summary>Returns -1 if no subscription matches.</summary>
-    private int LevelOf(Accepted message) => LevelsOf(message).DefaultIfEmpty(-1).Max();
+    private int LevelOf(Accepted message) => _subscriptions
+        .Where(subscription => Matches(subscription.Key, message))
+        .Select(subscription => Math.Min(subscription.Value, message.Note.Qos))
+        .DefaultIfEmpty(-1).Max();
+
+    /// <summary>Once a message has arrived, none from before it may still be due or follow.
+    /// </summary>
+    private void PassEarlierMessages(Accepted message, Note received)
+    {
+        var earlier = _expected.FindAll(d => d.RetainedFor is null && d.Message.Precedes(message));
+        var missing = earlier.Find(delivery => delivery.IsRequired)?.Message.Note;
+        DisagreementException.ThrowUnless(
+            missing is null,
+            $"A message is lost or late: {client} got {received} before {missing}.");
+        _expected.RemoveAll(earlier.Contains);
+    }
 
     /// <summary>A broker may read a retained value as late as when it sends it.</summary>
     private void ReplaceUnsentValue(Accepted message)
@@ -152,19 +164,27 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
                 : value.Note.Qos == 0);
         DisagreementException.ThrowUnless(
             isPermitted, $"A message is unexpected or repeated: {client} got {note}.");
+        if (!_values.Contains(value!))
+        {
+            PassEarlierMessages(value!, note);
+        }
+
         _values.Add(value!);
     }
 
     /// <param name="message">The message.</param>
     /// <param name="levels">The permitted QoS levels, beginning with the original one.</param>
     /// <param name="retainedFor">The filter for which it is a retained value, or null.</param>
-    private sealed class Delivery(Accepted message, List<int> levels, string? retainedFor)
+    private sealed class Delivery(Accepted message, List<int> levels, string? retainedFor = null)
     {
         public Accepted Message => message;
 
         public List<int> Levels => levels;
 
         public string? RetainedFor => retainedFor;
+
+        /// <summary>The subscriptions that have a claim to it.</summary>
+        public List<string> Filters { get; init; } = retainedFor is null ? [] : [retainedFor];
 
         public bool IsRequired { get; set; } = true;
 
