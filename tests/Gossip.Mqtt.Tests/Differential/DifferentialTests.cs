@@ -7,7 +7,7 @@ namespace Gossip.Mqtt.Tests.Differential;
 /// <summary>
 /// Runs seeded scripts against Mosquitto, one node and two nodes. All three must give the results
 /// of the same model, which leaves a choice only where MQTT does. <c>GOSSIP_MQTT_SEEDS</c> selects
-/// other seeds, such as <c>17</c> or <c>1..2000</c>.
+/// other seeds, such as <c>17,40</c> or <c>1..2000</c>.
 /// </summary>
 [Slow]
 [Row("G36")]
@@ -47,9 +47,12 @@ public sealed class DifferentialTests
                 .Select(failure => failure.Details)]));
     }
 
-    private static IEnumerable<int> Seeds()
+    private static IEnumerable<int> Seeds() =>
+        (Environment.GetEnvironmentVariable("GOSSIP_MQTT_SEEDS") ?? "1..24")
+        .Split(',').SelectMany(SeedsIn).Distinct();
+
+    private static IEnumerable<int> SeedsIn(string range)
     {
-        var range = Environment.GetEnvironmentVariable("GOSSIP_MQTT_SEEDS") ?? "1..24";
         var ends = Array.ConvertAll(
             range.Split(".."), end => int.Parse(end, CultureInfo.InvariantCulture));
         Assert.True(ends[0] <= ends[^1], $"The range {range} has no seeds.");
