@@ -40,7 +40,7 @@ internal static class ListenerKeys
         Size("keep-bytes", MiB, 1024L * 1024 * MiB),
         Size("queue-bytes-max", KiB, 240 * KiB),
         Count("connections-max", 1, MiB),
-        Size("payload-bytes-max", 1, MiB),
+        Size("payload-bytes-max", 1, MiB).OrNull("as sizes.payload-bytes-max"),
         Count("name-bytes-max", 1, KiB),
         Count("subscriptions-max", 1, 10_000),
         Count("shared-subscriptions-max", 1, KiB),

@@ -111,7 +111,7 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     public Task SaveHeartbeatAsync(CancellationToken stop) => topic.Values.PutAsync(
         HeartbeatKeyOf(context.Id), Heartbeat, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
 
-    private static string KeyOf(ClientKey client) =>
+    public static string KeyOf(ClientKey client) =>
         $"client/{Uri.EscapeDataString(client.Name)}/{client.Id}";
 
     private static string SalvageKeyOf(ClientKey client) => SalvagePrefix + KeyOf(client);
