@@ -12,6 +12,9 @@ internal sealed record PlacedMessage(Publication Content, Bookmark Before, Bookm
     /// <summary>The current retained value, if it comes later but a pass leaves it out.</summary>
     public Publication? SkippedValue { get; init; }
 
+    /// <summary>Whether it comes from the live reader, and not from a backlog.</summary>
+    public bool IsLive { get; init; }
+
     /// <summary>Set if the message was published while its node was unreachable.</summary>
     public Lateness? Lateness { get; init; }
 

@@ -319,7 +319,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
 
         if (subscriptions.Match(content, placed) is { } fields)
         {
-            NoteSending(content);
+            NoteSending(content, placed.IsLive);
             _ready.Enqueue(new(content, fields) { Source = placed });
         }
 
@@ -332,11 +332,16 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private bool HasSent(string name) =>
         _sentNames.Count == SentNamesMax || _sentNames.Contains(name);
 
-    private void NoteSending(Publication message)
+    private void NoteSending(Publication message, bool isLive)
     {
         if (!message.IsRetained)
         {
-            _corrections.Release(message.Name);
+            // A value that waits may be newer than a message of the backlog.
+            if (isLive)
+            {
+                _corrections.Release(message.Name);
+            }
+
             return;
         }
 
@@ -361,6 +366,13 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         if (fields.Qos == 2 || source.SkippedValue is not null)
         {
             _corrections.Add(current, now);
+            return;
+        }
+
+        if (!source.IsLive)
+        {
+            // The backlog can still have this very value, and others before it.
+            _corrections.Add(current, now: null);
             return;
         }
 

@@ -146,7 +146,11 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             return null;
         }
 
-        var placed = new PlacedMessage(content, before, after) { Lateness = Late.Judge(message) };
+        var placed = new PlacedMessage(content, before, after)
+        {
+            Lateness = Late.Judge(message),
+            IsLive = isLive,
+        };
         if (!content.IsRetained)
         {
             return placed;
@@ -162,7 +166,11 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
 
         if (await topic.Values.FollowsCurrentAsync(message, stop).ConfigureAwait(false))
         {
-            return await CorrectAsync(placed, stop).ConfigureAwait(false);
+            // A value that has arrived meanwhile must not be sent ahead of its turn.
+            var corrected = await CorrectAsync(placed, stop).ConfigureAwait(false);
+            return await topic.Values.FollowsCurrentAsync(message, stop).ConfigureAwait(false)
+                ? corrected
+                : await PlaceAsync(before, after, isLive, stop).ConfigureAwait(false);
         }
 
         if (isLive || content.Qos == 0 || Publication.QosIn(winner) > 0)

@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Tests;
-using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;

@@ -165,9 +165,11 @@ public sealed class SleepingClientTests
 
         await (await brokers.ConnectAsync(0, "s")).ExpectTextsAsync("new", "old", "new");
 
-        static LatestWrite Write(string text, long version) =>
-            LatestWrite.Put("s", OutgoingMessage.Of(text) with { Subject = "s" })
-                with { Version = version };
+        static LatestWrite Write(string text, long version)
+        {
+            var message = OutgoingMessage.Of(text) with { Subject = "s" };
+            return LatestWrite.Put("s", message) with { Version = version };
+        }
     }
 
     private static async Task SleepAsync(Brokers brokers, string id)
