@@ -369,7 +369,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             return;
         }
 
-        if (!source.IsLive)
+        if (source is { IsLive: false, Correction: not null })
         {
             // The backlog can still have this very value, and others before it.
             _corrections.Add(current, now: null);
