@@ -164,6 +164,13 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
             ? new LatestValue<ReadOnlyMemory<byte>>(winner, default).Headers
             : null;
 
+    public async ValueTask<string?> GetSupersedingSlotAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull =>
+        await FindSupersedingAsync(message, cancellationToken).ConfigureAwait(false) is { } winner
+            ? SlotText.Format(winner.Dot, winner.Index)
+            : null;
+
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)
     {
         var hasCaughtUp = await node.WaitForFirstCatchUpAsync(topic.Topic.Id, cancellationToken)

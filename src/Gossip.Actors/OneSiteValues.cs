@@ -74,6 +74,12 @@ internal sealed class OneSiteValues<T>(
         (values, stop) => values.GetSupersedingHeadersAsync(message, stop).AsTask(),
         cancellationToken));
 
+    public ValueTask<string?> GetSupersedingSlotAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull => new(CallAsync(
+        (values, stop) => values.GetSupersedingSlotAsync(message, stop).AsTask(),
+        cancellationToken));
+
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)
     {
         await node.WaitForTopicAsync(topic, cancellationToken).ConfigureAwait(false);

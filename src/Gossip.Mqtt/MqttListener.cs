@@ -158,6 +158,8 @@ public sealed class MqttListener : IAsyncDisposable
         await _stopping.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_running, _parts.Shared.WaitForEndingsAsync())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _parts.Queues.SaveChangedAsync()
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopping.Dispose();
 
         // A session that could not be saved during the stop must still be logged.

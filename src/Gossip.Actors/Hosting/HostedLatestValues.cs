@@ -70,6 +70,11 @@ internal sealed class HostedLatestValues<T>(
         (open, stop) => open.GetSupersedingHeadersAsync(message, stop).AsTask(),
         cancellationToken));
 
+    public ValueTask<string?> GetSupersedingSlotAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull => new(ReadAsync(
+        (open, stop) => open.GetSupersedingSlotAsync(message, stop).AsTask(), cancellationToken));
+
     public Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default) =>
         CallAsync(
             (open, stop) => open.WaitForCatchUpAsync(stop), waitsForTopic: true, cancellationToken);

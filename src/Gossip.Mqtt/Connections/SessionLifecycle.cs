@@ -149,6 +149,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         var subscriptions = new SubscriptionList(terms.Client, kept)
         {
             HasUsedQos2 = resumed?.HasUsedQos2 == true,
+            IsPersistent = own.IsPersistent,
         };
         var (start, missed) = subscriptions.WantsStored
             ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
@@ -164,7 +165,8 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         }
 
         var state = new Session(subscriptions, terms.Reading, start);
-        var names = resumed?.Corrections ?? [];
+        var keepsOutbound = !record.Exchanges!.Outbound.IsEmpty;
+        var names = (keepsOutbound ? resumed : resumed?.WithoutOutbound())?.Corrections ?? [];
         state.AddCorrections(
             await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
         _toRelease = state.Open(terms.ReceiveMaximum, unfinished);

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
@@ -20,16 +21,23 @@ internal sealed class AbsentSession(SessionRecord record, OfflineQueue queue, Bo
     /// <summary>The last state of the queue that need not be written.</summary>
     public OfflineQueue? Saved { get; set; }
 
+    /// <summary>Whether the stored queue lacks more than this one.</summary>
+    public bool BeatsStored { get; set; }
+
+    public bool IsChanged => !ReferenceEquals(Queue, Saved);
+
+    /// <summary>Whether a change must be saved now. A full queue causes no further passes.
+    /// </summary>
+    public bool IsUrgent => Queue.IsFull || BeatsStored;
+
+    /// <summary>The first end of the queue, until this node's cursors include it.</summary>
+    public ResolvedStart? AdoptedEnd { get; set; } = place.Stored;
+
     /// <summary>A queue rests while its client is connected, which soon makes it useless.</summary>
     public bool IsCollecting => record.DisconnectedAt is not null && !Queue.IsFull;
 
     /// <summary>A queue that began on another node can cover messages after its place.</summary>
     public bool Covers(PlacedMessage message) => _first.Stored?.Covers(message.After.Last!) == true;
-
-    /// <summary>Whether a late message is older than all subscriptions that match it.</summary>
-    public bool SubscribedAfter(PlacedMessage message) => message.Lateness is { } lateness
-        && record.Subscriptions.Where(s => TopicFilter.Matches(s.Filter, message.Content.Name))
-            .All(s => lateness.Includes(s.MadeAt));
 
     public void Join(FilterTree<AbsentSession> tree)
     {

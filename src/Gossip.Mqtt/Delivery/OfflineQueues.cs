@@ -20,6 +20,9 @@ internal sealed class OfflineQueues(
 
     private const int CursorsReserve = 16 * 1024;
 
+    /// <summary>A store that hangs must not keep the listener from stopping.</summary>
+    private static readonly TimeSpan LastSaveTimeout = TimeSpan.FromSeconds(2);
+
     private readonly ConcurrentDictionary<ClientKey, AbsentSession> _sessions = new();
     private readonly FilterTree<AbsentSession> _tree = new();
     private Bookmark _lastEnd = Bookmark.Beginning;
@@ -69,6 +72,14 @@ internal sealed class OfflineQueues(
         }
 
         await saver.SaveIfDueAsync(_sessions, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Saves the changed queues. Call it after the last extension has ended.</summary>
+    public async Task SaveChangedAsync()
+    {
+        using var timeout = new CancellationTokenSource(LastSaveTimeout, context.Time);
+        var changed = _sessions.Values.Where(session => session.IsChanged);
+        await saver.SaveAllAsync(changed, timeout.Token).ConfigureAwait(false);
     }
 
     private async Task<(OfflineQueue? Own, OfflineQueue? Stored)> FindQueuesAsync(
@@ -146,7 +157,12 @@ internal sealed class OfflineQueues(
         var (queue, _) =
             await chooser.ChooseAsync(record, [stored, own], stop).ConfigureAwait(false);
         var end = await chooser.FindPlaceAsync(record, queue.End, stop).ConfigureAwait(false);
-        return new(record, queue, end) { Saved = ReferenceEquals(queue, own) ? null : queue };
+        var isOwn = ReferenceEquals(queue, own);
+        return new(record, queue, end)
+        {
+            Saved = isOwn ? null : queue,
+            BeatsStored = isOwn && stored is not null,
+        };
     }
 
     private QueueRoom MeasureRoom()

@@ -68,7 +68,7 @@ internal sealed class QueueChooser(MessageStore messages)
 
     /// <summary>
     /// Returns the first of a session's queues that lacks nothing on this node. If all may lack
-    /// messages, it returns the first.
+    /// messages, it returns the one that lacks the fewest entries, and then the longest.
     /// </summary>
     /// <param name="record">The session.</param>
     /// <param name="queues">Queues that fit it, or nulls. An empty one is the last choice.</param>
@@ -76,7 +76,7 @@ internal sealed class QueueChooser(MessageStore messages)
     public async Task<(OfflineQueue Queue, long Missed)> ChooseAsync(
         SessionRecord record, OfflineQueue?[] queues, CancellationToken stop)
     {
-        (OfflineQueue, long)? first = null;
+        List<(OfflineQueue Queue, long Missed)> lacking = [];
         foreach (var queue in queues.OfType<OfflineQueue>().Append(OfflineQueue.EmptyFor(record)))
         {
             var deleted = await CountDeletedAsync(record, queue, stop).ConfigureAwait(false);
@@ -85,9 +85,11 @@ internal sealed class QueueChooser(MessageStore messages)
                 return (queue, 0);
             }
 
-            first ??= (queue, queue.Missed + deleted);
+            lacking.Add((queue, queue.Missed + deleted));
         }
 
-        return first!.Value;
+        // The last one is the empty queue, which would discard the copies of the others.
+        return lacking.SkipLast(1).DefaultIfEmpty(lacking[^1])
+            .MinBy(choice => (choice.Missed, -choice.Queue.Messages.Count));
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
@@ -35,7 +36,7 @@ internal sealed class QueuePass(
             bytes += MessageOverhead + (step.Message?.Content.Size ?? 0);
             if (step.Message is { Content.Qos: > 0 } message)
             {
-                Offer(message);
+                await OfferAsync(message, stop).ConfigureAwait(false);
             }
 
             if (_full == _drafts.Count)
@@ -48,9 +49,9 @@ internal sealed class QueuePass(
         return bytes;
     }
 
-    private void Offer(PlacedMessage message)
+    private async ValueTask OfferAsync(PlacedMessage message, CancellationToken stop)
     {
-        QueuedMessage? copy = null;
+        QueuedMessage? common = null;
         tree.Match(message.Content.Name, _matches);
         foreach (var session in _matches)
         {
@@ -60,7 +61,10 @@ internal sealed class QueuePass(
                 continue;
             }
 
-            copy ??= QueuedMessage.Of(message);
+            var copy = await FindOwnCursorAsync(session, message, stop).ConfigureAwait(false)
+                is { } cursor
+                ? QueuedMessage.Of(message, cursor)
+                : common ??= QueuedMessage.Of(message);
             if (TryAdd(session.Record.Client.Name, draft, copy))
             {
                 draft.Place = message.After;
@@ -76,10 +80,31 @@ internal sealed class QueuePass(
     /// A retained message that the client has had is still needed after other messages, because one
     /// of them may be an older value of its name.
     /// </summary>
-    private bool IsNeeded(AbsentSession session, Draft draft, PlacedMessage message) =>
-        session.Covers(message)
-            ? message.Content.IsRetained && !draft.Queue.Messages.IsEmpty
-            : session.Record.Listener != context.Id || !session.SubscribedAfter(message);
+    private static bool IsNeeded(AbsentSession session, Draft draft, PlacedMessage message) =>
+        !session.Covers(message) || (message.Content.IsRetained && !draft.Queue.Messages.IsEmpty);
+
+    /// <summary>
+    /// A copy's cursor must cover all earlier copies, also those from another node's order. Returns
+    /// null if the message's cursor does so.
+    /// </summary>
+    private async ValueTask<string?> FindOwnCursorAsync(
+        AbsentSession session, PlacedMessage message, CancellationToken stop)
+    {
+        if (session.AdoptedEnd is not { } adopted)
+        {
+            return null;
+        }
+
+        var after = await messages.ResolveAsync(StartAt.After(message.After.Cursor), stop)
+            .ConfigureAwait(false);
+        if (after.Includes(adopted))
+        {
+            session.AdoptedEnd = null;
+            return null;
+        }
+
+        return await after.Union(adopted).GetCursorAsync(stop).ConfigureAwait(false);
+    }
 
     private void MarkFull(AbsentSession session, Draft draft, Bookmark end)
     {

@@ -27,10 +27,14 @@ internal sealed class QueueSaver(
 
     private static readonly TimeSpan IntervalMax = TimeSpan.FromHours(1);
 
+    /// <summary>Bounds the writes if a queue cannot be stored, or if two nodes disagree.</summary>
+    private static readonly TimeSpan UrgentPause = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<ClientKey, bool> _stored = new();
     private readonly ConcurrentDictionary<ClientKey, bool> _replaced = new();
     private long _savedAt = context.Time.GetTimestamp();
     private long _traffic;
+    private long? _urgentAt;
 
     /// <summary>Follows the stored queues. It runs beside the other methods.</summary>
     public async Task WatchAsync(CancellationToken stop)
@@ -68,10 +72,11 @@ internal sealed class QueueSaver(
     public async Task SaveIfDueAsync(
         IReadOnlyDictionary<ClientKey, AbsentSession> sessions, CancellationToken stop)
     {
-        var changed = sessions.Select(pair => pair.Value)
-            .Where(session => !ReferenceEquals(session.Queue, session.Saved));
+        var changed = sessions.Select(pair => pair.Value).Where(session => session.IsChanged);
         if (!IsDue(changed.Sum(session => (long)session.Queue.Bytes + QueueOverhead)))
         {
+            await SaveUrgentAsync([.. changed.Where(session => session.IsUrgent)], stop)
+                .ConfigureAwait(false);
             return;
         }
 
@@ -79,7 +84,27 @@ internal sealed class QueueSaver(
         _savedAt = context.Time.GetTimestamp();
         var deletions = _stored.Keys.Where(client => !sessions.ContainsKey(client))
             .Select(client => DeleteIfUnusedAsync(client, stop));
-        var writes = deletions.Concat(changed.Select(session => SaveAsync(session, stop)));
+        await WriteAllAsync(deletions).ConfigureAwait(false);
+        await SaveAllAsync(changed, stop).ConfigureAwait(false);
+    }
+
+    public Task SaveAllAsync(IEnumerable<AbsentSession> sessions, CancellationToken stop) =>
+        WriteAllAsync(sessions.Select(session => SaveAsync(session, stop)));
+
+    private Task SaveUrgentAsync(List<AbsentSession> sessions, CancellationToken stop)
+    {
+        if (sessions.Count == 0
+            || (_urgentAt is { } last && context.Time.GetElapsedTime(last) < UrgentPause))
+        {
+            return Task.CompletedTask;
+        }
+
+        _urgentAt = context.Time.GetTimestamp();
+        return SaveAllAsync(sessions, stop);
+    }
+
+    private async Task WriteAllAsync(IEnumerable<Task> writes)
+    {
         foreach (var chunk in writes.Select(ReportFailureAsync).Chunk(Concurrency))
         {
             await Task.WhenAll(chunk).ConfigureAwait(false);
@@ -100,6 +125,7 @@ internal sealed class QueueSaver(
     {
         await store.SaveAsync(session.Record, session.Queue, stop).ConfigureAwait(false);
         session.Saved = session.Queue;
+        session.BeatsStored = false;
     }
 
     /// <summary>It asks the store, because the sessions follow their records with a delay.

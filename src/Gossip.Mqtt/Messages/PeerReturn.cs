@@ -5,7 +5,8 @@ namespace Gossip.Mqtt.Messages;
 /// <param name="returnedAt">When it was first seen again.</param>
 /// <remarks>
 /// Times count from the start of the listener. A peer's <i>origin</i> is what its clock showed at
-/// that start. It comes from the measured difference of the clocks, so a wrong clock does no harm.
+/// that start. It comes from the measured difference of the clocks, so a wrong clock does no harm
+/// unless it is corrected during the absence.
 /// </remarks>
 internal sealed class PeerReturn(TimeSpan? lastSeen, TimeSpan returnedAt)
 {
@@ -40,7 +41,7 @@ internal sealed class PeerReturn(TimeSpan? lastSeen, TimeSpan returnedAt)
         }
     }
 
-    /// <summary>Returns null unless an entry of the peer is certainly late.</summary>
+    /// <summary>Returns null unless an entry of the peer appears to be late.</summary>
     public Lateness? Judge(long position, DateTimeOffset time)
     {
         if (_positions is not var (first, last) || position < first || position > last)

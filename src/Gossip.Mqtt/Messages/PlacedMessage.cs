@@ -1,3 +1,5 @@
+using Gossip.Actors;
+
 namespace Gossip.Mqtt.Messages;
 
 /// <summary>A message with its place in the topic.</summary>
@@ -11,6 +13,12 @@ internal sealed record PlacedMessage(Publication Content, Bookmark Before, Bookm
 
     /// <summary>The current retained value, if it comes later but a pass leaves it out.</summary>
     public Publication? SkippedValue { get; init; }
+
+    /// <summary>
+    /// The current retained value, if it comes later. <c>Write</c> has only its slot, which tells
+    /// whether a session will leave it out.
+    /// </summary>
+    public (Publication Value, Message<byte[]> Write)? LaterValue { get; init; }
 
     /// <summary>Set if the message was published while its node was unreachable.</summary>
     public Lateness? Lateness { get; init; }

@@ -45,8 +45,13 @@ internal sealed record ClientSubscription(string Filter, int Qos)
     public bool IsShared { get; } = TopicFilter.IsShared(Filter);
 
     /// <summary>Whether a message was published before the subscription began.</summary>
-    public bool BeganAfter(PlacedMessage message) =>
+    /// <remarks>
+    /// Lateness rests on clocks, which can be wrong, so it never costs a persistent session a
+    /// message with QoS 1 or 2.
+    /// </remarks>
+    public bool BeganAfter(PlacedMessage message, bool isPersistent) =>
         !message.After.IsAfter(Since)
         || Start?.Resolved?.Covers(message.After.Last!) == true
-        || message.Lateness?.Includes(MadeAt) == true;
+        || (message.Lateness?.Includes(MadeAt) == true
+            && (!isPersistent || Math.Min(Qos, message.Content.Qos) == 0));
 }

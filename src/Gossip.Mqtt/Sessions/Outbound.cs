@@ -17,7 +17,7 @@ internal sealed class Outbound(Publication message, PublishFields fields)
     /// <summary>For a retained message, the scan that would read it next.</summary>
     public RetainedScan? Scan { get; init; }
 
-    /// <summary>Whether it comes from the <see cref="CorrectionQueue"/>.</summary>
+    /// <summary>Whether it is a current value that follows an older one.</summary>
     public bool IsCorrection { get; init; }
 
     /// <summary>Tells a shared subscription whether the client has taken the message.</summary>

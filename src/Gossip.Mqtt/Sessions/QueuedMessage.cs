@@ -13,7 +13,7 @@ internal sealed record QueuedMessage(byte[] Bytes, DateTimeOffset? ExpiresAt)
     /// <summary>Whether it is a retained message that followed a newer one of its name.</summary>
     public bool NeedsCorrection => Bytes[0] != 0;
 
-    public static QueuedMessage Of(PlacedMessage placed)
+    public static QueuedMessage Of(PlacedMessage placed, string? cursor = null)
     {
         var message = placed.After.Last!;
         using var bytes = new MemoryStream();
@@ -23,7 +23,7 @@ internal sealed record QueuedMessage(byte[] Bytes, DateTimeOffset? ExpiresAt)
         writer.Write(message.Value);
         writer.Write(message.Id);
         writer.Write(message.Slot);
-        writer.Write(message.Cursor);
+        writer.Write(cursor ?? message.Cursor);
         writer.Write7BitEncodedInt(message.Headers.Count);
         foreach (var (name, value) in message.Headers)
         {

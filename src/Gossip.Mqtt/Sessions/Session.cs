@@ -63,8 +63,9 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     /// <summary>The names whose current value a later connection has to send.</summary>
     public ImmutableArray<string> CorrectionsToStore =>
     [
-        .. Unconfirmed.Where(m => m.IsCorrection).Select(m => m.Message.Name)
-            .Union(_corrections.Names),
+        .. Unconfirmed.Concat(_ready)
+            .Where(m => m.IsCorrection || m.Inherited?.ValueName is not null)
+            .Select(m => m.Message.Name).Union(_corrections.Names),
     ];
 
     /// <summary>After the connection, the unfinished exchanges repeat these messages.</summary>
@@ -107,7 +108,10 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         var doubted = _window.Messages
             .Where(message => message is { Settle: not null, Fields.Qos: 2, IsReceived: false })
             .Select(message => message.Fields.PacketId).ToImmutableArray();
-        var sent = EarliestOf(_ready, Feed.Progress(live));
+
+        // A correction must not hold the cursor before its source, which has been sent.
+        AddCorrections([.. _ready.Where(m => m.IsCorrection).Select(m => m.Message)]);
+        var sent = EarliestOf(_ready.Where(m => !m.IsCorrection), Feed.Progress(live));
         foreach (var message in _window.Messages.Concat(_ready).Concat(_shared).ToArray())
         {
             message.Settle?.Invoke(message.IsReceived);
@@ -305,8 +309,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private void Prepare(PlacedMessage placed, DateTimeOffset now)
     {
         var content = placed.Content;
-        if (_start.Stored?.Covers(placed.After.Last!) == true
-            || _sent?.Covers(placed.After.Last!) == true)
+        if (WasSentEarlier(placed.After.Last!))
         {
             // The client got this value at another node, and may have got an older one since.
             if (content.IsRetained && placed.Correction is null && HasSent(content.Name))
@@ -327,7 +330,17 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         {
             Correct(current, placed, now);
         }
+        else if (placed.LaterValue is var (value, write)
+            && (WasSentEarlier(write) || _start.Shortcut?.OmitsAfter(placed.After, write) == true)
+            && subscriptions.Match(value, placed) is not null)
+        {
+            // The client may leave before the session reaches that value, so the record needs it.
+            _corrections.Add(value, now);
+        }
     }
+
+    private bool WasSentEarlier(Message<byte[]> message) =>
+        _start.Stored?.Covers(message) == true || _sent?.Covers(message) == true;
 
     private bool HasSent(string name) =>
         _sentNames.Count == SentNamesMax || _sentNames.Contains(name);
@@ -365,6 +378,6 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         }
 
         _corrections.Cancel(current.Name);
-        _ready.Enqueue(new(current, fields) { Source = source });
+        _ready.Enqueue(new(current, fields) { Source = source, IsCorrection = true });
     }
 }

@@ -87,13 +87,12 @@ internal sealed record SessionFork(long Version)
             return (merged, servesAll ? CursorMerge.Union : CursorMerge.None);
         }
 
-        merged = merged with
+        merged = merged.WithoutOutbound() with
         {
             // The times of another listener mean nothing to the one that wrote this record.
             Subscriptions =
                 [.. resumed.Subscriptions, .. missing.Select(s => s with { MadeAt = null })],
             Cursor = servesAll ? salvaged.Cursor : resumed.Cursor,
-            Exchanges = exchanges?.WithoutOutbound(),
         };
         return (merged, servesAll ? CursorMerge.None : CursorMerge.Intersection);
     }

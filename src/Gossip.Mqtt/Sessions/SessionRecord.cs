@@ -97,6 +97,14 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
         IsOpen && abandonedFor >= TimeSpan.Zero
         && ((now - DisconnectedAt) ?? abandonedFor) >= EffectiveWillDelay;
 
+    /// <summary>Gives up the deliveries, and turns their retained messages into corrections.
+    /// </summary>
+    public SessionRecord WithoutOutbound() => this with
+    {
+        Exchanges = Exchanges?.WithoutOutbound(),
+        Corrections = [.. Corrections.Union(Exchanges?.ValueNames ?? [])],
+    };
+
     public SessionRecord Settle(DateTimeOffset now) =>
         this with { IsSettled = true, Will = null, DisconnectedAt = DisconnectedAt ?? now };
 }

@@ -1,3 +1,4 @@
+using Gossip.Actors;
 using Gossip.Mqtt.Messages;
 
 namespace Gossip.Mqtt.Sessions;
@@ -14,10 +15,27 @@ internal sealed class Shortcut(List<PlacedMessage> copies, Bookmark end)
            select copy.After.Last!.Id,
     ];
 
+    /// <summary>The places of the copies of retained messages, by their slots.</summary>
+    private readonly Dictionary<string, MessagePosition> _retained = copies
+        .Where(copy => copy.Content.IsRetained)
+        .DistinctBy(copy => copy.After.Last!.Slot)
+        .ToDictionary(copy => copy.After.Last!.Slot, copy => copy.After.Next);
+
     private List<PlacedMessage>? _copies = copies;
 
     /// <summary>Where the session continues after the copies.</summary>
     public Bookmark End => end;
+
+    /// <summary>Returns the copy of a message, or null. Call it before the copies are removed.
+    /// </summary>
+    public Publication? FindCopy(string id) =>
+        _copies?.Find(copy => copy.After.Last!.Id == id)?.Content;
+
+    /// <summary>Whether a retained message will not be sent after a place.</summary>
+    public bool OmitsAfter(Bookmark place, Message<byte[]> write) =>
+        _retained.TryGetValue(write.Slot, out var copy)
+            ? place.IsAfter(copy)
+            : end.Stored?.Covers(write) == true;
 
     /// <summary>Returns the copies only once, so that they do not stay in memory.</summary>
     public List<PlacedMessage>? RemoveCopies()

@@ -26,7 +26,13 @@ internal sealed record StoredExchanges(long Salt, int Block)
     /// <summary>The QoS 2 ids that the client may hold, and whose messages are not known.</summary>
     public ImmutableArray<ushort> Doubted { get; init; } = [];
 
-    /// <summary>Gives up the deliveries, whose messages the session's cursor then repeats.
+    /// <summary>The names of the retained messages that only <see cref="Outbound"/> repeats.
+    /// </summary>
+    public IEnumerable<string> ValueNames => Outbound.Select(d => d.ValueName).OfType<string>();
+
+    /// <summary>
+    /// Gives up the deliveries, whose messages the session's cursor then repeats. The
+    /// <see cref="ValueNames"/> must become corrections.
     /// </summary>
     public StoredExchanges WithoutOutbound() => this with
     {
@@ -57,4 +63,8 @@ internal sealed record StoredDelivery(PublishFields Fields, bool IsReceived)
     public string RetainedName { get; init; } = "";
 
     public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>The name, if it is a retained message that does not come from the topic.</summary>
+    public string? ValueName =>
+        Copy is { IsRetained: true } ? Copy.Name : RetainedName is "" ? null : RetainedName;
 }

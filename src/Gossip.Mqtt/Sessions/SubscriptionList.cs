@@ -46,6 +46,9 @@ internal sealed class SubscriptionList
     /// </summary>
     public bool HasUsedQos2 { get; set; }
 
+    /// <summary>Whether the session outlasts its connection.</summary>
+    public bool IsPersistent { get; init; }
+
     private IEnumerable<ClientSubscription> Unshared => _table.Values.Where(s => !s.IsShared);
 
     public ClientSubscription? Find(string filter) => _table.GetValueOrDefault(filter);
@@ -93,7 +96,7 @@ internal sealed class SubscriptionList
         foreach (var subscription in _candidates)
         {
             if (Wants(subscription, message)
-                && (source is null || !subscription.BeganAfter(source)))
+                && (source is null || !subscription.BeganAfter(source, IsPersistent)))
             {
                 fields = Apply(subscription, message, fields ?? default);
             }

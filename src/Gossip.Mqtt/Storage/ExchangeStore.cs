@@ -68,7 +68,8 @@ internal sealed class ExchangeStore(
         {
             var message = delivery.IsReceived
                 ? NoContent
-                : await FindMessageAsync(delivery, entries, stop).ConfigureAwait(false);
+                : start.Shortcut?.FindCopy(delivery.MessageId)
+                    ?? await FindMessageAsync(delivery, entries, stop).ConfigureAwait(false);
             if (message is null || !(delivery.IsReceived || rights.Allows(message.Name)))
             {
                 return null;
@@ -150,8 +151,7 @@ internal sealed class ExchangeStore(
     {
         var exchanges = record.Exchanges!;
         if (exchanges is { Inbound: [], Outbound: [] }
-            || (HandoverSections.SizeOf(exchanges) <= BytesMax
-                && SessionRecordFormat.Encode(record).Length <= context.Node.PayloadLimit))
+            || (HandoverSections.SizeOf(exchanges) <= BytesMax && FitsPayload(record)))
         {
             return record;
         }
@@ -159,8 +159,23 @@ internal sealed class ExchangeStore(
         context.Reports.ReportRefusal(
             record.Client, Reason.QuotaExceeded,
             "Its unfinished exchanges do not fit into its record, so their messages may repeat.");
-        return record with { Exchanges = exchanges.WithoutOutbound() with { Inbound = [] } };
+        var reduced = (record with { Exchanges = exchanges with { Inbound = [] } })
+            .WithoutOutbound();
+        return FitsPayload(reduced) ? reduced : reduced with
+        {
+            Corrections = record.Corrections,
+            Subscriptions = [.. record.Subscriptions.Select(RestartScanIfAffected)],
+        };
+
+        ClientSubscription RestartScanIfAffected(ClientSubscription subscription) =>
+            !subscription.IsShared
+            && exchanges.ValueNames.Any(name => TopicFilter.Matches(subscription.Filter, name))
+                ? subscription with { RetainedAfter = "" }
+                : subscription;
     }
+
+    private bool FitsPayload(SessionRecord record) =>
+        SessionRecordFormat.Encode(record).Length <= context.Node.PayloadLimit;
 
     private async Task<ResolvedStart?> TryResolveAsync(string? cursor, CancellationToken stop)
     {
@@ -191,7 +206,8 @@ internal sealed class ExchangeStore(
 
         if (delivery.RetainedName is [_, ..] name)
         {
-            return Publication.Of(await topic.Values.GetAsync(name, stop).ConfigureAwait(false));
+            // A value that has been deleted since is repeated as an empty message.
+            return (await messages.ReadCurrentAsync([name], stop).ConfigureAwait(false))[0];
         }
 
         if (delivery.MessageId.Split(':') is not [var entry, var number]

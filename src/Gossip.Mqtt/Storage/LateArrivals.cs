@@ -58,7 +58,7 @@ internal sealed class LateArrivals(ListenerContext context)
         }
     }
 
-    /// <summary>Returns null unless a message that was noted is certainly late.</summary>
+    /// <summary>Returns null unless a message that was noted appears to be late.</summary>
     public Lateness? Judge(Message<byte[]> message)
     {
         using var scope = _gate.EnterScope();

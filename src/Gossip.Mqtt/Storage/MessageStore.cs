@@ -165,13 +165,26 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             return await CorrectAsync(placed, stop).ConfigureAwait(false);
         }
 
-        if (isLive || content.Qos == 0 || Publication.QosIn(winner) > 0)
+        var current = await ReadCurrentAsync(content.Name, WithQos0, stop).ConfigureAwait(false);
+        if (!isLive && content.Qos > 0 && Publication.QosIn(winner) == 0)
         {
-            return placed;
+            return placed with { SkippedValue = current };
         }
 
-        var skipped = await ReadCurrentAsync(content.Name, WithQos0, stop).ConfigureAwait(false);
-        return placed with { SkippedValue = skipped };
+        return await FindLaterWriteAsync(message, content.Name, stop).ConfigureAwait(false)
+            is { } write
+            ? placed with { LaterValue = (current, write) }
+            : placed;
+    }
+
+    /// <summary>A copy from another node can be newer than all writes that this node has.</summary>
+    private async ValueTask<Message<byte[]>?> FindLaterWriteAsync(
+        Message<byte[]> message, string name, CancellationToken stop)
+    {
+        var slot = await topic.Values.GetSupersedingSlotAsync(message, stop).ConfigureAwait(false);
+        var newest = await topic.Values.GetVersionAsync(name, stop).ConfigureAwait(false);
+        var isNewer = MqttHeaders.NumberIn(message.Headers, LatestHeaders.Version) > newest;
+        return slot is null || isNewer ? null : new([]) { Slot = slot };
     }
 
     private async ValueTask<Publication> ReadCurrentAsync(

@@ -170,6 +170,57 @@ public sealed class SleepingClientTests
                 with { Version = version };
     }
 
+    [Fact]
+    public async Task An_exchange_continues_with_a_copy_whose_original_is_deleted()
+    {
+        await using var brokers = await Brokers.StartAsync(1, Small, Quick);
+        await SleepAsync(brokers, "s");
+        await brokers.PublishAsync(0, "s", "1");
+        await EvictAsync(brokers, "s", nodes: 1);
+        var client = await brokers.ConnectAsync(0, "s");
+        var first = await client.ExpectAsync<MqttPublishPacket>();
+        await client.DisconnectAsync();
+
+        var resumed = await brokers.ConnectAsync(0, "s");
+        var again = await resumed.ReceiveAsync();
+        await brokers.PublishAsync(0, "s", "live");
+
+        Assert.Equal((first.PacketIdentifier, true), (again.PacketIdentifier, again.Dup));
+        await resumed.ExpectTextsAsync("live");
+    }
+
+    [Fact]
+    public async Task A_full_queue_is_stored_without_further_traffic()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(1, Brokers.Defaults with { MaxQueueBytes = 1024 });
+        await SleepAsync(brokers, "s");
+        await brokers.PublishAsync(0, "s", "fits");
+        await brokers.PublishAsync(0, "s", new('x', 1024));
+
+        await Brokers.UntilAsync(
+            async () => await StoredAsync(brokers, "s") is { IsFull: true, Messages.Count: 1 });
+    }
+
+    [Fact]
+    public async Task Of_two_queues_with_gaps_the_one_that_lacks_less_is_chosen()
+    {
+        await using var brokers = await Brokers.StartAsync(1, Small with { KeepBytes = 1 }, Quick);
+        await SleepAsync(brokers, "s");
+        await brokers.PublishAsync(0, "s", "1");
+        await Brokers.UntilAsync(
+            async () => await StoredAsync(brokers, "s") is { Messages.Count: 1 });
+        await DeleteOldestAsync(brokers.Cluster[0].Node);
+        var parts = brokers[0].Parts;
+        var record = (await parts.Records.FindAsync(new("", "s"), default))!;
+        var better = (await StoredAsync(brokers, "s"))! with { Missed = 50 };
+
+        var (chosen, _) = await new QueueChooser(parts.Messages)
+            .ChooseAsync(record, [better with { Missed = 51 }, better], default);
+
+        Assert.Same(better, chosen);
+    }
+
     private static async Task SleepAsync(Brokers brokers, string id)
     {
         await (await brokers.SubscriberAsync(0, id, id)).DisconnectAsync();

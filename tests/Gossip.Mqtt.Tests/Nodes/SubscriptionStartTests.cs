@@ -41,23 +41,30 @@ public sealed class SubscriptionStartTests
     }
 
     [Fact]
-    public async Task A_late_message_reaches_only_the_subscriptions_that_preceded_it()
+    public async Task A_late_message_skips_later_subscriptions_unless_it_is_owed_to_them()
     {
         await using var brokers = await Brokers.StartAsync(2);
         await brokers.PartitionAsync();
         var earlier = await brokers.SubscriberAsync(0, "earlier", "#");
         await brokers.PublishAsync(1, "a", "before");
         await brokers.PublishAsync(1, "b", "current", retain: true);
+        var publisher = await brokers.ConnectAsync(1, "p");
+        await publisher.SendAsync(RawClient.Publish("a", "unacknowledged", qos: 0));
+        await publisher.PublishAsync("$other", "stored");
         await Task.Delay(PeerReturn.Margin * 2, TimeProvider.System);
-        var later = await brokers.SubscriberAsync(0, "later", "#");
+        var later = await brokers.ConnectAsync(0, "later", c => c.SessionExpiryInterval = 0);
+        await later.SubscribeAsync("#");
+        var persistent = await brokers.SubscriberAsync(0, "persistent", "#");
         await (await brokers.SubscriberAsync(0, "absent", "#")).DisconnectAsync();
         await brokers.PublishAsync(1, "a", "after");
 
         await brokers.HealAsync();
 
-        await earlier.ExpectTextsAsync("before", "current", "after");
+        await earlier.ExpectTextsAsync("before", "current", "unacknowledged", "after");
+        await persistent.ExpectTextsAsync("before", "current", "after");
         await later.ExpectTextsAsync("current", "after");
         await Task.Delay(OfflineQueues.Interval * 4, TimeProvider.System);
-        await (await brokers.ConnectAsync(0, "absent")).ExpectTextsAsync("current", "after");
+        await (await brokers.ConnectAsync(0, "absent"))
+            .ExpectTextsAsync("before", "current", "after");
     }
 }

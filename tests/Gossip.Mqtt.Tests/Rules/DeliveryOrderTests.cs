@@ -39,6 +39,19 @@ public sealed class DeliveryOrderTests
     }
 
     [Fact]
+    public void A_correction_that_finds_no_room_is_stored_and_does_not_hold_the_cursor()
+    {
+        var session = Open(new ClientSubscription("a", 2));
+        session.Open(receiveMaximum: 1, null);
+        var current = new Publication("a", default, new Dictionary<string, string>());
+        session.Feed.OfferLive(Message(1) with { Correction = current });
+        Assert.Single(Drain(session, Now));
+
+        Assert.Equal("1", session.Close(After(1)).Sent.Cursor);
+        Assert.Equal("a", Assert.Single(session.CorrectionsToStore));
+    }
+
+    [Fact]
     public void A_scan_is_stored_from_its_first_message_that_nothing_else_will_repeat()
     {
         var session = Open();

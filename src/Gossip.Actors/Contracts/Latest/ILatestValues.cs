@@ -126,6 +126,16 @@ public interface ILatestValues<T>
         throw new NotSupportedException(
             $"{GetType().Name} does not implement {nameof(GetSupersedingHeadersAsync)}.");
 
+    /// <summary>
+    /// Returns the <see cref="Message{T}.Slot"/> of the write to which a reader's message loses,
+    /// even if that write is a deletion. It is null if the message is current or has no key.
+    /// </summary>
+    ValueTask<string?> GetSupersedingSlotAsync<TBody>(
+        Message<TBody> message, CancellationToken cancellationToken = default)
+        where TBody : notnull =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(GetSupersedingSlotAsync)}.");
+
     /// <summary>Waits until this node has, for the first time, what its members have.</summary>
     /// <returns>False if no member sent the topic in time, or if entries are missing.</returns>
     Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default);
