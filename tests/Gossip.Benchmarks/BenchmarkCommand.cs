@@ -172,7 +172,7 @@ internal static class BenchmarkCommand
 
     private static readonly Option<DirectoryInfo[]> Builds = new("--build")
     {
-        Description = "joins: the folder of another build of gossip to measure. Can be repeated.",
+        Description = "joins, mqtt: the folder of another build of gossip. Can be repeated.",
     };
 
     private static readonly Option<DirectoryInfo?> Data = new("--data")

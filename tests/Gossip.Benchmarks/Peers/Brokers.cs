@@ -66,10 +66,10 @@ internal static class Brokers
 
     /// <summary>Nodes of the gossip program that serve MQTT.</summary>
     public static async Task<Uri[]> GossipMqttAsync(
-        NodeCluster cluster, int count, string firstNodeSettings = "")
+        NodeCluster cluster, int count, string firstNodeSettings = "", string? program = null)
     {
         var nodes = await StartGossipAsync(
-            cluster, new int[count], ["--mqtt", NodeCluster.AnyPort], firstNodeSettings);
+            cluster, new int[count], ["--mqtt", NodeCluster.AnyPort], firstNodeSettings, program);
         return [.. nodes.Select(ready => new Uri((string)ready["mqtt"]![0]!))];
     }
 

@@ -18,14 +18,23 @@ internal sealed class MqttRate : ICase
         var fanIn = new Work("fan-in", Publishers: Math.Max(1, clients / 10), Subscribers: 1);
         var fanOut = new Work("fan-out", Publishers: 1, Subscribers: clients);
         var mosquitto = new Server("mosquitto", Flushes: false, Brokers.MosquittoAsync);
-        var oneNode = new Server("gossip", Flushes: true, c => Brokers.GossipMqttAsync(c, 1));
-        var twoNodes = new Server("gossip-2", Flushes: true, c => Brokers.GossipMqttAsync(c, 2));
+        var oneNode = GossipServers("gossip", 1, settings);
+        var twoNodes = GossipServers("gossip-2", 2, settings);
         for (var i = 0; i < settings.Repetitions; i++)
         {
-            await CompareAsync(fanIn, [mosquitto, oneNode, twoNodes], settings, report);
-            await CompareAsync(fanOut, [mosquitto, oneNode], settings, report);
+            await CompareAsync(fanIn, [mosquitto, .. oneNode, .. twoNodes], settings, report);
+            await CompareAsync(fanOut, [mosquitto, .. oneNode], settings, report);
         }
     }
+
+    /// <summary>Returns the other builds, and then the present one.</summary>
+    private static Server[] GossipServers(string name, int nodes, Settings settings) =>
+    [
+        .. settings.Builds.Select(build => new Server(
+            $"{name} {Path.GetFileName(Path.TrimEndingDirectorySeparator(build))}", Flushes: true,
+            cluster => Brokers.GossipMqttAsync(cluster, nodes, program: build))),
+        new(name, Flushes: true, cluster => Brokers.GossipMqttAsync(cluster, nodes)),
+    ];
 
     /// <summary>Reports each server with its ratio to the one before it.</summary>
     private static async Task CompareAsync(
