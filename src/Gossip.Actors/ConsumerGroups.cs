@@ -139,6 +139,17 @@ public sealed class ConsumerGroups
     }
 
     /// <summary>
+    /// Returns a token that changes when a group is reset or its dead letters are retried. Resets
+    /// on different nodes do not merge, so a token shows whether a reset is still in effect.
+    /// </summary>
+    /// <returns>A text without spaces that is equal on all nodes, or null without a group.
+    /// </returns>
+    public string? GetResetToken(string topic, string group) =>
+        ViewOf(topic, group) is { State: { Exists: true, Epoch: var epoch } }
+            ? $"{epoch.Number:x}-{epoch.Id:x}"
+            : null;
+
+    /// <summary>
     /// Waits until a group has finished all messages that this node holds, on any of its workers.
     /// A message is finished when it was handled or has become a dead letter.
     /// </summary>

@@ -37,6 +37,9 @@ internal sealed class SubscriptionChanges(
             session.Record.IsPersistent ? new SubscriptionStart(cursor, end.Position) : null;
         SetPaused(true);
         var joins = new List<Task>();
+        var newShared = packets.SelectMany(p => p.TopicFilters).Select(wish => wish.Topic)
+            .Where(filter => TopicFilter.IsShared(filter) && Subscriptions.Find(filter) is null)
+            .ToList();
         var answers = packets.ConvertAll(packet => new MqttSubAckPacket
         {
             PacketIdentifier = packet.PacketIdentifier,
@@ -44,6 +47,7 @@ internal sealed class SubscriptionChanges(
                 wish => Add(SubscriptionOf(wish, packet), wish.RetainHandling, joins)),
         });
         await Task.WhenAll(joins).ConfigureAwait(false);
+        await MoveGroupStartsAsync(newShared).ConfigureAwait(false);
 
         // If the first page were read later, it could repeat a retained message after the SUBACK.
         var filters = answers.Sum(answer => answer.ReasonCodes.Count);
@@ -117,6 +121,26 @@ internal sealed class SubscriptionChanges(
         return (MqttSubscribeReasonCode)subscription.Qos;
     }
 
+    /// <summary>
+    /// A client is owed no message that precedes its SUBACK. With its earlier start, it would seem
+    /// to need what the group has skipped for a member that joined at the same time.
+    /// </summary>
+    private async Task MoveGroupStartsAsync(List<string> filters)
+    {
+        if (filters.Count == 0 || !session.Record.IsPersistent)
+        {
+            return;
+        }
+
+        var stop = session.Control.Closing;
+        var end = await parts.Messages.ResolveAsync(StartAt.Now, stop).ConfigureAwait(false);
+        var cursor = await end.GetCursorAsync(stop).ConfigureAwait(false);
+        lock (session.Gate)
+        {
+            filters.ForEach(filter => Subscriptions.MoveGroupStart(filter, cursor));
+        }
+    }
+
     private (Reason, string)? FindRefusal(string filter, bool isNew) => filter switch
     {
         _ when Encoding.UTF8.GetByteCount(filter) > parts.Context.Options.MaxNameBytes =>
@@ -139,7 +163,7 @@ internal sealed class SubscriptionChanges(
         _ when !isNew || !session.Record.IsPersistent => null,
         _ when parts.Quota.IsExceededBy(session.Terms.Client.Name) =>
             (Reason.QuotaExceeded, RecordQuota.Refusal),
-        _ when !Room.Fits(Subscriptions.All.Append(added)) =>
+        _ when !Room.Fits(Subscriptions.StoredBytes + RecordRoom.SizeOf(added)) =>
             (Reason.QuotaExceeded, "Its session record would exceed sizes.payload-bytes-max."),
         _ => null,
     };

@@ -36,6 +36,9 @@ internal sealed class SubscriptionList
 
     public int Count => _table.Count;
 
+    /// <summary>The bytes that the subscriptions need in a record.</summary>
+    public int StoredBytes { get; private set; }
+
     public IEnumerable<string> UnsharedFilters => Unshared.Select(s => s.Filter);
 
     /// <summary>Whether the client gets messages that arrived while it was away.</summary>
@@ -61,6 +64,14 @@ internal sealed class SubscriptionList
             MadeAt = old.MadeAt,
             GroupStart = old.GroupStart,
         });
+    }
+
+    public void MoveGroupStart(string filter, string cursor)
+    {
+        if (Find(filter) is { } subscription)
+        {
+            Put(subscription with { GroupStart = cursor });
+        }
     }
 
     public void Remove(string filter)
@@ -125,6 +136,7 @@ internal sealed class SubscriptionList
 
     private void Index(ClientSubscription subscription)
     {
+        StoredBytes += RecordRoom.SizeOf(subscription);
         if (subscription.IsShared)
         {
             return;
@@ -147,6 +159,7 @@ internal sealed class SubscriptionList
 
     private void Unindex(ClientSubscription? subscription)
     {
+        StoredBytes -= subscription is null ? 0 : RecordRoom.SizeOf(subscription);
         if (subscription is { IsShared: false })
         {
             _wantingStored -= subscription.Qos > 0 ? 1 : 0;

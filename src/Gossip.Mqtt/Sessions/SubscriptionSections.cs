@@ -119,7 +119,7 @@ internal static class SubscriptionSections
                 : null,
         });
 
-    private static SessionRecord Change(
+    public static SessionRecord Change(
         SessionRecord record, Func<ClientSubscription, ClientSubscription> change) =>
         record with { Subscriptions = [.. record.Subscriptions.Select(change)] };
 }

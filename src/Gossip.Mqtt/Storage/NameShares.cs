@@ -1,8 +1,8 @@
 namespace Gossip.Mqtt.Storage;
 
 /// <summary>
-/// Divides the room of a latest-value topic among authenticated names. A name may use as much as
-/// remains free, so it never gets more than half. Thread-safe.
+/// Divides the room of a latest-value topic among authenticated names. A name may use a multiple of
+/// what remains free, so it never gets all. Thread-safe.
 /// </summary>
 /// <param name="limits">The limits of the topic's live data and of the node's memory.</param>
 /// <param name="keepEnded">How long a deleted or expired key still takes up room.</param>
@@ -22,18 +22,28 @@ internal sealed class NameShares(Footprint limits, TimeSpan keepEnded, TimeProvi
     private readonly LinkedList<(long At, string Key)> _ended = [];
     private Footprint _total;
 
+    /// <summary>How many times the free room a name may use.</summary>
+    public int Multiple { get; init; } = 1;
+
     /// <summary>Whether an authenticated name uses any room.</summary>
-    public bool HasAuthenticated
+    public bool HasAuthenticated => HasOtherThan(Anonymous);
+
+    public bool HasOtherThan(string name)
     {
-        get
-        {
-            using var scope = _gate.EnterScope();
-            ReleaseForgotten();
-            return _byName.Count > (_byName.ContainsKey(Anonymous) ? 1 : 0);
-        }
+        using var scope = _gate.EnterScope();
+        ReleaseForgotten();
+        return _byName.Count > (_byName.ContainsKey(name) ? 1 : 0);
     }
 
-    /// <summary>Whether a name uses more than remains for all others.</summary>
+    /// <summary>Whether a name has used up its share of the topic's live data.</summary>
+    public bool IsDataExceededBy(string name)
+    {
+        using var scope = _gate.EnterScope();
+        return _byName.TryGetValue(name, out var used)
+            && used.Data / Multiple > limits.Data - _total.Data;
+    }
+
+    /// <summary>Whether a name has used up its share of either limit.</summary>
     /// <param name="name">The name.</param>
     /// <param name="memoryUsed">The memory of all topics, which have one limit together.</param>
     public bool IsExceededBy(string name, long memoryUsed)
@@ -43,8 +53,8 @@ internal sealed class NameShares(Footprint limits, TimeSpan keepEnded, TimeProvi
         var freeMemory = Math.Max(
             limits.Memory - Math.Max(memoryUsed, _total.Memory),
             (limits.Memory / SmallTopicDivisor) - _total.Memory);
-        return _byName.TryGetValue(name, out var used)
-            && (used.Data > limits.Data - _total.Data || used.Memory > freeMemory);
+        return IsDataExceededBy(name)
+            || (_byName.TryGetValue(name, out var used) && used.Memory / Multiple > freeMemory);
     }
 
     /// <summary>Returns the charge of a key, or null if it has none or has ended.</summary>

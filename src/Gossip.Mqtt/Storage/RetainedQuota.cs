@@ -13,9 +13,16 @@ namespace Gossip.Mqtt.Storage;
 internal sealed class RetainedQuota(
     ListenerContext context, ListenerTopic topic, Func<bool> hasAuthenticatedSessions)
 {
-    private const string Refusal =
-        "The retained messages of its name use more space than remains for all others. Delete "
-        + "some of them, or raise sizes.latest-memory-max.";
+    private const string MemoryRefusal =
+        "The retained messages of its name have used up their share of the memory for latest "
+        + "values. Raise sizes.latest-memory-max on every node, or delete large retained messages.";
+
+    private const string DataRefusal =
+        "The retained messages of its name have used up their share of the topic, whose size is "
+        + "fixed. Delete large retained messages, or publish smaller ones.";
+
+    /// <summary>Many installations have one name, which therefore gets seven eighths.</summary>
+    private const int MultipleOfFree = 7;
 
     /// <summary>A value may always vary by so many bytes, as between "on" and "off".</summary>
     private const int Variation = 256;
@@ -32,7 +39,10 @@ internal sealed class RetainedQuota(
 
     private readonly NameShares _shares = new(
         new(context.Options.MaxRecordBytes, context.Node.LatestMemoryLimit),
-        context.Node.LatestDeletionsKeptFor, context.Time);
+        context.Node.LatestDeletionsKeptFor, context.Time)
+    {
+        Multiple = MultipleOfFree,
+    };
 
     /// <summary>Follows the retained messages of all nodes.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -82,7 +92,8 @@ internal sealed class RetainedQuota(
         using var reservation = await AdmitAsync([pending], stop).ConfigureAwait(false);
         if (pending.Refusal is not null || pending.Write != write)
         {
-            throw new GossipException(GossipErrorCodes.LatestFull, Refusal);
+            throw new GossipException(
+                GossipErrorCodes.LatestFull, RefusalOf(NameIn(will.Headers)!));
         }
     }
 
@@ -131,9 +142,12 @@ internal sealed class RetainedQuota(
         }
         else if (!write.Write.IsDeletion && size.Memory > (allowance ?? 0))
         {
-            write.Refusal = Refusal;
+            write.Refusal = RefusalOf(reservation.Name);
         }
     }
+
+    private string RefusalOf(string name) =>
+        _shares.IsDataExceededBy(name) ? DataRefusal : MemoryRefusal;
 
     /// <summary>Anonymous clients need not leave room while there is nobody else to use it.
     /// </summary>

@@ -102,11 +102,17 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
             salvaged is null ? [WriteOf(record)] : [WriteOf(record), DeletionOf(salvaged)],
             answers: record.IsPersistent ? 1 : 0, stop);
 
+    /// <summary>Leaves out a record that is too large, which no session could take over.</summary>
     public Task SaveSalvagedAsync(IEnumerable<SessionRecord> records, CancellationToken stop) =>
-        topic.WriteAsync(records.Select(SalvageWriteOf), answers: 0, stop);
+        SaveFittingAsync(records, EncodeSalvaged, SalvageWriteOf, stop);
+
+    /// <summary>Returns the records that are too large, after it has saved all others.</summary>
+    public Task<List<SessionRecord>> SaveFittingAsync(
+        IEnumerable<SessionRecord> records, CancellationToken stop) =>
+        SaveFittingAsync(records, Encode, WriteOf, stop);
 
     public Task SaveAsync(IEnumerable<SessionRecord> records, CancellationToken stop) =>
-        topic.WriteAsync(records.Select(WriteOf), answers: 0, stop);
+        topic.WriteAsync(records.Select(record => WriteOf(record)), answers: 0, stop);
 
     public Task SaveHeartbeatAsync(CancellationToken stop) => topic.Values.PutAsync(
         HeartbeatKeyOf(context.Id), Heartbeat, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
@@ -122,20 +128,43 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         LatestWrite.Delete(SalvageKeyOf(salvaged.Client)) with { Version = salvaged.Version + 1 };
 
     /// <summary>Several nodes salvage the records of a client, and its newest must win.</summary>
-    private static LatestWrite SalvageWriteOf(SessionRecord record)
+    private static LatestWrite SalvageWriteOf(SessionRecord record, byte[] bytes)
     {
-        byte[] bytes = [SalvageMark, .. SessionRecordFormat.Encode(record)];
         var message = OutgoingMessage.Of(bytes) with { TimeToLive = record.Expiry };
         var write = LatestWrite.Put(SalvageKeyOf(record.Client), message);
         return write with { Version = record.Version };
     }
 
-    private static LatestWrite WriteOf(SessionRecord record)
+    private static LatestWrite WriteOf(SessionRecord record, byte[] bytes)
     {
-        var message = OutgoingMessage.Of(SessionRecordFormat.Encode(record)) with
+        var message = OutgoingMessage.Of(bytes) with
         {
             TimeToLive = record.IsOpen ? null : record.Expiry + Afterlife,
         };
         return LatestWrite.Put(KeyOf(record.Client), message) with { Version = record.Version };
+    }
+
+    private LatestWrite WriteOf(SessionRecord record) => WriteOf(record, Encode(record));
+
+    private byte[] Encode(SessionRecord record) =>
+        RecordRoom.EncodeReduced(record, context.Node.PayloadLimit);
+
+    private byte[] EncodeSalvaged(SessionRecord record) =>
+        [SalvageMark, .. RecordRoom.EncodeReduced(record, context.Node.PayloadLimit - 1)];
+
+    /// <summary>The node would refuse all records of a write if one were too large.</summary>
+    private async Task<List<SessionRecord>> SaveFittingAsync(
+        IEnumerable<SessionRecord> records, Func<SessionRecord, byte[]> encode,
+        Func<SessionRecord, byte[], LatestWrite> writeOf, CancellationToken stop)
+    {
+        var byFit = records.Select(record => (Record: record, Bytes: encode(record)))
+            .ToLookup(encoded => encoded.Bytes.Length <= context.Node.PayloadLimit);
+        if (byFit.Contains(true))
+        {
+            var writes = byFit[true].Select(encoded => writeOf(encoded.Record, encoded.Bytes));
+            await topic.WriteAsync(writes, answers: 0, stop).ConfigureAwait(false);
+        }
+
+        return [.. byFit[false].Select(encoded => encoded.Record)];
     }
 }

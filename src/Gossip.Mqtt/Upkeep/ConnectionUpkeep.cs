@@ -29,12 +29,20 @@ internal sealed class ConnectionUpkeep(
         }
     }
 
-    public Task SaveProgressAsync(CancellationToken stop)
+    public async Task SaveProgressAsync(CancellationToken stop)
     {
         var records = clients.ListSessions().Where(session => session.IsSaveDue)
             .OrderBy(session => session.SavedAt).Take(SavesMax)
             .Select(session => session.NextRecordIfOpen(live.Place)).OfType<SessionRecord>()
             .ToList();
-        return records.Count > 0 ? store.SaveAsync(records, stop) : Task.CompletedTask;
+        foreach (var record in await store.SaveFittingAsync(records, stop).ConfigureAwait(false))
+        {
+            if (clients.Find(record.Client)?.Session is { } session
+                && session.Record.IsOfSameConnection(record))
+            {
+                session.Control.Refuse(
+                    Reason.QuotaExceeded, "Its session record exceeds sizes.payload-bytes-max.");
+            }
+        }
     }
 }

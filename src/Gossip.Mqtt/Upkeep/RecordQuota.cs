@@ -30,9 +30,9 @@ internal sealed class RecordQuota(long topicBytesMax, long memoryMax, TimeProvid
     /// <summary>Whether an authenticated name has a record.</summary>
     public bool HasAuthenticated => _shares.HasAuthenticated;
 
-    /// <summary>While all clients are anonymous, other topics do not reduce their share.</summary>
+    /// <summary>Other topics reduce the share of a name only if that protects another.</summary>
     public bool IsExceededBy(string name) =>
-        _shares.IsExceededBy(name, HasAuthenticated ? MemoryUsed() : 0);
+        _shares.IsExceededBy(name, _shares.HasOtherThan(name) ? MemoryUsed() : 0);
 
     /// <summary>
     /// A known client may return, unless its will could take up much more space. The space of an
@@ -66,6 +66,10 @@ internal sealed class RecordQuota(long topicBytesMax, long memoryMax, TimeProvid
 
     public void Update(string key, string name, int valueBytes) =>
         _shares.Set(key, new(name, Footprint.OfValue(key.Length, valueBytes)));
+
+    /// <summary>A queue is deleted before it expires, which frees its bytes at once.</summary>
+    public void UpdateQueue(string key, string name, int valueBytes) => _shares.Set(
+        key, new(name, Footprint.OfValue(key.Length, valueBytes)) { FreedAtEnd = valueBytes });
 
     /// <summary>An expired record takes up its space until snapshots omit it.</summary>
     public void NoteExpired(string key) => _shares.End(key);

@@ -54,7 +54,7 @@ internal sealed class SessionDirectory(
             }
             else if (value is not null && QueueStore.ClientOf(key) is { } owner)
             {
-                quota.Update(key, owner.Name, value.Value.Length);
+                quota.UpdateQueue(key, owner.Name, value.Value.Length);
             }
             else if (value is not null && SessionRecordFormat.TryDecode(value.Value) is { } record)
             {

@@ -11,12 +11,24 @@ internal sealed record SharedGap(string From, string To, string Filter)
     /// <summary>The prefix of the gaps' keys in the clients topic.</summary>
     public const string KeyPrefix = "shared/";
 
+    /// <summary>The token of the reset that took the group back, or empty.</summary>
+    public string Reset { get; init; } = "";
+
+    /// <summary>The cursor from which that reset hands out the messages.</summary>
+    public string BackTo { get; init; } = "";
+
     /// <summary>Returns null for a value in another format.</summary>
     public static SharedGap? TryDecode(ReadOnlyMemory<byte> bytes) =>
-        Encoding.UTF8.GetString(bytes.Span).Split(' ', 4) is ["gap", var from, var to, var filter]
-            ? new(from, to, filter)
+        Encoding.UTF8.GetString(bytes.Span).Split(' ', 6)
+            is ["gap", var from, var to, var reset, var backTo, var filter]
+            ? new(from, to, filter) { Reset = reset, BackTo = backTo }
             : null;
 
+    /// <summary>Returns what is still skipped. A take-back counts until a reset replaces it.
+    /// </summary>
+    public SharedGap RestUnder(string? reset) => new(From, Reset == reset ? BackTo : To, Filter);
+
     /// <summary>A cursor has no spaces. No node takes these bytes for a session record.</summary>
-    public ReadOnlyMemory<byte> Encode() => Encoding.UTF8.GetBytes($"gap {From} {To} {Filter}");
+    public ReadOnlyMemory<byte> Encode() =>
+        Encoding.UTF8.GetBytes($"gap {From} {To} {Reset} {BackTo} {Filter}");
 }

@@ -4,6 +4,7 @@ using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
+using static Gossip.Mqtt.Upkeep.SharedGapStore;
 
 namespace Gossip.Mqtt.Upkeep;
 
@@ -16,8 +17,10 @@ internal sealed class SharedRestarts(
     ListenerContext context, MessageStore messages, ListenerTopic clientsTopic, SessionStore store,
     SessionDirectory directory, PeerWatch peers)
 {
+    private readonly SharedGapStore _gaps = new(context, messages, clientsTopic.Values);
+
     /// <summary>For each gap, the starts of members that need nothing more from it.</summary>
-    private Dictionary<SharedGap, HashSet<string>> _satisfied = [];
+    private readonly Dictionary<SharedGap, HashSet<string>> _satisfied = [];
 
     private ConsumerGroups Groups => context.Node.Groups;
 
@@ -36,17 +39,13 @@ internal sealed class SharedRestarts(
         {
             if (await FindProgressAsync(group, stop).ConfigureAwait(false) is not { } progress
                 || await HasStoredMemberAsync(filter, client, stop).ConfigureAwait(false)
-                || HasWorkerElsewhere(group))
+                || HasWorkerElsewhere(group)
+                || await CoversAsync(progress, start, stop).ConfigureAwait(false))
             {
                 return;
             }
 
-            // One key for each listener bounds the number of gaps.
-            var key = $"{SharedGap.KeyPrefix}{group.Hash}/{context.Id:x16}";
-            var stored = await clientsTopic.Values.GetAsync(key, stop).ConfigureAwait(false);
-            var earlier = stored is null ? null : SharedGap.TryDecode(stored.Value);
-            await SaveAsync(key, new(earlier?.From ?? progress, start, filter), stop)
-                .ConfigureAwait(false);
+            await _gaps.AddAsync(new(progress, start, filter), stop).ConfigureAwait(false);
             await Groups.ResetAsync(Topic, group.Name, StartAt.After(start), stop)
                 .ConfigureAwait(false);
         }
@@ -59,92 +58,111 @@ internal sealed class SharedRestarts(
     /// <summary>Hands out skipped messages after all if a stored session needs them.</summary>
     public async Task RepairAsync(CancellationToken stop)
     {
-        var values = await clientsTopic.Values
-            .ListAsync(SharedGap.KeyPrefix, cancellationToken: stop).ConfigureAwait(false);
-        if (values.Count == 0)
+        var entries = await _gaps.ListAsync(SharedGap.KeyPrefix, stop).ConfigureAwait(false);
+        var rests = entries.Select(entry => entry.Gap.RestUnder(FindReset(entry.Gap.Filter)));
+        _satisfied.Keys.Except(rests).ToList().ForEach(gap => _satisfied.Remove(gap));
+        if (entries.Count == 0)
         {
-            _satisfied.Clear();
             return;
         }
 
         var starts = directory.Resumable.SelectMany(record => record.Subscriptions)
             .Where(subscription => subscription.IsShared)
             .ToLookup(subscription => subscription.Filter, subscription => subscription.GroupStart);
-        var satisfied = new Dictionary<SharedGap, HashSet<string>>();
-        foreach (var value in values)
+        foreach (var ofGroup in entries.GroupBy(entry => entry.Gap.Filter))
         {
-            if (SharedGap.TryDecode(value.Value) is { } gap)
-            {
-                var members = starts[gap.Filter].ToHashSet();
-                var unseen = members.Except(_satisfied.GetValueOrDefault(gap, []));
-                await RepairAsync(value.Key, gap, unseen, stop).ConfigureAwait(false);
-                satisfied[gap] = members;
-            }
+            await RepairAsync(ofGroup, [.. starts[ofGroup.Key]], stop).ConfigureAwait(false);
         }
-
-        _satisfied = satisfied;
     }
 
-    private static (long, int) OrderOf(ResolvedStart start) =>
-        (start.Position.Position, start.Position.Index);
-
+    /// <summary>One reset serves all gaps of a group, because a second would replace it.</summary>
     private async Task RepairAsync(
-        string key, SharedGap gap, IEnumerable<string> starts, CancellationToken stop)
+        IGrouping<string, Entry> entries, HashSet<string> starts, CancellationToken stop)
     {
-        var group = SharedGroup.Of(gap.Filter);
-        var progress = await Groups.GetCursorAsync(Topic, group.Name, stop).ConfigureAwait(false);
-        if (await FindEarliestInNeedAsync(gap, starts, stop).ConfigureAwait(false) is { } member)
+        var reset = FindReset(entries.Key);
+        var needs = new Dictionary<Entry, ResolvedStart>();
+        foreach (var entry in entries)
         {
-            await TakeBackAsync(key, gap, member, progress, stop).ConfigureAwait(false);
-        }
-        else if (progress is null && !peers.MayLackRecords())
-        {
-            await clientsTopic.Values.DeleteAsync(key, null, stop).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Returns the earliest of the starts that precede a skipped message.</summary>
-    private async Task<ResolvedStart?> FindEarliestInNeedAsync(
-        SharedGap gap, IEnumerable<string> starts, CancellationToken stop)
-    {
-        var inNeed = new List<ResolvedStart>();
-        foreach (var cursor in starts.Where(cursor => cursor != gap.To))
-        {
-            var end = await ResolveAsync(gap.To, stop).ConfigureAwait(false);
-            var start = await ResolveAsync(cursor, stop).ConfigureAwait(false);
-            if (!await start.CoversAsync(end, stop).ConfigureAwait(false))
+            var rest = entry.Gap.RestUnder(reset);
+            if (await FindNeedAsync(rest, starts, stop).ConfigureAwait(false) is { } need)
             {
-                inNeed.Add(start);
+                needs[entry] = need;
             }
         }
 
-        return inNeed.MinBy(OrderOf);
+        if (needs.Count > 0)
+        {
+            await TakeBackAsync(entries, needs, reset, stop).ConfigureAwait(false);
+        }
+        else if (!peers.MayLackRecords())
+        {
+            // Until now, a reset by an unreachable node could have replaced a take-back.
+            foreach (var entry in entries.Where(e => reset is null || e.Gap.Reset == reset))
+            {
+                var rest = entry.Gap.RestUnder(reset);
+                var isSpent = reset is null
+                    || await CoversAsync(rest.From, rest.To, stop).ConfigureAwait(false);
+                await _gaps.ReplaceAsync(entry, isSpent ? null : rest, stop).ConfigureAwait(false);
+            }
+        }
     }
 
-    /// <summary>Moves the group back to the first skipped message that a member needs.</summary>
-    private async Task TakeBackAsync(
-        string key, SharedGap gap, ResolvedStart member, string? progress, CancellationToken stop)
+    /// <summary>Returns the place before the first skipped message that a member needs.</summary>
+    private async Task<ResolvedStart?> FindNeedAsync(
+        SharedGap gap, HashSet<string> starts, CancellationToken stop)
     {
-        var from = await ResolveAsync(gap.From, stop).ConfigureAwait(false);
-        var needed = new[] { from, member }.MaxBy(OrderOf)!;
+        var needs = new List<ResolvedStart>();
+        foreach (var cursor in starts.Except(_satisfied.GetValueOrDefault(gap, [])))
+        {
+            if (!await CoversAsync(cursor, gap.To, stop).ConfigureAwait(false)
+                && !await CoversAsync(gap.From, gap.To, stop).ConfigureAwait(false))
+            {
+                var from = await _gaps.ResolveAsync(gap.From, stop).ConfigureAwait(false);
+                var member = await _gaps.ResolveAsync(cursor, stop).ConfigureAwait(false);
+                needs.Add(new[] { from, member }.MaxBy(OrderOf)!);
+            }
+        }
+
+        _satisfied[gap] = needs.Count == 0 ? starts : [];
+        return needs.MinBy(OrderOf);
+    }
+
+    /// <summary>Moves the group back, and notes in its gaps which reset has done that.</summary>
+    private async Task TakeBackAsync(
+        IGrouping<string, Entry> entries, Dictionary<Entry, ResolvedStart> needs, string? replaced,
+        CancellationToken stop)
+    {
+        var group = SharedGroup.Of(entries.Key).Name;
+        var (earliest, needed) = needs.MinBy(need => OrderOf(need.Value));
+        var progress = await Groups.GetCursorAsync(Topic, group, stop).ConfigureAwait(false);
         var current = progress is null
             ? needed
-            : await ResolveAsync(progress, stop).ConfigureAwait(false);
+            : await _gaps.ResolveAsync(progress, stop).ConfigureAwait(false);
+        var isUndisturbed = FindReset(entries.Key) == replaced;
 
         // A cursor can also cover later messages that another member needs, but a position cannot.
         var place = new[] { needed, current }.MinBy(OrderOf)!.FromPosition;
-        await Groups.ResetAsync(Topic, SharedGroup.Of(gap.Filter).Name, place, stop)
-            .ConfigureAwait(false);
-        if (needed == from)
+        await Groups.ResetAsync(Topic, group, place, stop).ConfigureAwait(false);
+        var reset = FindReset(entries.Key);
+        progress = await Groups.GetCursorAsync(Topic, group, stop).ConfigureAwait(false);
+        if (!isUndisturbed || reset is null || progress is null
+            || await CoversAsync(progress, earliest.Gap.To, stop).ConfigureAwait(false))
         {
-            await clientsTopic.Values.DeleteAsync(key, null, stop).ConfigureAwait(false);
+            // Another reset may have come between, so the next repair tries again.
             return;
         }
 
-        var rest = await messages.ResolveAsync(place, stop).ConfigureAwait(false);
-        var to = await rest.GetCursorAsync(stop).ConfigureAwait(false);
-        await SaveAsync(key, gap with { To = to }, stop).ConfigureAwait(false);
+        var start = await messages.ResolveAsync(place, stop).ConfigureAwait(false);
+        var backTo = await start.GetCursorAsync(stop).ConfigureAwait(false);
+        foreach (var entry in entries.Where(e => needs.ContainsKey(e) || e.Gap.Reset == replaced))
+        {
+            var gap = needs.ContainsKey(entry) ? entry.Gap with { BackTo = backTo } : entry.Gap;
+            await _gaps.ReplaceAsync(entry, gap with { Reset = reset }, stop).ConfigureAwait(false);
+        }
     }
+
+    private string? FindReset(string filter) =>
+        Groups.GetResetToken(Topic, SharedGroup.Of(filter).Name);
 
     /// <summary>A new group would take over the progress of the keyed one.</summary>
     private async Task<string?> FindProgressAsync(SharedGroup group, CancellationToken stop) =>
@@ -175,20 +193,10 @@ internal sealed class SharedRestarts(
             && record.Subscriptions.Any(subscription => subscription.Filter == filter);
     }
 
-    /// <summary>A gap is of no use after retention has deleted its messages.</summary>
-    private Task<PublishReceipt> SaveAsync(string key, SharedGap gap, CancellationToken stop) =>
-        clientsTopic.Values
-            .PutAsync(key, gap.Encode(), new() { TimeToLive = context.Options.Keep }, stop);
-
-    private async Task<ResolvedStart> ResolveAsync(string cursor, CancellationToken stop)
+    private async Task<bool> CoversAsync(string cursor, string other, CancellationToken stop)
     {
-        try
-        {
-            return await messages.ResolveAsync(StartAt.After(cursor), stop).ConfigureAwait(false);
-        }
-        catch (GossipException e) when (MessageStore.IsUnusableCursor(e))
-        {
-            return await messages.ResolveAsync(StartAt.Beginning, stop).ConfigureAwait(false);
-        }
+        var start = await _gaps.ResolveAsync(cursor, stop).ConfigureAwait(false);
+        var end = await _gaps.ResolveAsync(other, stop).ConfigureAwait(false);
+        return await start.CoversAsync(end, stop).ConfigureAwait(false);
     }
 }

@@ -24,7 +24,7 @@ public sealed class RetainedQuotaTests
         await FillAsync(greedy);
 
         var node = brokers.Cluster[0].Node;
-        Assert.InRange(node.LatestMemoryUsed, Memory / 3, Memory * 3 / 4);
+        Assert.InRange(node.LatestMemoryUsed, Memory * 3 / 4, Memory * 19 / 20);
         Assert.Equal(0, await greedy.PublishAsync("plain", Large));
         Assert.Equal(0, await greedy.PublishAsync("status", "off", retain: true));
         Assert.Equal(0x97, await greedy.PublishAsync("status", Large, retain: true));
@@ -65,7 +65,7 @@ public sealed class RetainedQuotaTests
         await using var brokers = await StartAsync(Named);
         var greedy = await brokers.ConnectAsync(0, "greedy");
 
-        for (var first = 1; first < 800; first += 100)
+        for (var first = 1; first < 1200; first += 100)
         {
             var ids = Enumerable.Range(first, 100).ToList();
             await greedy.SendAsync(ids.Select(id => Retained($"gone/{id}", "", id)));
@@ -75,7 +75,7 @@ public sealed class RetainedQuotaTests
             }
         }
 
-        Assert.InRange(brokers.Cluster[0].Node.LatestMemoryUsed, 0, Memory * 3 / 4);
+        Assert.InRange(brokers.Cluster[0].Node.LatestMemoryUsed, 0, Memory * 99 / 100);
     }
 
     [Fact]
@@ -134,6 +134,7 @@ public sealed class RetainedQuotaTests
         await using var brokers = await StartAsync(Named);
         var values = await brokers.Cluster[0].Node.OpenLatestAsync("application");
         await values.PutAsync("large", new byte[Memory * 6 / 10]);
+        await brokers.ConnectAsync(0, "other-1");
 
         for (var id = 0; ; id++)
         {

@@ -1,4 +1,7 @@
+using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Upkeep;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
@@ -60,11 +63,79 @@ public sealed class SharedEndTests
         for (var i = 0; i < 2; i++)
         {
             await UnsubscribeAsync(await brokers.SubscriberAsync(0, $"later{i}", Filter));
+            await brokers.PublishAsync(0, "other", "unwanted");
         }
 
         await brokers.HealAsync();
 
         await (await brokers.ConnectAsync(1, "unknown")).ExpectTextsAsync("skipped");
+    }
+
+    [Fact]
+    public async Task A_take_back_that_another_reset_replaces_is_repeated()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var (node, group) = (brokers.Cluster[0].Node, SharedSubscriptions.GroupOf(Filter));
+        await EndAsync(brokers, await brokers.SubscriberAsync(0, "first", Filter));
+        await brokers.PartitionAsync();
+        await (await brokers.SubscriberAsync(1, "unknown", Filter)).DisconnectAsync();
+        await brokers.PublishAsync(0, "x", "skipped");
+        await UnsubscribeAsync(await brokers.SubscriberAsync(0, "later", Filter));
+        await brokers.HealAsync();
+        await Brokers.UntilAsync(
+            async () => await ListGapsAsync(brokers) is [{ Reset.Length: > 0 }]);
+
+        // This stands for the reset of a node that is still unreachable at the take-back.
+        await node.Groups.ResetAsync("mqtt", group, StartAt.Now);
+
+        await (await brokers.ConnectAsync(0, "unknown")).ExpectTextsAsync("skipped");
+    }
+
+    [Fact]
+    public async Task Each_skip_has_its_own_range_and_the_oldest_ranges_are_merged()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers.PublishAsync(0, "x", "early");
+        List<string> cursors = [await FindEndAsync(brokers)];
+        await EndAsync(brokers, await brokers.SubscriberAsync(0, "first", Filter));
+
+        // While a peer is unreachable, the unused group is not deleted.
+        await brokers.PartitionAsync();
+        for (var i = 0; i < 5; i++)
+        {
+            await brokers.PublishAsync(0, "x", "skipped");
+            cursors.Add(await FindEndAsync(brokers));
+            await UnsubscribeAsync(await brokers.SubscriberAsync(0, $"member{i}", Filter));
+        }
+
+        (int, int)[] expected = [(0, 2), (2, 3), (3, 4), (4, 5)];
+        var gaps = await ListGapsAsync(brokers);
+        Assert.Equal(
+            expected, gaps.Select(g => (cursors.IndexOf(g.From), cursors.IndexOf(g.To))).Order());
+    }
+
+    [Fact]
+    public async Task A_member_begins_when_it_has_joined_the_group()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var node = brokers.Cluster[0].Node;
+        var client = await brokers.ConnectAsync(0, "slow");
+        await client.SendAsync(new MqttSubscribePacket
+        {
+            PacketIdentifier = 1,
+            TopicFilters = [new() { Topic = Filter }],
+        });
+        await Brokers.UntilAsync(() => node.Groups.List().Count == 1);
+
+        await node.PublishAsync("mqtt", "early");
+        var wasJoining = !node.Groups.List()[0].Workers.Any(SharedGroup.HasJoined);
+
+        await client.ExpectAsync<MqttSubAckPacket>();
+        var stored = await (await node.OpenLatestAsync("mqtt.clients")).GetAsync("client//slow");
+        var start = SessionRecordFormat.TryDecode(stored!.Value)!.Subscriptions[0].GroupStart;
+
+        // On a slow machine, the message can come after the join, and then shows nothing.
+        Assert.True(!wasJoining || start == await FindEndAsync(brokers));
     }
 
     [Fact]
@@ -110,6 +181,17 @@ public sealed class SharedEndTests
         Assert.Equal(kept, await ListDeadLetterTopicsAsync(brokers));
 
         string NameOf(string name) => $"dead-letters/{name}/{source}";
+    }
+
+    private static async Task<string> FindEndAsync(Brokers brokers) =>
+        await (await brokers.Cluster[0].Node.ResolveStartAsync("mqtt", StartAt.Now))
+            .GetCursorAsync();
+
+    private static async Task<SharedGap[]> ListGapsAsync(Brokers brokers)
+    {
+        var values = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
+        var gaps = await values.ListAsync(SharedGap.KeyPrefix);
+        return [.. gaps.Select(value => SharedGap.TryDecode(value.Value)!)];
     }
 
     private static async Task UnsubscribeAsync(RawClient member)

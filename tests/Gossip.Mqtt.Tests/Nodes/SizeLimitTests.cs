@@ -1,4 +1,7 @@
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Storage;
 using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 
@@ -44,8 +47,41 @@ public sealed class SizeLimitTests
         Assert.Equal(0, await client.SubscribeAsync(filters[0], qos: 0));
         var records = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
         var record = await records.GetAsync("client//many");
-        Assert.InRange(record!.Value.Length, 200 * KiB, 208 * KiB);
+        Assert.InRange(record!.Value.Length, 254 * KiB, 256 * KiB);
         Assert.DoesNotContain(0x97, await SubscribeAsync(clean, filters));
+    }
+
+    [Fact]
+    public async Task A_persistent_session_can_fill_its_record_with_short_filters()
+    {
+        await using var brokers =
+            await Brokers.StartAsync(1, Brokers.Defaults with { MaxSubscriptions = 10_000 });
+        var filters = Enumerable.Range(0, 6500).Select(n => $"{n}".PadLeft(34, 'x')).ToArray();
+        var client = await brokers.ConnectAsync(0, "many");
+
+        Assert.DoesNotContain(0x97, await SubscribeAsync(client, filters));
+
+        await client.DisconnectAsync();
+        await brokers.PublishAsync(0, filters[^1], "heard");
+        await (await brokers.ConnectAsync(0, "many")).ExpectTextsAsync("heard");
+    }
+
+    [Fact]
+    public async Task A_record_that_is_too_large_does_not_keep_others_from_being_saved()
+    {
+        await using var brokers = await Brokers.StartAsync(1);
+        var node = brokers.Cluster[0].Node;
+        var time = TimeProvider.System;
+        var context =
+            new ListenerContext(node, Brokers.Defaults, time, new(NullLogger.Instance, time));
+        var values = await node.OpenLatestAsync("records");
+        var store = new SessionStore(context, new(context, values, new(context)));
+        var small = new SessionRecord(new("", "small"), 1, 1);
+        var large = small with { Client = new("", "large"), Cursor = new('x', 256 * KiB) };
+
+        Assert.Equal([large], await store.SaveFittingAsync([large, small], default));
+
+        Assert.NotNull(await store.FindAsync(small.Client, default));
     }
 
     [Fact]

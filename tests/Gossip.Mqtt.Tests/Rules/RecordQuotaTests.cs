@@ -47,6 +47,30 @@ public sealed class RecordQuotaTests
         Assert.False(quota.IsExceededBy("other"));
     }
 
+    [Fact]
+    public void A_deleted_queue_frees_its_bytes_at_once()
+    {
+        var quota = new RecordQuota(10_000, long.MaxValue, _time);
+        quota.UpdateQueue("key", "name", 6_000);
+        Assert.True(quota.IsExceededBy("name"));
+
+        quota.NoteExpired("key");
+
+        Assert.False(quota.IsExceededBy("name"));
+    }
+
+    [Fact]
+    public void Other_topics_reduce_a_share_only_if_there_is_another_name()
+    {
+        var quota = new RecordQuota(256 << 20, 100_000, _time) { MemoryUsed = () => 100_000 };
+        quota.Update("key", "name", 3_000);
+        Assert.False(quota.IsExceededBy("name"));
+
+        quota.Update("other", "other", 10);
+
+        Assert.True(quota.IsExceededBy("name"));
+    }
+
     private sealed class ManualTime : TimeProvider
     {
         public TimeSpan Elapsed { get; set; }
