@@ -25,8 +25,10 @@ internal sealed class SessionGate(ListenerContext context, PeerWatch peers)
         var topics = await context.Node.TopicsAsync(stop).ConfigureAwait(false);
         var id = context.Node.Find(new(clientsTopic))?.Id;
         var status = topics.FirstOrDefault(topic => topic.Id == id);
-        var isFirstWait =
-            status?.Condition is TopicCondition.CatchingUp or TopicCondition.WaitingForPolicy;
+
+        // A node that expects no peer has waited for one at its start, and is an ordinary broker.
+        var isFirstWait = context.Node.ExpectsPeers
+            && status?.Condition is TopicCondition.CatchingUp or TopicCondition.WaitingForPolicy;
 
         // Unlike the other listeners' announcements, their logs do not expire in an old backup.
         _isRestoredAmongOthers = context.Node.IsRestored
