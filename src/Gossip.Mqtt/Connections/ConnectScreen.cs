@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
-using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
 
 namespace Gossip.Mqtt.Connections;
@@ -27,12 +26,12 @@ internal sealed class ConnectScreen(
             await WaitForSessionsAsync(stop).ConfigureAwait(false);
         }
 
-        return await CheckAsync(terms.Client, stop).ConfigureAwait(false);
+        return await CheckAsync(terms, stop).ConfigureAwait(false);
     }
 
     /// <summary>Returns the client's record. Call it again after each wait.</summary>
     /// <exception cref="MqttRefusalException">The client has given up or has moved.</exception>
-    public async Task<SessionRecord?> CheckAsync(ClientKey client, CancellationToken stop)
+    public async Task<SessionRecord?> CheckAsync(ConnectionTerms terms, CancellationToken stop)
     {
         var pause = parts.Pauses.CheckSince(_arrivedAt);
         if (pause is not null)
@@ -41,16 +40,17 @@ internal sealed class ConnectScreen(
             control.WaitingSince = control.HasClientLeft ? pause.Since : null;
         }
 
-        var stored = await parts.Records.FindAsync(client, stop).ConfigureAwait(false);
+        var stored = await parts.Records.FindAsync(terms.Client, stop).ConfigureAwait(false);
         var isAbandoned = await IsAbandonedAsync(stop).ConfigureAwait(false);
         RefuseIf(isAbandoned && HasWaited);
-        RefuseIf(SessionRules.IsOutdated(stored, isAbandoned, pause?.Since));
+        RefuseIf(SessionRules.IsOutdated(
+            stored, new(terms.IsCleanStart, control.HasClientLeft, isAbandoned, pause?.Since)));
         return stored;
     }
 
     private static void RefuseIf(bool isOutdated) => MqttRefusalException.ThrowIf(
         isOutdated, Reason.ServerBusy,
-        "Its CONNECT has waited, and the client has given up or has connected elsewhere.");
+        "Its CONNECT may have waited, and the client has given up or has used another node.");
 
     /// <summary>It ends early enough for the refusal to reach the client.</summary>
     private async Task WaitForSessionsAsync(CancellationToken stop)

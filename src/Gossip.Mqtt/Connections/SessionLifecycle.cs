@@ -29,7 +29,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         ConnectionTerms terms, ConnectScreen screen, CancellationToken stop)
     {
         var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
-        var previous = await screen.CheckAsync(terms.Client, stop).ConfigureAwait(false);
+        var previous = await screen.CheckAsync(terms, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
         _resumed = SessionRules.FindResumed(previous, terms.IsCleanStart, parts.Context.ExpiredBy);
@@ -154,12 +154,13 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         var (start, missed) = subscriptions.WantsStored
             ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
             : (parts.Live.Place, 0);
-        var record = SessionRules.Open(own, previous, resumed, terms.IsCleanStart, reach);
+        var others = parts.Roster.Serving;
+        var record = SessionRules.Open(own, previous, resumed, terms.IsCleanStart, reach, others);
         var unfinished = await parts.Exchanges
             .TryLoadAsync(record.Exchanges!, start, terms.Reading, stop).ConfigureAwait(false);
         if (unfinished is null)
         {
-            record = record with { Exchanges = PacketIds.GiveUpOutbound(record) };
+            record = record with { Exchanges = PacketIds.GiveUpOutbound(record, others) };
             unfinished = await parts.Exchanges
                 .TryLoadAsync(record.Exchanges, start, terms.Reading, stop).ConfigureAwait(false);
         }

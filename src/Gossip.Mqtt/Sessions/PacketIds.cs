@@ -33,7 +33,12 @@ internal static class PacketIds
     };
 
     /// <summary>Returns what a new connection takes over from the record that it resumes.</summary>
-    public static StoredExchanges Continue(SessionRecord own, SessionRecord? resumed, Reach reach)
+    /// <param name="own">The record of the new connection.</param>
+    /// <param name="resumed">The session that it continues, or null.</param>
+    /// <param name="reach">The result of the handover.</param>
+    /// <param name="others">The other listeners, whose blocks it avoids.</param>
+    public static StoredExchanges Continue(
+        SessionRecord own, SessionRecord? resumed, Reach reach, IReadOnlyList<long> others)
     {
         var inherited = resumed?.Exchanges is { IsComplete: true } complete
             ? complete
@@ -55,18 +60,23 @@ internal static class PacketIds
             };
         }
 
-        return ChooseBlock(own, inherited);
+        return ChooseBlock(own, inherited, others);
     }
 
     /// <summary>Returns a first record's exchanges without deliveries that cannot continue.
     /// </summary>
-    public static StoredExchanges GiveUpOutbound(SessionRecord own) =>
-        ChooseBlock(own, own.Exchanges!.WithoutOutbound());
+    public static StoredExchanges GiveUpOutbound(SessionRecord own, IReadOnlyList<long> others) =>
+        ChooseBlock(own, own.Exchanges!.WithoutOutbound(), others);
 
-    private static StoredExchanges ChooseBlock(SessionRecord own, StoredExchanges inherited)
+    private static StoredExchanges ChooseBlock(
+        SessionRecord own, StoredExchanges inherited, IReadOnlyList<long> others)
     {
         var salt = inherited.Doubted.IsEmpty ? inherited.Salt : own.Connection;
-        return inherited with { Salt = salt, Block = BlockOf(own.Listener, salt) };
+        var taken = others.Select(listener => BlockOf(listener, salt))
+            .Concat(inherited.Doubted.Select(id => (id - 1) / BlockSize)).ToHashSet();
+        var candidates = Enumerable.Range(0, Blocks).Select(n => BlockOf(own.Listener ^ n, salt));
+        var block = candidates.FirstOrDefault(free => !taken.Contains(free), candidates.First());
+        return inherited with { Salt = salt, Block = block };
     }
 
     /// <summary>Mixes the bits, so that two listeners differ for almost every salt.</summary>

@@ -12,13 +12,22 @@ internal static class SessionRules
     /// again since. Otherwise it would take the session from that later connection.
     /// </summary>
     /// <param name="stored">The client's newest record.</param>
-    /// <param name="isAbandoned">Whether the client has closed without sending more.</param>
-    /// <param name="waitingSince">Since when the CONNECT may have been waiting, if it has.</param>
-    public static bool IsOutdated(
-        SessionRecord? stored, bool isAbandoned, DateTimeOffset? waitingSince) =>
-        waitingSince is { } since
-            ? isAbandoned || stored?.Connection > LatestWrite.VersionAt(since)
-            : isAbandoned && stored is { DisconnectedAt: null };
+    /// <param name="connect">What is known of the CONNECT.</param>
+    public static bool IsOutdated(SessionRecord? stored, WaitingConnect connect)
+    {
+        var endsConnection = stored is { DisconnectedAt: null };
+        if (connect.Since is not { } since)
+        {
+            return connect.IsAbandoned && endsConnection;
+        }
+
+        // A client that is still there may have sent it after the pause, so it is only refused if
+        // it would destroy something.
+        var isHarmful = endsConnection || connect.HasClientLeft
+            || (connect.IsCleanStart && stored is { IsPersistent: true });
+        return connect.IsAbandoned
+            || (isHarmful && stored?.Connection > LatestWrite.VersionAt(since));
+    }
 
     /// <summary>Returns the record that a CONNECT continues, or null for a new session.</summary>
     public static SessionRecord? FindResumed(
@@ -36,11 +45,12 @@ internal static class SessionRules
     /// <param name="resumed">The session that the connection continues, or null.</param>
     /// <param name="isCleanStart">Whether the client has discarded all earlier sessions.</param>
     /// <param name="reach">The result of the handover.</param>
+    /// <param name="others">The other listeners, reachable or not.</param>
     public static SessionRecord Open(
         SessionRecord own, SessionRecord? stored, SessionRecord? resumed, bool isCleanStart,
-        Reach reach) => own with
+        Reach reach, IReadOnlyList<long> others) => own with
         {
-            Exchanges = PacketIds.Continue(own, resumed, reach),
+            Exchanges = PacketIds.Continue(own, resumed, reach, others),
             Fork = reach == Reach.Complete || isCleanStart
                 ? null
                 : SessionFork.After(stored, resumed),
@@ -59,3 +69,11 @@ internal static class SessionRules
         return (record, record.Will is not null && record.EffectiveWillDelay == TimeSpan.Zero);
     }
 }
+
+/// <summary>A CONNECT that has not been answered.</summary>
+/// <param name="IsCleanStart">Whether it discards the stored session.</param>
+/// <param name="HasClientLeft">Whether its client has closed the connection.</param>
+/// <param name="IsAbandoned">Whether the client has done so without sending more.</param>
+/// <param name="Since">The beginning of a pause in which it may have arrived, or null.</param>
+internal readonly record struct WaitingConnect(
+    bool IsCleanStart, bool HasClientLeft, bool IsAbandoned, DateTimeOffset? Since);

@@ -24,9 +24,10 @@ internal static partial class MqttLog
 
     [LoggerMessage(
         EventId = 1035,
-        Message = "The offline queue of the MQTT session {client} is full at {bytes} bytes. Its "
-            + "further messages remain only until retention deletes them. The limit is "
-            + "MaxQueueBytes, or less if the queues of its name use much of the room for all.")]
+        Message = "The offline queue of the MQTT session {client} holds {bytes} bytes, and has no "
+            + "room for the next message. That one and later ones remain only until retention "
+            + "deletes them. The limit is mqtt.queue-bytes-max, or less if the queues of its name "
+            + "use much of the room for all.")]
     public static partial void QueueFull(
         this ILogger logger, LogLevel level, object client, int bytes);
 

@@ -50,6 +50,17 @@ public sealed class PauseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_client_that_has_ended_its_connection_elsewhere_resumes_at_once()
+    {
+        await (await _brokers.SubscriberAsync(1, "device", "a")).DisconnectAsync();
+        var client = await _brokers.OpenAsync(0);
+
+        await WakeAsync(() => client.SendAsync(new MqttConnectPacket { ClientId = "device" }));
+
+        Assert.True((await client.ExpectAsync<MqttConnAckPacket>()).IsSessionPresent);
+    }
+
+    [Fact]
     public async Task A_retained_message_and_a_will_that_have_waited_lose_to_later_values()
     {
         var gone = await _brokers.ConnectAsync(0, "gone", connect =>

@@ -45,19 +45,32 @@ public sealed class PacketIdTests
     [Fact]
     public void Another_listener_continues_the_exchanges_and_uses_its_own_block()
     {
-        var continued = PacketIds.Continue(Own, Ended, Reach.Complete);
+        var continued = PacketIds.Continue(Own, Ended, Reach.Complete, []);
 
         Assert.Equal((1, 1), (continued.Inbound.Length, continued.Outbound.Length));
         Assert.Empty(continued.Doubted);
         Assert.NotEqual(
-            PacketIds.Continue(Own with { Listener = 1 }, Ended, Reach.Complete).Block,
+            PacketIds.Continue(Own with { Listener = 1 }, Ended, Reach.Complete, []).Block,
             continued.Block);
+    }
+
+    [Fact]
+    public void Listeners_that_know_of_each_other_use_different_blocks()
+    {
+        var twin = Enumerable.Range(1, 100_000).Select(n => (long)n << 16)
+            .First(listener => BlockOf(listener) == BlockOf(Own.Listener));
+
+        Assert.NotEqual(BlockOf(twin, Own.Listener), BlockOf(Own.Listener, twin));
+
+        static int BlockOf(long listener, params long[] others) => PacketIds
+            .Continue(Own with { Listener = listener }, Ended, Reach.Partial, others).Block;
     }
 
     [Fact]
     public void A_record_of_the_older_release_has_its_ids_released()
     {
-        var continued = PacketIds.Continue(Own, Ended with { Exchanges = null }, Reach.Complete);
+        var continued =
+            PacketIds.Continue(Own, Ended with { Exchanges = null }, Reach.Complete, []);
 
         Assert.Equal(PacketIds.In(0), continued.Doubted);
         Assert.NotEqual(0, continued.Block);
@@ -66,7 +79,7 @@ public sealed class PacketIdTests
     [Fact]
     public void Beside_the_older_release_only_the_ids_that_it_releases_are_used()
     {
-        var continued = PacketIds.Continue(Own, Ended, Reach.OlderRelease);
+        var continued = PacketIds.Continue(Own, Ended, Reach.OlderRelease, []);
 
         Assert.Equal(0, continued.Block);
         Assert.Equal([97, .. PacketIds.In(0)], continued.Doubted.ToList());
