@@ -1,6 +1,5 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
-using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;

@@ -133,12 +133,15 @@ internal sealed class ModelSession(string client, bool getsCopyForEachSubscripti
         _expected.RemoveAll(earlier.Contains);
     }
 
-    /// <summary>A broker may read a retained value as late as when it sends it.</summary>
+    /// <summary>
+    /// A broker may read the retained values of a subscription as late as when it sends them, and
+    /// then also finds those that are new.
+    /// </summary>
     private void ReplaceUnsentValue(Accepted message)
     {
-        var unsent = _expected.FindAll(
-            d => d.RetainedFor is not null && d.Message.Note.Name == message.Note.Name);
-        unsent.ForEach(waiting => waiting.IsRequired = false);
+        var unsent = _expected.FindAll(d => d.RetainedFor is { } f && Matches(f, message));
+        unsent.FindAll(waiting => waiting.Message.Note.Name == message.Note.Name)
+            .ForEach(waiting => waiting.IsRequired = false);
         _expected.AddRange(
             from filter in unsent.Select(waiting => waiting.RetainedFor!).Distinct()
             where message.Note.Text != "" && IsSubscribedTo(filter)

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using System.Security.Cryptography;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Peers;
-using Gossip.Tests;
 
 namespace Gossip.Benchmarks.Cases;
 
@@ -48,7 +48,7 @@ internal sealed class MqttResume : ICase
     {
         using var clients = new MqttClients();
         using var received = new SemaphoreSlim(0);
-        var prefix = $"commands/{Guid.NewGuid():N}";
+        var prefix = $"commands/{RandomNumberGenerator.GetHexString(16)}";
         var devices = await clients.AddSubscribersAsync(
             nodes[0], Devices, i => $"{prefix}/{i}", _ => received.Release());
         Array.ForEach(devices, device => device.Drop());
