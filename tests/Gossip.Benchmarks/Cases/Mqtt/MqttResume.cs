@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using System.Security.Cryptography;
 using Gossip.Benchmarks.Cluster;
 using Gossip.Benchmarks.Peers;
 
