@@ -304,7 +304,7 @@ public sealed class LayersTests : IDisposable
                 ? ("3 s", "3 s")
                 : ("77 s", "77 s"),
         _ when key.Expected.StartsWith("a size", StringComparison.Ordinal) =>
-            key.LastWord is "payload-bytes-max" or "head-bytes-max"
+            key.LastWord is "payload-bytes-max" or "head-bytes-max" or "queue-bytes-max"
                 ? ("5 KiB", "5 KiB")
             : key.LastWord == "bodies-bytes-max"
                 ? ("9 MiB", "9 MiB")
