@@ -312,7 +312,8 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         if (WasSentEarlier(placed.After.Last!))
         {
             // The client got this value at another node, and may have got an older one since.
-            if (content.IsRetained && placed.Correction is null && HasSent(content.Name))
+            if (content.IsRetained && placed is { Correction: null, LaterValue: null }
+                && HasSent(content.Name))
             {
                 Correct(placed.SkippedValue ?? content, placed, now);
             }

@@ -18,6 +18,30 @@ public sealed class InterruptedDeliveryTests
     }
 
     [Fact]
+    public async Task An_older_value_that_the_client_has_had_does_not_follow_another_nodes_queue()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var subscriber = await brokers.SubscriberAsync(1, "s", "#");
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await brokers.PublishAsync(1, "a", "old", retain: true);
+        await subscriber.ExpectTextsAsync("old");
+        await subscriber.DisconnectAsync();
+
+        // The record reaches node 0 before the message that its cursor covers.
+        await brokers[0].Parts.Records.SaveAsync([await FindRecordAsync(brokers, 1)], default);
+        await brokers[1].DisposeAsync();
+        await brokers.PublishAsync(0, "a", "new", retain: true);
+        await WaitForCopiesAsync(brokers, 0, count: 1);
+        await brokers[0].DisposeAsync();
+        await brokers.HealAsync();
+        await brokers.StartListenerAsync(1);
+        await brokers.PublishAsync(1, "b", "end");
+
+        await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("new", "end");
+    }
+
+    [Fact]
     public async Task The_copies_of_another_nodes_queue_stay_acknowledged()
     {
         await using var brokers = await Brokers.StartAsync(2);
