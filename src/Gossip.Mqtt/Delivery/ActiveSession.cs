@@ -95,6 +95,9 @@ internal sealed class ActiveSession(
         {
             SavedAt = context.Time.GetTimestamp();
             _savedAcknowledged = state.Acknowledged;
+            _fork = state.HasSentValues && _fork is not null
+                ? _fork with { HasSentValues = true }
+                : _fork;
             return first with
             {
                 Writes = _writes++,

@@ -107,6 +107,7 @@ internal static class HandoverSections
         {
             writer.Write7BitEncodedInt64(fork.Version);
             writer.Write7BitEncodedInt64(fork.Parent);
+            writer.Write(fork.HasSentValues);
             WriteList(writer, fork.Removed, writer.Write);
         }
     }
@@ -115,6 +116,7 @@ internal static class HandoverSections
         new(reader.Read7BitEncodedInt64())
         {
             Parent = reader.Read7BitEncodedInt64(),
+            HasSentValues = reader.ReadBoolean(),
             Removed = ReadList(reader, ReadText),
         };
 

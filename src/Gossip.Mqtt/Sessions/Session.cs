@@ -42,6 +42,9 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
 
     public bool IsClosed { get; private set; }
 
+    /// <summary>Whether this connection may have sent a retained message.</summary>
+    public bool HasSentValues { get; private set; }
+
     /// <summary>The number of exchanges that the client has finished.</summary>
     public long Acknowledged { get; private set; }
 
@@ -90,6 +93,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         }
 
         _window.Open(receiveMaximum);
+        HasSentValues = _window.HasRepeats;
         return [.. unfinished?.Doubted ?? []];
     }
 
@@ -295,6 +299,7 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     private Outbound Dequeue(Queue<Outbound> queue)
     {
         var message = queue.Dequeue();
+        HasSentValues |= message.Message.IsRetained;
         if (message.Scan is not null)
         {
             _corrections.Cancel(message.Message.Name);

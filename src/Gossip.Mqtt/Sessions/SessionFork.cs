@@ -28,6 +28,12 @@ internal sealed record SessionFork(long Version)
     /// <summary>The version of the record that the present connection resumed.</summary>
     public long Parent { get; init; }
 
+    /// <summary>
+    /// Whether the client may have been sent retained messages since. They can be older than those
+    /// that it got from the other listener, which it must then get again.
+    /// </summary>
+    public bool HasSentValues { get; init; }
+
     /// <summary>The filters that the client has unsubscribed since, the newest last.</summary>
     public ImmutableArray<string> Removed { get; init; } = [];
 
@@ -35,7 +41,9 @@ internal sealed record SessionFork(long Version)
     public static SessionFork After(SessionRecord? previous, SessionRecord? resumed)
     {
         var parent = previous?.Version ?? 0;
-        return (resumed?.Fork ?? new(parent)) with { Parent = parent };
+        return resumed?.Fork is { } earlier
+            ? earlier with { Parent = parent, HasSentValues = MayHaveSentValues(resumed) }
+            : new(parent) { Parent = parent };
     }
 
     /// <summary>Returns what a replaced record has to add to the session, or null.</summary>
@@ -81,7 +89,7 @@ internal sealed record SessionFork(long Version)
         };
 
         // A cursor also covers the messages that its own subscriptions did not want.
-        var servesAll = Includes(salvaged, resumed.Subscriptions);
+        var servesAll = Includes(salvaged, resumed.Subscriptions) && !MayHaveSentValues(resumed);
         if (FindMissing(resumed.Subscriptions, resumed.Fork, salvaged) is not [_, ..] missing)
         {
             return (merged, servesAll ? CursorMerge.Union : CursorMerge.None);
@@ -121,6 +129,10 @@ internal sealed record SessionFork(long Version)
 
     private IEnumerable<ClientSubscription> Keep(IEnumerable<ClientSubscription> subscriptions) =>
         subscriptions.Where(subscription => !Removed.Contains(subscription.Filter));
+
+    /// <summary>Only the last record of a connection says all that it has sent.</summary>
+    private static bool MayHaveSentValues(SessionRecord record) =>
+        record is not { Fork.HasSentValues: false, Exchanges.IsComplete: true };
 
     private static bool Includes(SessionRecord record, IEnumerable<ClientSubscription> others) =>
         !others.Select(s => (s.Filter, s.Qos))

@@ -56,6 +56,31 @@ public sealed class PartitionedSessionTests
     }
 
     [Fact]
+    public async Task A_value_that_the_other_side_repeats_is_followed_by_the_current_one()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await (await brokers.SubscriberAsync(0, "s", "a")).DisconnectAsync();
+        await brokers.PublishAsync(0, "a", "old", retain: true);
+        await brokers.Cluster.WaitForConvergenceAsync();
+        await brokers.PartitionAsync();
+        await brokers.PublishAsync(0, "a", "new", retain: true);
+        await ReceiveAndLeaveAsync(0, "old", "new");
+        await ReceiveAndLeaveAsync(1, "old");
+
+        await brokers.HealAsync();
+        await WaitForSalvageAsync(brokers);
+
+        await ReceiveAndLeaveAsync(1, "new");
+
+        async Task ReceiveAndLeaveAsync(int node, params string[] texts)
+        {
+            var client = await brokers.ConnectAsync(node, "s");
+            await client.ExpectTextsAsync(texts);
+            await client.DisconnectAsync();
+        }
+    }
+
+    [Fact]
     public async Task When_two_records_meet_the_further_cursor_counts()
     {
         await using var brokers = await Brokers.StartAsync(2);
@@ -69,12 +94,19 @@ public sealed class PartitionedSessionTests
 
         await brokers.HealAsync();
         var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
-        await Brokers.UntilAsync(async () =>
-            await records.ListAsync("salvaged/") is [var salvaged]
-            && SessionStore.SalvagedIn(salvaged)!.DisconnectedAt is not null);
+        await WaitForSalvageAsync(brokers);
         await brokers.PublishAsync(1, "a", "next");
 
         await (await brokers.ConnectAsync(1, "s")).ExpectTextsAsync("next");
         await Brokers.UntilAsync(async () => await records.ListAsync("salvaged/") is []);
+    }
+
+    /// <summary>Waits until node 1 has the last record of the connection that lost.</summary>
+    private static async Task WaitForSalvageAsync(Brokers brokers)
+    {
+        var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
+        await Brokers.UntilAsync(async () =>
+            await records.ListAsync("salvaged/") is [var salvaged]
+            && SessionStore.SalvagedIn(salvaged)!.DisconnectedAt is not null);
     }
 }

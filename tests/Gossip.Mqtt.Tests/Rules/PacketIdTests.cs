@@ -34,7 +34,7 @@ public sealed class PacketIdTests
         var sections = Convert.FromHexString(
             "0A1E" + "070301" + "0473656E74" + "00" + "010500CDAB0000"
             + "01" + "0100" + "0109" + "6100" + "0001" + "016D" + "00" + "0000"
-            + "0B05" + "0406" + "010178");
+            + "0B06" + "040600" + "010178");
         byte[] bytes = [.. plain, .. sections];
 
         Assert.Equal(bytes, SessionRecordFormat.Encode(Ended));
