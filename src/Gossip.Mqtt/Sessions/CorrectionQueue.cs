@@ -30,7 +30,7 @@ internal sealed class CorrectionQueue(SubscriptionList subscriptions)
     public IEnumerable<string> Names => Ready.Select(m => m.Message.Name).Concat(_waiting.Keys);
 
     /// <param name="value">The current value.</param>
-    /// <param name="now">Null for a correction that waits only for the end of the backlog.</param>
+    /// <param name="now">Null for a correction that an earlier connection has left.</param>
     public void Add(Publication value, DateTimeOffset? now)
     {
         Cancel(value.Name);

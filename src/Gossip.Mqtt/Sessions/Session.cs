@@ -332,12 +332,18 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             _ready.Enqueue(new(content, fields) { Source = placed });
         }
 
+        // A value that is still to come must not overtake the messages before it.
+        if (placed.LaterValue is (_, var write) && !WasSentEarlier(write)
+            && _start.Shortcut?.OmitsAfter(placed.After, write) != true)
+        {
+            return;
+        }
+
         if ((placed.Correction ?? placed.SkippedValue) is { } current)
         {
             Correct(current, placed, now);
         }
-        else if (placed.LaterValue is var (value, write)
-            && (WasSentEarlier(write) || _start.Shortcut?.OmitsAfter(placed.After, write) == true)
+        else if (placed.LaterValue is (var value, _)
             && subscriptions.Match(value, placed) is not null)
         {
             // The client may leave before the session reaches that value, so the record needs it.
@@ -385,13 +391,6 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
         if (fields.Qos == 2 || source.SkippedValue is not null)
         {
             _corrections.Add(current, now);
-            return;
-        }
-
-        if (source is { IsLive: false, Correction: not null })
-        {
-            // The backlog can still have this very value, and others before it.
-            _corrections.Add(current, now: null);
             return;
         }
 

@@ -67,9 +67,15 @@ internal sealed class ListenerTopic(
 
     /// <summary>Waits until this node has the writes for which another one has made a token.
     /// </summary>
-    public Task WaitForTokenAsync(string token, CancellationToken stop) => token.Length == 0
-        ? Task.CompletedTask
-        : context.Node.WaitForOrderTokenAsync(values.Topic, token, stop);
+    public async Task WaitForTokenAsync(string token, CancellationToken stop)
+    {
+        if (token.Length > 0)
+        {
+            await ThrowIfLeftAsync(stop).ConfigureAwait(false);
+            await context.Node.WaitForOrderTokenAsync(values.Topic, token, stop)
+                .ConfigureAwait(false);
+        }
+    }
 
     /// <summary>
     /// Reading messages would join a topic again that the node has left, and would hide that the

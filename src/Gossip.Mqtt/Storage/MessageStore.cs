@@ -74,8 +74,12 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
         return new(place.Next, await plain.GetCursorAsync(stop).ConfigureAwait(false));
     }
 
-    public Task<ResolvedStart> ResolveAsync(StartAt start, CancellationToken stop) =>
-        context.Node.ResolveStartAsync(topic.Values.Topic, start, stop);
+    public async Task<ResolvedStart> ResolveAsync(StartAt start, CancellationToken stop)
+    {
+        await topic.ThrowIfLeftAsync(stop).ConfigureAwait(false);
+        return await context.Node.ResolveStartAsync(topic.Values.Topic, start, stop)
+            .ConfigureAwait(false);
+    }
 
     public Task ThrowIfLeftAsync(CancellationToken stop) => topic.ThrowIfLeftAsync(stop);
 

@@ -96,8 +96,11 @@ public sealed class ResumeTests
         await brokers.HealAsync();
 
         await third.ExpectDisconnectAsync(0x8E);
+        await fourth.ExpectDisconnectAsync(0x98);
+        var fifth = await brokers.ConnectAsync(0, "s");
         await brokers.PublishAsync(1, "a", "still subscribed");
-        await fourth.ExpectTextsAsync("still subscribed");
+        await brokers.PublishAsync(1, "written/last", "also subscribed");
+        await fifth.ExpectTextsAsync("still subscribed", "also subscribed");
     }
 
     [Fact]
