@@ -132,6 +132,11 @@ internal sealed class RollbackGuard(
             SkipPositions();
             outbox.Add(new Effect.ReportRollback(topic.Name));
         }
+        else if (Risk?.IsLossRevealed() == true)
+        {
+            // The signal from the topic that noticed it first can arrive after those entries.
+            SkipPositions();
+        }
     }
 
     /// <summary>Readers may hold positions that the lost commits gave to other entries.</summary>

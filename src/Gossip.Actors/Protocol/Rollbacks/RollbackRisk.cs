@@ -12,6 +12,9 @@ internal sealed record RollbackRisk
     /// <summary>Whether the node already knows that its store may lack its own entries.</summary>
     public required Func<bool> IsLossKnown { get; init; }
 
+    /// <summary>Whether a peer has revealed that in this run, perhaps in another topic.</summary>
+    public Func<bool> IsLossRevealed { get; init; } = () => false;
+
     /// <summary>
     /// Returns the last position to skip above a used one; null if the store cannot skip any.
     /// </summary>

@@ -40,6 +40,7 @@ internal sealed partial class RollbackWatch(NodeContext node, NodeFacts facts, I
         ReadPeers = () => facts.Peers,
         IsLossKnown = () => Volatile.Read(ref _isRevealed) == 1 || IsRecovering
             || Database?.MovedReason is not null || facts.FirstCopies.ContainsKey(topic),
+        IsLossRevealed = () => Volatile.Read(ref _isRevealed) == 1,
         FindGapEnd = Database is null
             ? null
             : used => SqlPositionGaps.HighAfter(used, node.Time.GetUtcNow()),
