@@ -84,7 +84,7 @@ internal sealed class SubscriptionList
         Unindex(old);
     }
 
-    /// <summary>Makes the subscriptions with QoS 0 begin anew, because nothing waits for them.
+    /// <summary>Restarts the subscriptions with QoS 0, because nothing waits for them.
     /// </summary>
     public void RestartQos0At(Bookmark place)
     {
