@@ -140,6 +140,7 @@ internal static class GossipCommand
                 KeyCommand.Create(),
                 TokenCommand.Create(),
                 TrustCommand.Create(),
+                MqttCommand.Create(),
                 CompletionsCommand.Create(),
                 VersionCommand.Create(),
                 HelpCommand.Create(),
