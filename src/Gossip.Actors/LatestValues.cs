@@ -157,18 +157,13 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
             ? winner.Index < message.Position.Index
             : message.Origin.Mark.Follows(winner.Dot, winner.Index));
 
-    public async ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+    public async ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull =>
         await FindSupersedingAsync(message, cancellationToken).ConfigureAwait(false) is { } winner
-            ? new LatestValue<ReadOnlyMemory<byte>>(winner, default).Headers
-            : null;
-
-    public async ValueTask<string?> GetSupersedingSlotAsync<TBody>(
-        Message<TBody> message, CancellationToken cancellationToken = default)
-        where TBody : notnull =>
-        await FindSupersedingAsync(message, cancellationToken).ConfigureAwait(false) is { } winner
-            ? SlotText.Format(winner.Dot, winner.Index)
+            ? new(
+                SlotText.Format(winner.Dot, winner.Index),
+                new LatestValue<ReadOnlyMemory<byte>>(winner, default).Headers)
             : null;
 
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)

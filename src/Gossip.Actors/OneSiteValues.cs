@@ -68,16 +68,10 @@ internal sealed class OneSiteValues<T>(
         where TMessage : notnull => new(CallAsync(
         (values, stop) => values.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
 
-    public ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+    public ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull => new(CallAsync(
-        (values, stop) => values.GetSupersedingHeadersAsync(message, stop).AsTask(),
-        cancellationToken));
-
-    public ValueTask<string?> GetSupersedingSlotAsync<TBody>(
-        Message<TBody> message, CancellationToken cancellationToken = default)
-        where TBody : notnull => new(CallAsync(
-        (values, stop) => values.GetSupersedingSlotAsync(message, stop).AsTask(),
+        (values, stop) => values.GetSupersedingAsync(message, stop).AsTask(),
         cancellationToken));
 
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)

@@ -72,7 +72,11 @@ public sealed class MqttListener : IAsyncDisposable
         var logger = (logs ?? NullLoggerFactory.Instance).CreateLogger(MqttLog.Category);
         NodeLimits.WarnOfDefeated(options, node.PayloadLimit, logger);
         options = NodeLimits.Apply(options, node.PayloadLimit);
-        var context = new ListenerContext(node, options, time, new(logger, time));
+        var reports = new ListenerReports(logger, time)
+        {
+            LogsConnections = options.LogConnections,
+        };
+        var context = new ListenerContext(node, options, time, reports);
         var parts = await ListenerParts.OpenAsync(context, cancellationToken).ConfigureAwait(false);
         var listener = new MqttListener(parts, hasOwnHealthCheck);
         try

@@ -94,7 +94,10 @@ public static class MqttNames
         return options with { Headers = headers };
     }
 
-    /// <summary>Returns the MQTT name of a message, or null if it has none.</summary>
+    /// <summary>
+    /// Returns the MQTT name of a message, or null if it has none. A latest value whose subject is
+    /// not that of a name has its key as its name.
+    /// </summary>
     public static string? Of<T>(Message<T> message)
         where T : notnull
     {
@@ -125,11 +128,18 @@ public static class MqttNames
         return TopicFilter.IsValidName(name) && ToSubject(name) == subject ? name : null;
     }
 
-    internal static string? Of(string? subject, IReadOnlyDictionary<string, string> headers) =>
-        subject is not null ? FromSubject(subject)
-        : headers.TryGetValue(MqttHeaders.Name, out var name)
-            && TopicFilter.IsValidName(name) && PropertyHeaders.FitsPacket(name) ? name
-        : null;
+    /// <param name="subject">The subject of a message.</param>
+    /// <param name="headers">Its headers.</param>
+    /// <param name="key">The key of a value, whose headers do not contain it.</param>
+    internal static string? Of(
+        string? subject, IReadOnlyDictionary<string, string> headers, string? key = null) =>
+        (subject is null
+            ? IfName(headers.GetValueOrDefault(MqttHeaders.Name))
+            : FromSubject(subject))
+        ?? IfName(key ?? headers.GetValueOrDefault(LatestHeaders.Key));
+
+    private static string? IfName(string? text) =>
+        TopicFilter.IsValidName(text) && PropertyHeaders.FitsPacket(text) ? text : null;
 
     private static string? RefusalOf(string filter) =>
         !TopicFilter.IsValid(filter)

@@ -135,6 +135,12 @@ public sealed record MqttOptions
     /// </summary>
     public TimeSpan SharedAckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Logs every connect, disconnect and refusal with its reason as information. By default, these
+    /// are debug messages, because clients could otherwise fill the log.
+    /// </summary>
+    public bool LogConnections { get; init; }
+
     internal TimeSpan HeartbeatInterval => NodeTimeout / 10;
 
     /// <summary>Null unless <see cref="MaxPayloadBytes"/> was set.</summary>

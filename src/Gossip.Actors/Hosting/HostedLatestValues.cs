@@ -64,16 +64,11 @@ internal sealed class HostedLatestValues<T>(
         where TMessage : notnull => new(ReadAsync(
         (open, stop) => open.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
 
-    public ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+    public ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull => new(ReadAsync(
-        (open, stop) => open.GetSupersedingHeadersAsync(message, stop).AsTask(),
+        (open, stop) => open.GetSupersedingAsync(message, stop).AsTask(),
         cancellationToken));
-
-    public ValueTask<string?> GetSupersedingSlotAsync<TBody>(
-        Message<TBody> message, CancellationToken cancellationToken = default)
-        where TBody : notnull => new(ReadAsync(
-        (open, stop) => open.GetSupersedingSlotAsync(message, stop).AsTask(), cancellationToken));
 
     public Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default) =>
         CallAsync(

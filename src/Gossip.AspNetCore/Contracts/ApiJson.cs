@@ -34,6 +34,7 @@ namespace Gossip.AspNetCore.Contracts;
 [JsonSerializable(typeof(LatestPageShape))]
 [JsonSerializable(typeof(LatestChangeShape))]
 [JsonSerializable(typeof(LatestReceiptShape))]
+[JsonSerializable(typeof(LatestReceiptsShape))]
 [JsonSerializable(typeof(LatestReadyShape))]
 [JsonSerializable(typeof(LatestStatusShape))]
 [JsonSerializable(typeof(TopicRemovalShape))]

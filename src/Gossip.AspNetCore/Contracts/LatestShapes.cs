@@ -50,6 +50,9 @@ internal sealed record LatestReadyShape(int Count);
 internal sealed record LatestReceiptShape(
     string Key, string Id, string[] Holders, bool Superseded = false);
 
+/// <summary>The receipts of a batch of writes, in its order.</summary>
+internal sealed record LatestReceiptsShape(LatestReceiptShape[] Receipts);
+
 /// <summary>The state of a latest-value topic on this node.</summary>
 internal sealed record LatestStatusShape(
     string Topic, long Keys, long Deletions, long LiveBytes, long UncoveredBytes, int Snapshots,

@@ -18,6 +18,7 @@ namespace Gossip.Host.Contracts;
 [JsonSerializable(typeof(Actors.StoreCheck))]
 [JsonSerializable(typeof(Actors.StoreRepair))]
 [JsonSerializable(typeof(EntityDiffShape))]
+[JsonSerializable(typeof(RetainedCopyShape))]
 internal sealed partial class CommandJson : JsonSerializerContext
 {
     public static readonly CommandJson Shared =

@@ -1,5 +1,7 @@
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Telemetry;
+using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
@@ -35,9 +37,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         try
         {
             var (terms, revoked) = await Handshake
-                .RunAsync(link, _reader, parts.Context.Options, link.Dismissed)
+                .RunAsync(link, _reader, parts.Context.Options, NoteId, link.Dismissed)
                 .ConfigureAwait(false);
-            _control.Client = terms.Client;
+            NameInLog(terms.Client);
             using var revocation = revoked.Register(Revoke);
             await RunSessionAsync(terms).ConfigureAwait(false);
         }
@@ -50,6 +52,12 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     }
 
     public void Dispose() => _abort.Dispose();
+
+    /// <summary>The user name is left out, because a refused one may be a secret.</summary>
+    private void NoteId(string id) => NameInLog(new("", id));
+
+    private void NameInLog(ClientKey client) =>
+        _control.Client = new ClientLabel(client, link.RemoteEndPoint);
 
     private void Revoke()
     {
@@ -85,7 +93,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private async Task OpenAsync(
         SessionLifecycle lifecycle, ConnectionTerms terms, ConnectScreen screen)
     {
-        var (_, options, time, _) = parts.Context;
+        var (_, options, time, reports) = parts.Context;
         using var late = new CancellationTokenSource(options.ConnectTimeout, time);
         using var stop =
             CancellationTokenSource.CreateLinkedTokenSource(_control.Closing, late.Token);
@@ -96,6 +104,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
             var packets =
                 await lifecycle.OpenAsync(terms, screen, stop.Token).ConfigureAwait(false);
             Array.ForEach(packets, Write);
+            reports.ReportConnect(_control.Client, lifecycle.HasResumed, terms.KeepAlive);
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested)
         {
@@ -127,6 +136,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
             _control.Fail(e);
         }
 
+        parts.Context.Reports.ReportDisconnect(
+            _control.Client, _control.CloseReason!.Value, receiver.HasDisconnected);
         _abort.CancelAfter(CloseTimeout);
         await publishes.CloseAsync().ConfigureAwait(false);
         sender.Finish();

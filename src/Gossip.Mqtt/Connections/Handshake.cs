@@ -14,7 +14,8 @@ internal static class Handshake
 
     /// <exception cref="MqttRefusalException">The client is refused.</exception>
     public static async Task<(ConnectionTerms Terms, CancellationToken Revoked)> RunAsync(
-        ClientLink link, PacketReader reader, MqttOptions options, CancellationToken stop)
+        ClientLink link, PacketReader reader, MqttOptions options, Action<string> noteId,
+        CancellationToken stop)
     {
         var packet = await ReadFirstAsync(link.Input, reader, stop).ConfigureAwait(false);
         var connect = (MqttConnectPacket)packet.Content;
@@ -22,6 +23,7 @@ internal static class Handshake
         var id = connect.ClientId.Length > 0
             ? connect.ClientId
             : RandomNumberGenerator.GetHexString(23, lowercase: true);
+        noteId(id);
         var credentials = new MqttCredentials(id, connect.Username, connect.Password)
         {
             RemoteEndPoint = link.RemoteEndPoint,

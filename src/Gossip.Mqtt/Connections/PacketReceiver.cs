@@ -10,14 +10,15 @@ internal sealed class PacketReceiver(
     ActiveSession session, PacketInput input, PacketSender sender, PublishBatcher publishes,
     SubscriptionChanges subscriptions)
 {
-    private bool _hasDisconnected;
+    /// <summary>Whether the client has sent DISCONNECT.</summary>
+    public bool HasDisconnected { get; private set; }
 
     /// <summary>The expiry of the session, which a DISCONNECT can change.</summary>
     public TimeSpan Expiry { get; private set; } = session.Terms.Expiry;
 
     /// <summary>A takeover does not discard packets that have already been read.</summary>
     private bool IsOpen =>
-        !_hasDisconnected && session.Control.CloseReason is null or Reason.SessionTakenOver;
+        !HasDisconnected && session.Control.CloseReason is null or Reason.SessionTakenOver;
 
     public async Task RunAsync()
     {
@@ -139,7 +140,7 @@ internal sealed class PacketReceiver(
             session.Control.DiscardWill();
         }
 
-        _hasDisconnected = true;
+        HasDisconnected = true;
         session.Control.Close(Reason.Success);
     }
 }

@@ -123,7 +123,7 @@ internal sealed class PublishBatcher(
     }
 
     private void ReportRefusal(Reason reason, string detail) =>
-        parts.Context.Reports.ReportRefusal(session.Terms.Client, reason, detail);
+        parts.Context.Reports.ReportRefusal(session.Control.Client, reason, detail);
 
     /// <summary>Refuses a message for which there was no room.</summary>
     private void RefuseWrite(PendingWrite write)

@@ -23,6 +23,8 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     /// <summary>The ids to release, until the packets for that have been returned.</summary>
     private ushort[] _toRelease = [];
 
+    public bool HasResumed => _resumed is not null;
+
     /// <summary>Sets the claim's session, and returns the first packets for the client.</summary>
     public async Task<MqttPacket[]> OpenAsync(
         ConnectionTerms terms, ConnectScreen screen, CancellationToken stop)
@@ -198,7 +200,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             .Select(filter => parts.Shared.JoinAsync(session, filter))).ConfigureAwait(false);
         var releases = _toRelease.Select(id => new MqttPubRelPacket { PacketIdentifier = id });
         _toRelease = [];
-        return [terms.ToConnAck(isSessionPresent: _resumed is not null), .. releases];
+        return [terms.ToConnAck(isSessionPresent: HasResumed), .. releases];
     }
 
     private async Task CloseAsync(ActiveSession session, TimeSpan expiry, CancellationToken stop)

@@ -96,7 +96,7 @@ internal sealed class SubscriptionChanges(
         if ((FindRefusal(subscription.Filter, isNew) ?? FindLackOfRoom(subscription, isNew))
             is var (reason, detail))
         {
-            parts.Context.Reports.ReportRefusal(session.Terms.Client, reason, detail);
+            parts.Context.Reports.ReportRefusal(session.Control.Client, reason, detail);
             return (MqttSubscribeReasonCode)reason;
         }
 

@@ -51,5 +51,6 @@ internal static class ListenerKeys
         Duration("handover-timeout", "100 ms", "1 h"),
         Duration("shared-ack-timeout", "1 s", "1 h"),
         Duration("start-timeout", "100 ms", "1 h"),
+        Switch("log-connections"),
     ];
 }

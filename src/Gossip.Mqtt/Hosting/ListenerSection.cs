@@ -51,7 +51,7 @@ internal static class ListenerSection
 
     /// <summary>TLS on Windows cannot use a key that was read from PEM until it is imported.
     /// </summary>
-    private static X509Certificate2 LoadWithKey(string path, string keyPath)
+    public static X509Certificate2 LoadWithKey(string path, string keyPath)
     {
         using var read = X509Certificate2.CreateFromPemFile(path, keyPath);
         return X509CertificateLoader.LoadPkcs12(read.Export(X509ContentType.Pkcs12), null);

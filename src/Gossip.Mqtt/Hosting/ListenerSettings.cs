@@ -62,6 +62,8 @@ internal record ListenerSettings
 
     public TimeSpan SharedAckTimeout { get; init; } = Defaults.SharedAckTimeout;
 
+    public bool LogConnections { get; init; }
+
     /// <summary>Returns an origin as browsers send it, or null if the text is none.</summary>
     public static string? OriginIn(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var uri)
@@ -95,5 +97,6 @@ internal record ListenerSettings
         HandoverTimeout = HandoverTimeout,
         StartTimeout = StartTimeout,
         SharedAckTimeout = SharedAckTimeout,
+        LogConnections = LogConnections,
     };
 }

@@ -15,17 +15,25 @@ internal sealed record ClientMessage(
 {
     public static Dictionary<string, string> HeadersOf(MqttPublishPacket packet, ClientKey client)
     {
-        var qos = (int)packet.QualityOfServiceLevel;
-        var headers = new Dictionary<string, string>
-        {
-            [MqttHeaders.Qos] = qos.ToString(CultureInfo.InvariantCulture),
-            [MqttHeaders.ClientId] = client.Id,
-        };
+        var headers = HeadersOf(packet);
+        headers[MqttHeaders.ClientId] = client.Id;
         if (client.Name.Length > 0)
         {
             headers[MqttHeaders.User] = client.Name;
         }
 
+        return headers;
+    }
+
+    /// <summary>Returns the headers of a message that no client of this listener has sent.
+    /// </summary>
+    public static Dictionary<string, string> HeadersOf(MqttPublishPacket packet)
+    {
+        var qos = (int)packet.QualityOfServiceLevel;
+        var headers = new Dictionary<string, string>
+        {
+            [MqttHeaders.Qos] = qos.ToString(CultureInfo.InvariantCulture),
+        };
         PropertyHeaders.Store(packet, headers);
         return headers;
     }

@@ -47,9 +47,11 @@ internal sealed class Publication(
         }
         : null;
 
-    /// <summary>Returns null for a value whose key is not its MQTT name.</summary>
+    /// <summary>Returns null for a value that is empty, or whose key is not its MQTT name.
+    /// </summary>
     public static Publication? Of(LatestValue<ReadOnlyMemory<byte>>? value) =>
-        value is not null && MqttNames.Of(value.Subject, value.Headers) == value.Key
+        value is { Value.IsEmpty: false }
+        && MqttNames.Of(value.Subject, value.Headers, value.Key) == value.Key
             ? new(value.Key, value.Value, value.Headers)
             {
                 IsRetained = true,

@@ -160,8 +160,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             return placed;
         }
 
-        var winner =
-            await topic.Values.GetSupersedingHeadersAsync(message, stop).ConfigureAwait(false);
+        var winner = await topic.Values.GetSupersedingAsync(message, stop).ConfigureAwait(false);
         if (winner is null)
         {
             // A subscription that began without the current value needs it, however late it is.
@@ -178,7 +177,7 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
         }
 
         var current = await ReadCurrentAsync(content.Name, WithQos0, stop).ConfigureAwait(false);
-        if (!isLive && content.Qos > 0 && Publication.QosIn(winner) == 0)
+        if (!isLive && content.Qos > 0 && Publication.QosIn(winner.Headers) == 0)
         {
             return placed with { SkippedValue = current };
         }
@@ -193,10 +192,10 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
     private async ValueTask<Message<byte[]>?> FindLaterWriteAsync(
         Message<byte[]> message, string name, CancellationToken stop)
     {
-        var slot = await topic.Values.GetSupersedingSlotAsync(message, stop).ConfigureAwait(false);
+        var winner = await topic.Values.GetSupersedingAsync(message, stop).ConfigureAwait(false);
         var newest = await topic.Values.GetVersionAsync(name, stop).ConfigureAwait(false);
         var isNewer = MqttHeaders.NumberIn(message.Headers, LatestHeaders.Version) > newest;
-        return slot is null || isNewer ? null : new([]) { Slot = slot };
+        return winner is null || isNewer ? null : new([]) { Slot = winner.Slot };
     }
 
     private async ValueTask<Publication> ReadCurrentAsync(

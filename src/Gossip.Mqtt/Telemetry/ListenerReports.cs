@@ -22,6 +22,9 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     public ILogger Logger => logger;
 
+    /// <summary>Whether every connect, disconnect and refusal is logged as information.</summary>
+    public bool LogsConnections { get; init; }
+
     public Total Received { get; } = new();
 
     public Total Sent { get; } = new();
@@ -46,11 +49,32 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
         where time.GetElapsedTime(failure.Value.At) < FailureAge
         select (failure.Key, failure.Value.Error);
 
+    private LogLevel ConnectionLevel => LogsConnections ? LogLevel.Information : LogLevel.Debug;
+
+    public void ReportConnect(object? client, bool isSessionPresent, TimeSpan keepAlive) =>
+        logger.Connected(
+            ConnectionLevel, client, isSessionPresent ? "resumed" : "new",
+            (int)keepAlive.TotalSeconds);
+
+    /// <param name="client">Names the client.</param>
+    /// <param name="reason">Success if the client has ended the connection.</param>
+    /// <param name="hasDisconnected">Whether the client has sent DISCONNECT.</param>
+    public void ReportDisconnect(object? client, Reason reason, bool hasDisconnected)
+    {
+        if (logger.IsEnabled(ConnectionLevel))
+        {
+            var name = hasDisconnected ? "disconnect"
+                : reason == Reason.Success ? "connection-lost"
+                : NameOf(reason);
+            logger.Disconnected(ConnectionLevel, client, name);
+        }
+    }
+
     public void ReportRefusal(object? client, Reason reason, string detail, Exception? error = null)
     {
-        var name = JsonNamingPolicy.KebabCaseLower.ConvertName(reason.ToString());
+        var name = NameOf(reason);
         _refusals.AddOrUpdate(name, 1, static (_, count) => count + 1);
-        var level = MayWarn(name) ? LogLevel.Warning : LogLevel.Debug;
+        var level = MayWarn(name) ? LogLevel.Warning : ConnectionLevel;
         logger.Refused(level, client, name, detail, error);
     }
 
@@ -75,6 +99,9 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     /// <summary>Makes a failure one of the node's problems, which the node logs.</summary>
     public void ReportFailure(string work, Exception error) =>
         _failures[work] = (time.GetTimestamp(), error);
+
+    private static string NameOf(Reason reason) =>
+        JsonNamingPolicy.KebabCaseLower.ConvertName(reason.ToString());
 
     private bool MayWarn(string subject) => _warnedAt.TryGetValue(subject, out var at)
         ? time.GetElapsedTime(at) >= WarningInterval

@@ -17,6 +17,18 @@ internal static partial class MqttLog
         this ILogger logger, LogLevel level, object? client, string reason, string detail,
         Exception? error);
 
+    [LoggerMessage(
+        EventId = 1070,
+        Message = "The MQTT client {client} has connected, with a {session} session and a "
+            + "keep-alive of {keepAlive} s.")]
+    public static partial void Connected(
+        this ILogger logger, LogLevel level, object? client, string session, int keepAlive);
+
+    [LoggerMessage(
+        EventId = 1071, Message = "The MQTT client {client} has disconnected ({reason}).")]
+    public static partial void Disconnected(
+        this ILogger logger, LogLevel level, object? client, string reason);
+
     [LoggerMessage(1022, LogLevel.Warning,
         "Retention deleted {entries} entries before the MQTT session {client} had passed them, so "
         + "the client may have lost messages. To keep more, raise mqtt.keep or mqtt.keep-bytes.")]

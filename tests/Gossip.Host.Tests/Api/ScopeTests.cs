@@ -108,6 +108,7 @@ public sealed class ScopeTests
         "POST /topics/{name}/join: Admin",
         "POST /topics/{name}/latest/enable: Admin",
         "POST /topics/{name}/latest/snapshot: Admin",
+        "POST /topics/{name}/latest/values: Publish",
         "POST /topics/{name}/purge: Admin",
         "POST /topics/{name}/revoke: Admin",
         "POST /topics/{name}/sets/{key}: Publish",

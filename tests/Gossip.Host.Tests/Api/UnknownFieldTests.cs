@@ -11,7 +11,7 @@ public sealed partial class UnknownFieldTests
     private static readonly string[] Raw =
     [
         "/topics/{name}/entries", "/topics/{name}/keys/{key}",
-        "/topics/{name}/latest/values/{key}",
+        "/topics/{name}/latest/values/{key}", "/topics/{name}/latest/values",
     ];
 
     [Fact]

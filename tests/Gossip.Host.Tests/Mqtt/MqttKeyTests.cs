@@ -37,6 +37,7 @@ public sealed class MqttKeyTests : IDisposable
     /// <summary>These need peers or time. The listener's own tests show what they do.</summary>
     private static readonly Dictionary<string, (string Value, MqttOptions Options)> PassedOn = new()
     {
+        ["mqtt.log-connections"] = ("on", new() { LogConnections = true }),
         ["mqtt.acks"] = ("always", new() { Acks = MqttAcks.Always }),
         ["mqtt.partition-by"] = ("client", new() { PartitionBy = MqttPartitioning.Client }),
         ["mqtt.keep"] = ("1 h", new() { Keep = TimeSpan.FromHours(1) }),

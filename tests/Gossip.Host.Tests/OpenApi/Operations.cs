@@ -134,6 +134,14 @@ internal static class Operations
         },
         new($"POST {Topic}/latest/snapshot", "snapshotLatest", "Writes a snapshot now."),
         new($"GET {Topic}/latest/values", "listLatest", "Lists a page of keys with their values."),
+        new($"POST {Topic}/latest/values", "writeLatest", "Writes or deletes several keys.")
+        {
+            Details = "The body is a batch as in a publish. Each line has the header gossip-key, "
+                + "and can have gossip-deleted and gossip-version.",
+            Accepts = ["application/x-ndjson"],
+            Answer = typeof(LatestReceiptsShape),
+            Failure = (504, typeof(AcksMissingShape), "Too few peers stored the writes in time."),
+        },
         new($"GET {Topic}/latest/values/{{key}}", "getLatest", "Reads the value of a key."),
         new($"PUT {Topic}/latest/values/{{key}}", "putLatest", "Writes the value of a key.")
         {

@@ -117,24 +117,14 @@ public interface ILatestValues<T>
         where TMessage : notnull;
 
     /// <summary>
-    /// Returns the headers of the write to which a reader's message loses, even if that write is a
-    /// deletion or has expired. It is null if the message is current or has no key.
+    /// Returns the write to which a reader's message loses, even if that write is a deletion or has
+    /// expired. It is null if the message is current or has no key.
     /// </summary>
-    ValueTask<IReadOnlyDictionary<string, string>?> GetSupersedingHeadersAsync<TBody>(
+    ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull =>
         throw new NotSupportedException(
-            $"{GetType().Name} does not implement {nameof(GetSupersedingHeadersAsync)}.");
-
-    /// <summary>
-    /// Returns the <see cref="Message{T}.Slot"/> of the write to which a reader's message loses,
-    /// even if that write is a deletion. It is null if the message is current or has no key.
-    /// </summary>
-    ValueTask<string?> GetSupersedingSlotAsync<TBody>(
-        Message<TBody> message, CancellationToken cancellationToken = default)
-        where TBody : notnull =>
-        throw new NotSupportedException(
-            $"{GetType().Name} does not implement {nameof(GetSupersedingSlotAsync)}.");
+            $"{GetType().Name} does not implement {nameof(GetSupersedingAsync)}.");
 
     /// <summary>Waits until this node has, for the first time, what its members have.</summary>
     /// <returns>False if no member sent the topic in time, or if entries are missing.</returns>

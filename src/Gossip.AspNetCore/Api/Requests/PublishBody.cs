@@ -13,13 +13,15 @@ namespace Gossip.AspNetCore.Api;
 internal static class PublishBody
 {
     public static async Task<ImmutableArray<Payload>> ReadAsync(
-        HttpRequest request, GossipOptions options, CancellationToken stop)
-    {
-        if (!IsBatch(request.ContentType))
-        {
-            return [await ReadOneAsync(request, options, stop)];
-        }
+        HttpRequest request, GossipOptions options, CancellationToken stop) =>
+        IsBatch(request.ContentType)
+            ? await ReadBatchAsync(request, stop)
+            : [await ReadOneAsync(request, options, stop)];
 
+    /// <summary>Reads the body as a batch, whatever its type.</summary>
+    public static async Task<ImmutableArray<Payload>> ReadBatchAsync(
+        HttpRequest request, CancellationToken stop)
+    {
         var bytesMax = (int)RequestBody.Limit(request);
         var bytes = await ReadBytesAsync(request, bytesMax, isBatch: true, stop);
         return ParseLines(RequestBody.AsUtf8(bytes));

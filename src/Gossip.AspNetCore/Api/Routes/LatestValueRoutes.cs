@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gossip.Actors;
+using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
 
@@ -29,6 +30,10 @@ internal sealed class LatestValueRoutes(
         routes.MapGet(Values, Json(ListAsync))
             .ReadsQuery("prefix", "after-key", "limit", "wait")
             .Needs(Scope.Read);
+        routes.MapPost(Values, WriteBatchAsync)
+            .ReadsBody()
+            .ReadsQuery(PublishQuery.Acks, PublishQuery.AcksTimeout)
+            .Needs(Scope.Publish);
         routes.MapGet(Value, Json(GetAsync)).ReadsQuery("wait").Needs(Scope.Read);
         routes.MapPut(Value, PutAsync)
             .ReadsBody()
@@ -112,18 +117,48 @@ internal sealed class LatestValueRoutes(
         var how = PublishQuery.Read(context.Request.Query);
         var write = createWrite(key, message with { MessageId = how.MessageId }) with
         {
-            Version = VersionOf(context),
+            Version = ParseVersion(context.Request.Query[PublishQuery.Version]),
         };
+        await StoreAsync(context, [write], how with { MessageId = null }, receipts => receipts[0]);
+    }
+
+    private async Task WriteBatchAsync(HttpContext context)
+    {
+        var how = PublishQuery.Read(context.Request.Query);
+        var lines = await PublishBody.ReadBatchAsync(context.Request, context.RequestAborted);
+        await StoreAsync(
+            context, [.. lines.Select(WriteOf)], how, all => new LatestReceiptsShape(all));
+    }
+
+    private static LatestWrite WriteOf(Payload line, int index)
+    {
+        var key = line.HeaderOf(LatestHeaders.Key) ?? throw ApiException.Invalid("body-invalid",
+            $"Message {index + 1} of the batch lacks the header {LatestHeaders.Key}. Nothing was "
+            + "written.");
+        var message = OutgoingMessage.Of(line.Data) with { Headers = line.Headers.ToDictionary() };
+        var write = line.HeaderOf(LatestHeaders.Deleted) switch
+        {
+            null => LatestWrite.Put(key, message),
+            "true" => LatestWrite.Delete(key, message),
+            _ => throw ApiException.Invalid("body-invalid",
+                $"In message {index + 1} of the batch, the header {LatestHeaders.Deleted} must be "
+                + "true or absent. Nothing was written."),
+        };
+        return write with { Version = ParseVersion(line.HeaderOf(LatestHeaders.Version)) };
+    }
+
+    private async Task StoreAsync<TAnswer>(
+        HttpContext context, LatestWrite[] writes, PublishOptions how,
+        Func<LatestReceiptShape[], TAnswer> answer)
+    {
         var values = await topics.OpenAsync(context);
         try
         {
             // Not cancelled with the request: a disconnect must not leave the commit undecided.
-            var receipts = await values.WriteAsync(
-                [write], how with { MessageId = null }, CancellationToken.None);
-            await WriteAsync(
-                context, StatusCodes.Status200OK,
-                new LatestReceiptShape(
-                    key, receipts[0].Id, [.. receipts[0].Holders], receipts[0].IsSuperseded));
+            var receipts = await values.WriteAsync(writes, how, CancellationToken.None);
+            var shapes = writes.Zip(receipts, (write, receipt) => new LatestReceiptShape(
+                write.Key!, receipt.Id, [.. receipt.Holders], receipt.IsSuperseded));
+            await WriteAsync(context, StatusCodes.Status200OK, answer([.. shapes]));
         }
         catch (AcknowledgementException missing)
         {
@@ -148,10 +183,10 @@ internal sealed class LatestValueRoutes(
     private static string PrefixOf(HttpContext context) =>
         (string?)context.Request.Query["prefix"] ?? "";
 
-    private static long? VersionOf(HttpContext context) =>
-        (string?)context.Request.Query[PublishQuery.Version] is not { } text ? null
+    private static long? ParseVersion(string? text) =>
+        text is null ? null
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var version)
             ? version
             : throw ApiException.Invalid("latest-version-invalid",
-                $"The parameter version must be a time in Unix microseconds, not '{text}'.");
+                $"The version must be a time in Unix microseconds, not '{text}'.");
 }

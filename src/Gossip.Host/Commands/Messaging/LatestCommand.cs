@@ -222,7 +222,7 @@ internal static class LatestCommand
         : change.Current is { } value ? $"put\t{LineOf(value, terminal)}"
         : $"delete\t{EscapeTabs(change.Key)}";
 
-    private static string LineOf(LatestValueShape value, Terminal terminal) =>
+    public static string LineOf(LatestValueShape value, Terminal terminal) =>
         $"{EscapeTabs(value.Key)}\t{TextOf(value, terminal)}";
 
     private static string EscapeTabs(string key) =>

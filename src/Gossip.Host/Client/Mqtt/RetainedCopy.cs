@@ -1,0 +1,105 @@
+using System.Text;
+using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using Gossip.Mqtt.Messages;
+
+namespace Gossip.Host.Client;
+
+/// <summary>Stores another broker's retained messages at a node.</summary>
+internal sealed class RetainedCopy(
+    NodeClient node, RetainedMessages target, PublishQueryString acks)
+{
+    private readonly List<RefusedNameShape> _refused = [];
+    private int _copied;
+
+    /// <param name="messages">The broker's messages.</param>
+    /// <param name="replaces">
+    /// Whether to replace other values, which may come from clients that have already moved.
+    /// </param>
+    /// <param name="stop">Cancels the copy. What has been written stays.</param>
+    public async Task<RetainedCopyShape> RunAsync(
+        IReadOnlyList<ClientMessage> messages, bool replaces, CancellationToken stop)
+    {
+        var wanted = messages.ToDictionary(message => message.Name);
+        var unchanged = 0;
+        List<string> kept = [];
+        await foreach (var value in target.ListAsync("#", stop))
+        {
+            if (!wanted.TryGetValue(value.Key, out var message))
+            {
+                continue;
+            }
+
+            if (message.Payload.Span.SequenceEqual(BytesOf(value)))
+            {
+                wanted.Remove(value.Key);
+                unchanged++;
+            }
+            else if (!replaces)
+            {
+                wanted.Remove(value.Key);
+                kept.Add(value.Key);
+            }
+        }
+
+        foreach (var batch in SplitIntoBatches(wanted.Values))
+        {
+            await WriteAsync(batch, stop);
+        }
+
+        return new(_copied, unchanged, [.. kept], [.. _refused]);
+    }
+
+    private static byte[] BytesOf(LatestValueShape value) => value.Data is { } text
+        ? Encoding.UTF8.GetBytes(text)
+        : Convert.FromBase64String(value.Base64!);
+
+    private static IEnumerable<List<ClientMessage>> SplitIntoBatches(
+        IEnumerable<ClientMessage> messages)
+    {
+        List<ClientMessage> batch = [];
+        var bytes = 0;
+        foreach (var message in messages)
+        {
+            var size = message.Name.Length + message.Payload.Length;
+            if (batch.Count == LineBatch.LinesMax
+                || (batch.Count > 0 && bytes + size > LineBatch.BytesMax))
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+
+            batch.Add(message);
+            bytes += size;
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+
+    /// <summary>A message that the node refuses must not keep the others from being copied.
+    /// </summary>
+    private async Task WriteAsync(List<ClientMessage> batch, CancellationToken stop)
+    {
+        try
+        {
+            await node.SendAsync(target.CreateWrite(batch, acks), stop);
+            _copied += batch.Count;
+        }
+        catch (CommandException e)
+            when (e.Code is "payload-too-large" or "body-too-large" or "latest-key-invalid")
+        {
+            if (batch is [var message])
+            {
+                _refused.Add(new(message.Name, e.Message));
+                return;
+            }
+
+            await WriteAsync(batch[..(batch.Count / 2)], stop);
+            await WriteAsync(batch[(batch.Count / 2)..], stop);
+        }
+    }
+}

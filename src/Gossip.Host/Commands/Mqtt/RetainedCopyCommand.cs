@@ -1,0 +1,91 @@
+using System.CommandLine;
+using Gossip.Host.Client;
+using Gossip.Host.Contracts;
+using Gossip.Host.Output;
+using static Gossip.Host.Commands.Inputs;
+
+namespace Gossip.Host.Commands;
+
+/// <summary><c>gossip mqtt retained copy</c>: copies another broker's retained messages.</summary>
+internal static class RetainedCopyCommand
+{
+    private const string DropAdvice =
+        "Mosquitto drops messages that exceed max_queued_messages or max_queued_bytes. Set both to "
+        + "0 there, or copy in parts with --filter.";
+
+    public static Command Create(TimeProvider time)
+    {
+        var broker = new BrokerOptions();
+        var filters = Option<string[]>("--filter", "FILTER",
+            "Copy only the names that match. Can be repeated. Default: #, which leaves out names "
+            + "that begin with $.")
+            .Check(all => all.Select(RetainedCommand.RefusalOfFilter)
+                .FirstOrDefault(refusal => refusal is not null));
+        var replace = Flag("--replace",
+            "Also replace the node's value of a name if it differs. Otherwise it is kept, because "
+            + "a client that has already moved may have written it.");
+        var topic = RetainedCommand.Topic();
+        var acks = new AcksOptions();
+        var command = new Command("copy", CommandHelp.Of(
+            "Copies the retained messages of a running broker.",
+            "The messages keep their QoS, expiry and properties. It is safe to run again, and "
+            + "deletes nothing. It exits with 1 if a message is known to be missing.",
+            "gossip mqtt retained copy mqtt://old-broker:1883 --user admin --password-file secret"))
+        {
+            filters, replace, topic,
+        };
+        broker.AddTo(command);
+        acks.AddWaitingTo(command);
+        return command.Asks(async call =>
+        {
+            var result = call.Result;
+            var chosen = result.GetValue(filters) ?? [];
+            using var reader = new BrokerReader(broker.Of(result), time);
+            await reader.ReadAsync(chosen is [] ? ["#"] : chosen, call.Stop);
+            var messages = reader.Messages;
+            var target = new RetainedMessages(call.Node, result.GetValue(topic)!);
+            var outcome = await new RetainedCopy(call.Node, target, acks.Of(result))
+                .RunAsync(messages, result.GetValue(replace), call.Stop);
+            outcome = outcome with { Missing = chosen is [] ? reader.Missing : null };
+            Print(outcome, messages.Length, call.Terminal);
+            return outcome is { Refused: [], Missing: null or 0 } ? ExitCode.Done : ExitCode.Failed;
+        });
+    }
+
+    private static void Print(RetainedCopyShape outcome, int received, Terminal terminal)
+    {
+        terminal.Print(terminal.IsJson
+            ? CommandJson.Text(outcome)
+            : $"{outcome.Copied} copied, {outcome.Unchanged} unchanged, {outcome.Kept.Length} "
+                + $"kept, {outcome.Refused.Length} refused");
+        if (outcome.Kept is [var first, ..])
+        {
+            terminal.Warn(
+                $"The node keeps its own value for some names, such as '{first}'. To replace "
+                + "them, add --replace.");
+        }
+
+        foreach (var (name, reason) in outcome.Refused)
+        {
+            terminal.Warn($"The node has refused '{name}': {reason}");
+        }
+
+        if (outcome.Missing > 0)
+        {
+            terminal.Warn(
+                $"The broker counts {outcome.Missing} more retained messages than it has sent. "
+                + "The user may lack the right to read them, their names may begin with $, or "
+                + $"they may have just expired or been deleted. {DropAdvice}");
+        }
+        else if (outcome.Missing is null && received >= BrokerReader.QueuedMax)
+        {
+            terminal.Warn($"It is unknown whether the broker has sent all messages. {DropAdvice}");
+        }
+        else if (received == 0)
+        {
+            terminal.Warn(
+                "The broker has sent no retained messages. If it has some, check that the user "
+                + "may read them.");
+        }
+    }
+}
