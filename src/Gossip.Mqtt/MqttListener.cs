@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Mqtt;
 
 /// <summary>
-/// Serves MQTT 3.1.1 and 5 clients from a node. A client can continue its session at any node that
-/// runs a listener. Dispose of it before the node. Thread-safe.
+/// Serves MQTT 3.1, 3.1.1 and 5 clients from a node. A client can continue its session at any node
+/// that runs a listener. Dispose of it before the node. Thread-safe.
 /// </summary>
 public sealed class MqttListener : IAsyncDisposable
 {
@@ -105,6 +105,8 @@ public sealed class MqttListener : IAsyncDisposable
             CatchingUp = _parts.CatchUp.Count,
             MessagesReceived = reports.Received.Value,
             MessagesSent = reports.Sent.Value,
+            BytesReceived = reports.Input.Bytes,
+            BytesSent = reports.Output.Bytes,
             AnswersWithoutCopy = reports.WithoutCopy.Value,
             QueueOverflows = reports.Overflows.Value,
             SessionsOvertaken = reports.Overtaken.Value,

@@ -137,6 +137,9 @@ public sealed record MqttOptions
 
     internal TimeSpan HeartbeatInterval => NodeTimeout / 10;
 
+    /// <summary>How often subscribers get the values under $SYS that have changed.</summary>
+    internal TimeSpan FigureInterval { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>Null unless <see cref="MaxPayloadBytes"/> was set.</summary>
     internal int? OwnPayloadLimit { get; init; }
 

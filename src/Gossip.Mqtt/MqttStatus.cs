@@ -32,6 +32,12 @@ public sealed record MqttStatus
     /// <summary>The messages that were sent to clients.</summary>
     public long MessagesSent { get; init; }
 
+    /// <summary>The size of all MQTT packets from clients whose credentials were accepted.</summary>
+    public long BytesReceived { get; init; }
+
+    /// <summary>The size of all MQTT packets that were sent to clients.</summary>
+    public long BytesSent { get; init; }
+
     /// <summary>The answers that <see cref="MqttAcks.Available"/> gave without a peer.</summary>
     public long AnswersWithoutCopy { get; init; }
 

@@ -1,5 +1,5 @@
 // Usage: node exercise.cjs CERTIFICATE TOKEN URL...
-// Uses each address with MQTT 3.1.1 and 5, and prints a line for each run that has passed.
+// Uses each address with MQTT 3.1, 3.1.1 and 5, and prints a line for each run that has passed.
 const assert = require('node:assert/strict');
 const { randomBytes } = require('node:crypto');
 const { on } = require('node:events');
@@ -11,6 +11,7 @@ const [certificate, token, ...urls] = process.argv.slice(2);
 async function connect(url, options) {
   const client = mqtt.connect(url, {
     username: 'any', password: token, ca: readFileSync(certificate), reconnectPeriod: 0, ...options,
+    protocolId: options.protocolVersion === 3 ? 'MQIsdp' : 'MQTT',
   });
   const messages = on(client, 'message');
   client.next = async () => (await messages.next()).value[2];
@@ -49,7 +50,7 @@ async function exercise(url, protocolVersion) {
   await subscriber.endAsync();
   await publisher.publishAsync(`${root}/later`, 'kept', { qos: 1 });
   subscriber = await connect(url, session);
-  assert.ok(subscriber.answer.sessionPresent);
+  assert.equal(subscriber.answer.sessionPresent, protocolVersion > 3);
   assert.equal((await subscriber.next()).topic, `${root}/later`);
 
   await publisher.endAsync(true);
@@ -59,7 +60,7 @@ async function exercise(url, protocolVersion) {
 
 async function main() {
   for (const url of urls) {
-    for (const version of [4, 5]) {
+    for (const version of [3, 4, 5]) {
       await exercise(url, version);
       console.log(`${url} ${version}`);
     }

@@ -59,6 +59,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
 
     private async Task RunSessionAsync(ConnectionTerms terms)
     {
+        parts.Context.Reports.Input.Add(packets: 1, terms.ConnectBytes);
         var screen = new ConnectScreen(parts, _control, link.Input);
         var stored = await screen.AdmitAsync(terms, link.Dismissed).ConfigureAwait(false);
         _control.Closing.ThrowIfCancellationRequested();
@@ -111,7 +112,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         var sender = new PacketSender(parts, session, link.Output);
         var recover = lifecycle.RecoverIfPausedAsync;
         var publishes = new PublishBatcher(parts, session, sender, recover, _abort.Token);
-        var input = new PacketInput(parts.Context.Time, _control, link.Input, _reader, recover);
+        var input = new PacketInput(parts.Context, _control, link.Input, _reader, recover);
         var receiver =
             new PacketReceiver(session, input, sender, publishes, new(parts, session, sender));
         _control.NoteActivity();
@@ -150,5 +151,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         await link.Input.CopyToAsync(Stream.Null, _abort.Token).ConfigureAwait(false);
     }
 
-    private void Write(MqttPacket packet) => Codec.Write(link.Output, packet, _reader.IsVersion5);
+    private void Write(MqttPacket packet)
+    {
+        var bytes = Codec.Write(link.Output, packet, _reader.IsVersion5);
+        parts.Context.Reports.Output.Add(packets: 1, bytes);
+    }
 }

@@ -38,6 +38,7 @@ internal sealed class ListenerParts
         };
         _retained = new(context, topic, () => Quota.HasAuthenticated);
         Writer = new(topic, _retained);
+        Figures = new(this, () => _retained.Count);
         Messages = new(context, topic);
         Records = new(context, clientsTopic);
         Clients = new(context.Options.MaxConnections);
@@ -68,6 +69,8 @@ internal sealed class ListenerParts
     public MessageStore Messages { get; }
 
     public MessageWriter Writer { get; }
+
+    public FigureSource Figures { get; }
 
     public WillPublisher Wills { get; }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using static Gossip.Mqtt.Delivery.ConnectionControl;
@@ -10,7 +11,7 @@ namespace Gossip.Mqtt.Connections;
 /// <summary>The packets of one client. It finds pings that are stuck behind a waiting packet.
 /// </summary>
 internal sealed class PacketInput(
-    TimeProvider time, ConnectionControl control, PipeReader input, PacketReader reader,
+    ListenerContext context, ConnectionControl control, PipeReader input, PacketReader reader,
     Func<Task> recoverIfPaused)
 {
     /// <summary>Bounds what a client can make the listener buffer while a packet waits.</summary>
@@ -25,6 +26,10 @@ internal sealed class PacketInput(
 
     /// <summary>The bytes at the start of the buffer whose pings have been answered.</summary>
     private long _searched;
+
+    /// <summary>All connections share the totals, which therefore grow once for each read.
+    /// </summary>
+    private (int Packets, long Bytes) _uncounted;
 
     /// <summary>Waits for more bytes. Returns false if the client has sent its last.</summary>
     public async ValueTask<bool> TryFillAsync()
@@ -48,6 +53,7 @@ internal sealed class PacketInput(
     {
         while (reader.TryRead(ref _buffer) is { } packet)
         {
+            _uncounted = (_uncounted.Packets + 1, _uncounted.Bytes + packet.Bytes);
             var wasSearched = _searched > 0;
             _searched = Math.Max(0, _searched - packet.Bytes);
             if (!wasSearched || packet.Content is not MqttPingReqPacket)
@@ -71,7 +77,7 @@ internal sealed class PacketInput(
     /// </summary>
     public async Task WaitAsync(Task work, Action answerPing)
     {
-        await work.WaitAsync(LookAheadDelay, time)
+        await work.WaitAsync(LookAheadDelay, context.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
@@ -107,6 +113,8 @@ internal sealed class PacketInput(
             _holdsBuffer = false;
             input.AdvanceTo(_buffer.Start, _buffer.End);
             _buffer = default;
+            context.Reports.Input.Add(_uncounted.Packets, _uncounted.Bytes);
+            _uncounted = default;
         }
     }
 

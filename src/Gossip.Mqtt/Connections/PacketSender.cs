@@ -23,6 +23,16 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     private readonly ArrayBufferWriter<byte> _replies = new();
     private volatile bool _isFinishing;
     private Task _alarm = Task.CompletedTask;
+    private int _replyCount;
+
+    public FigureSchedule Figures { get; } = new(parts, session);
+
+    /// <summary>Null unless the client is a bridge.</summary>
+    public BridgeReturn? Bridge { get; } = session.Terms.IsBridge ? new(parts, session) : null;
+
+    /// <summary>The retained messages to read now, or null. It needs the session's lock.</summary>
+    public RetainedScan? PendingScan =>
+        Bridge is { HoldsRetained: true } ? null : session.State.PendingScan;
 
     /// <summary>Queues a packet, which is sent when the session is next woken.</summary>
     /// <exception cref="MqttRefusalException">The client has too many unread replies.</exception>
@@ -34,6 +44,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
                 _replies.WrittenCount > ReplyBytesMax,
                 Reason.QuotaExceeded, "It keeps sending, but does not read the answers.");
             Codec.Write(_replies, packet, _format.IsVersion5);
+            _replyCount++;
         }
     }
 
@@ -46,6 +57,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
 
     public async Task RunAsync(CancellationToken abort)
     {
+        _ = Bridge?.RunAsync();
         try
         {
             while (await SendOrWaitAsync(abort).ConfigureAwait(false))
@@ -76,7 +88,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     private async ValueTask<bool> SendOrWaitAsync(CancellationToken abort)
     {
         var isLast = _isFinishing;
-        var (gap, scan) = Fill();
+        var (gap, scan) = Fill(Figures.ReadIfDue());
         if (gap is not null)
         {
             parts.CatchUp.Request(session, gap);
@@ -97,10 +109,11 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     }
 
     /// <summary>Writes what is ready, and returns what has to be read from the store.</summary>
-    private (Bookmark? Gap, RetainedScan? Scan) Fill()
+    private (Bookmark? Gap, RetainedScan? Scan) Fill(Publication[]? figures)
     {
         var now = parts.Context.ExpiredBy;
         var state = session.State;
+        var start = output.UnflushedBytes;
         using var scope = session.Gate.EnterScope();
         if (_replies.WrittenCount > 0)
         {
@@ -110,9 +123,11 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
 
         if (session.Control.CloseReason is not null)
         {
+            Count(messages: 0, start);
             return default;
         }
 
+        var sentFigures = figures is null || state.IsPaused ? 0 : WriteFigures(figures, now);
         var sent = 0;
         while (output.UnflushedBytes < WriteBytesMax && state.Next(now) is { } next)
         {
@@ -121,21 +136,30 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
 
         if (state.HasWaitingCorrections && _alarm.IsCompleted)
         {
-            _alarm = WakeSoonAsync();
+            _alarm = session.WakeAfterAsync(CorrectionQueue.Pause / 4);
         }
 
         session.Sent += sent;
-        parts.Context.Reports.Sent.Add(sent);
+        Count(sent + sentFigures, start);
         var gap = state.Feed.NeedsPass ? state.Feed.GapStart : null;
-        return (gap, state.IsPaused ? null : state.PendingScan);
+        return (gap, state.IsPaused ? null : PendingScan);
     }
 
-    private Task WakeSoonAsync()
+    /// <summary>Counts a whole write at once, because all connections share the totals.</summary>
+    private void Count(int messages, long start)
     {
-        var delay = Task.Delay(CorrectionQueue.Pause / 4, parts.Context.Time);
-        _ = delay.ContinueWith(_ => session.Wake(), TaskScheduler.Default);
-        return delay;
+        if (output.UnflushedBytes > start)
+        {
+            var reports = parts.Context.Reports;
+            reports.Sent.Add(messages);
+            reports.Output.Add(messages + _replyCount, output.UnflushedBytes - start);
+            _replyCount = 0;
+        }
     }
+
+    /// <summary>Returns the number of messages that it has written.</summary>
+    private int WriteFigures(Publication[] values, DateTimeOffset now) =>
+        Figures.Take(values).Count(figure => TryWriteMessage(figure, now));
 
     private bool TryWriteMessage(Outbound next, DateTimeOffset now)
     {
@@ -143,6 +167,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
         if (next.IsReceived)
         {
             Codec.Write(output, new MqttPubRelPacket { PacketIdentifier = id }, _format.IsVersion5);
+            _replyCount++;
             return false;
         }
 

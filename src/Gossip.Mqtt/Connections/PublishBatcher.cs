@@ -2,6 +2,7 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -45,6 +46,7 @@ internal sealed class PublishBatcher(
         if (write is not null && !isRepeat)
         {
             batch.Writes.Add(new(message!, write, answer));
+            sender.Bridge?.Add(batch.Writes[^1]);
         }
 
         if (answer is not null)
@@ -104,19 +106,26 @@ internal sealed class PublishBatcher(
 
         if (message is null)
         {
-            var qos = packet.QualityOfServiceLevel;
-            RefuseName(needsAnswer: qos != MqttQualityOfServiceLevel.AtMostOnce);
+            RefuseName(packet);
             return (null, Reason.NotAuthorized);
         }
 
         return (message, Reason.Success);
     }
 
-    private void RefuseName(bool needsAnswer)
+    private void RefuseName(MqttPublishPacket packet)
     {
         const string Detail = "It may not publish under this name.";
 
+        // A bridge announces itself there at every connect, so closing would lock it out.
+        if (SystemNames.Includes(packet.Topic))
+        {
+            ReportRefusal(Reason.NotAuthorized, "It may not publish under this name in $SYS.");
+            return;
+        }
+
         // Version 3.1.1 has no negative answer, and a positive one would promise delivery.
+        var needsAnswer = packet.QualityOfServiceLevel != MqttQualityOfServiceLevel.AtMostOnce;
         MqttRefusalException.ThrowIf(
             needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, Detail);
         ReportRefusal(Reason.NotAuthorized, Detail);
@@ -194,7 +203,13 @@ internal sealed class PublishBatcher(
                     batch.Writes.ForEach(write => write.DateBack(since));
                 }
 
+                if (sender.Bridge is { } bridge)
+                {
+                    await bridge.DateBackOutdatedAsync(batch.Writes, abort).ConfigureAwait(false);
+                }
+
                 await parts.Writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
+                sender.Bridge?.NoteStored(batch.Writes);
                 var refused = batch.Writes.FindAll(write => write.Refusal is not null);
                 refused.ForEach(RefuseWrite);
                 parts.Context.Reports.Received.Add(batch.Writes.Count - refused.Count);

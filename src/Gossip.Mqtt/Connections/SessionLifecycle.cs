@@ -149,6 +149,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         {
             HasUsedQos2 = resumed?.HasUsedQos2 == true,
             IsPersistent = own.IsPersistent,
+            BridgeConnection = terms.IsBridge ? connection : null,
         };
         var (start, missed) = subscriptions.WantsStored
             ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
@@ -170,7 +171,12 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         state.AddCorrections(
             await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
         _toRelease = state.Open(terms.ReceiveMaximum, unfinished);
-        var session = new ActiveSession(context, _claim.Control, terms, state, record);
+        var session = new ActiveSession(context, _claim.Control, terms, state, record)
+        {
+            Previous = terms.IsBridge && previous is not null
+                ? (previous.SeenAt, previous.DisconnectedAt)
+                : null,
+        };
         session.ReportMissed(missed);
         return session;
     }
@@ -191,6 +197,13 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             is { } later)
         {
             session.ReconnectIfItLacks(later);
+        }
+
+        if (terms.HasIgnoredWill)
+        {
+            parts.Context.Reports.ReportRefusal(
+                terms.Client, Reason.NotAuthorized,
+                "Its will is ignored, because it may not publish under that name in $SYS.");
         }
 
         parts.Live.Attach(session);
@@ -214,7 +227,14 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             return;
         }
 
+        // With QoS 0, a bridge acknowledges nothing, but it has got what preceded an orderly end.
         var control = _claim.Control;
+        if (session.Terms.IsBridge && !session.State.Subscriptions.WantsStored
+            && control.CloseReason is Reason.Success or Reason.ServerShuttingDown)
+        {
+            control.NoteActivity();
+        }
+
         var current = session.NextRecord(parts.Live.Place);
         var (record, isWillDue) = SessionRules.Close(
             current with { SeenAt = control.WaitingSince ?? current.SeenAt }, parts.Context.Now,

@@ -63,8 +63,9 @@ internal sealed class SubscriptionChanges(
         ClientSubscription SubscriptionOf(MqttTopicFilter wish, MqttSubscribePacket packet) =>
             new(wish.Topic, (int)wish.QualityOfServiceLevel)
             {
-                NoLocal = wish.NoLocal,
-                RetainAsPublished = wish.RetainAsPublished,
+                NoLocal = wish.NoLocal
+                    || (session.Terms.IsBridge && !TopicFilter.IsShared(wish.Topic)),
+                RetainAsPublished = wish.RetainAsPublished || session.Terms.IsBridge,
                 Id = packet.SubscriptionIdentifier,
                 Since = end.Position,
                 Start = start,
@@ -109,6 +110,11 @@ internal sealed class SubscriptionChanges(
         var wantsRetained = retained == MqttRetainHandling.SendAtSubscribe
             || (retained == MqttRetainHandling.SendAtSubscribeIfNewSubscriptionOnly && isNew);
         parts.Live.Subscribe(session, subscription, wantsRetained && !subscription.IsShared);
+        if (wantsRetained)
+        {
+            sender.Figures.NoteSubscribed(subscription.Filter);
+        }
+
         if (subscription.IsShared)
         {
             Func<Task>? restart = isNew
@@ -180,6 +186,7 @@ internal sealed class SubscriptionChanges(
             parts.Shared.Leave(session, filter);
         }
 
+        sender.Figures.NoteUnsubscribed(filter);
         parts.Live.Unsubscribe(session, filter);
         return MqttUnsubscribeReasonCode.Success;
     }
@@ -210,7 +217,7 @@ internal sealed class SubscriptionChanges(
     private RetainedScan? FindPendingScan()
     {
         using var scope = session.Gate.EnterScope();
-        return session.State.PendingScan;
+        return sender.PendingScan;
     }
 
     private void SetPaused(bool isPaused)

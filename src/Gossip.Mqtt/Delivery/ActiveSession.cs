@@ -35,6 +35,9 @@ internal sealed class ActiveSession(
     /// <summary>The parts of the record that are fixed for this connection.</summary>
     public SessionRecord Record => first;
 
+    /// <summary>For a bridge, when it was last heard and when its connection ended.</summary>
+    public (DateTimeOffset SeenAt, DateTimeOffset? DisconnectedAt)? Previous { get; init; }
+
     /// <summary>Whether CONNACK is written. Until then, the client is rightly silent.</summary>
     public bool IsAccepted { get; set; }
 
@@ -58,6 +61,14 @@ internal sealed class ActiveSession(
 
     /// <summary>Tells the connection's sender to look for work.</summary>
     public void Wake() => _wakeups.Writer.TryWrite(true);
+
+    /// <summary>Returns a delay that has completed when it wakes the sender.</summary>
+    public Task WakeAfterAsync(TimeSpan time)
+    {
+        var delay = Task.Delay(time, context.Time, control.Closing);
+        _ = delay.ContinueWith(_ => Wake(), TaskScheduler.Default);
+        return delay;
+    }
 
     public ValueTask<bool> WaitForWakeAsync() => _wakeups.Reader.ReadAsync();
 

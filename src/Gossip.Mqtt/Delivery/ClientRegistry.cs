@@ -14,6 +14,9 @@ internal sealed class ClientRegistry(int connectionsMax)
 
     public int Count => _count;
 
+    /// <summary>The most clients that have been connected at the same time.</summary>
+    public int HighestCount { get; private set; }
+
     public ActiveSession[] ListSessions()
     {
         lock (_gate)
@@ -46,6 +49,7 @@ internal sealed class ClientRegistry(int connectionsMax)
             claim = new(client, control, earlier?.Released.Task ?? Task.CompletedTask);
             _claims[client] = claim;
             _count = _claims.Count;
+            HighestCount = Math.Max(HighestCount, _count);
         }
 
         earlier?.Control.TakeOver();

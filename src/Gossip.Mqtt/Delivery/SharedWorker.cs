@@ -135,7 +135,8 @@ internal sealed class SharedWorker(ListenerContext context, string filter, strin
 
     private void Dispatch(long token, Publication? message)
     {
-        var isWanted = message is not null && TopicFilter.Matches(_names, message.Name);
+        var isWanted = message is not null && TopicFilter.Matches(_names, message.Name)
+            && !SystemNames.IsFigure(message.Name);
         if (!isWanted || Members.Assign() is not { } session)
         {
             _settlements.Writer.TryWrite(new(token, IsHandled: !isWanted, null));

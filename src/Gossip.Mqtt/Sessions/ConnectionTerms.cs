@@ -18,6 +18,7 @@ internal sealed class ConnectionTerms
     private readonly bool _isIdAssigned;
     private readonly bool _isExpiryCut;
     private readonly bool _isKeepAliveCut;
+    private readonly bool _isVersion31;
 
     /// <exception cref="MqttRefusalException">The request cannot be granted.</exception>
     public ConnectionTerms(
@@ -27,6 +28,9 @@ internal sealed class ConnectionTerms
         var connect = (MqttConnectPacket)packet.Content;
         _options = options;
         _isIdAssigned = clientId != connect.ClientId;
+        _isVersion31 = packet.IsVersion31;
+        ConnectBytes = packet.Bytes;
+        IsBridge = connect.TryPrivate;
         Client = new(access.Name, clientId);
         Publishing = new(Client, new(access.Publish, Client), options);
         Reading = new(access.Subscribe, Client);
@@ -48,6 +52,7 @@ internal sealed class ConnectionTerms
         }
 
         Will = connect.WillFlag ? Publishing.ReadWill(connect, packet.WillProperties) : null;
+        HasIgnoredWill = connect.WillFlag && Will is null;
         WillDelay = TimeSpan.FromSeconds(connect.WillDelayInterval);
     }
 
@@ -59,6 +64,13 @@ internal sealed class ConnectionTerms
 
     public bool IsCleanStart { get; }
 
+    /// <summary>Whether the client is another broker, which says so in its protocol level.
+    /// </summary>
+    public bool IsBridge { get; }
+
+    /// <summary>The size of the CONNECT.</summary>
+    public int ConnectBytes { get; }
+
     public PacketFormat Format { get; }
 
     public int ReceiveMaximum { get; }
@@ -69,6 +81,10 @@ internal sealed class ConnectionTerms
     public TimeSpan KeepAlive { get; }
 
     public ClientMessage? Will { get; }
+
+    /// <summary>Whether the client has a will under a name of the server, which is ignored.
+    /// </summary>
+    public bool HasIgnoredWill { get; }
 
     public TimeSpan WillDelay { get; }
 
@@ -106,7 +122,8 @@ internal sealed class ConnectionTerms
 
     public MqttConnAckPacket ToConnAck(bool isSessionPresent) => new()
     {
-        IsSessionPresent = isSessionPresent,
+        // Version 3.1 has no such flag.
+        IsSessionPresent = isSessionPresent && !_isVersion31,
         AssignedClientIdentifier = _isIdAssigned ? Client.Id : null,
         SessionExpiryInterval = _isExpiryCut ? (uint)Expiry.TotalSeconds : 0,
         ServerKeepAlive = (ushort)(_isKeepAliveCut ? KeepAlive.TotalSeconds : 0),

@@ -43,13 +43,14 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         MqttRefusalException.ThrowIf(
             Encoding.UTF8.GetByteCount(packet.Topic) > options.MaxNameBytes,
             Reason.NameInvalid, "A topic name is longer than mqtt.name-bytes-max.");
-        return rights.Allows(packet.Topic)
+        return rights.Allows(packet.Topic) && !SystemNames.IsReadOnly(packet.Topic)
             ? ClientMessage.Of(packet, present, HeadersOf(packet, present))
             : null;
     }
 
+    /// <summary>Returns null for a will that the client may not publish under $SYS.</summary>
     /// <exception cref="MqttRefusalException">The will is invalid or not allowed.</exception>
-    public ClientMessage ReadWill(MqttConnectPacket connect, PropertySet present)
+    public ClientMessage? ReadWill(MqttConnectPacket connect, PropertySet present)
     {
         var packet = new MqttPublishPacket
         {
@@ -65,8 +66,11 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
             UserProperties = connect.WillUserProperties,
         };
         MqttRefusalException.ThrowIf(IsTooLarge(packet), Reason.PacketTooLarge, TooLarge);
-        return Read(packet, present) ?? throw new MqttRefusalException(
+        var will = Read(packet, present);
+        MqttRefusalException.ThrowIf(
+            will is null && !SystemNames.Includes(packet.Topic),
             Reason.NotAuthorized, "The client may not publish under the name of its will.");
+        return will;
     }
 
     private Dictionary<string, string> HeadersOf(MqttPublishPacket packet, PropertySet present)

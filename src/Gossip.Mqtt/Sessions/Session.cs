@@ -171,7 +171,8 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
 
     /// <inheritdoc cref="RetainedQueue.Add"/>
     public void AddRetained(RetainedScan scan, IEnumerable<Publication> page, string? last) =>
-        _retained.Add(scan, page.Where(m => subscriptions.Wants(scan.Subscription, m)), last);
+        _retained.Add(
+            scan, page.Where(m => subscriptions.WantsRetained(scan.Subscription, m)), last);
 
     /// <summary>Adds the current values that an earlier connection did not get to send.</summary>
     public void AddCorrections(List<Publication> values) =>

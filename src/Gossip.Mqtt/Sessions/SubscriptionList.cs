@@ -21,6 +21,7 @@ internal sealed class SubscriptionList
 
     private FilterTree<ClientSubscription>? _tree;
     private int _wantingStored;
+    private int _systemFilters;
 
     public SubscriptionList(ClientKey client, ImmutableArray<ClientSubscription> stored)
     {
@@ -51,6 +52,11 @@ internal sealed class SubscriptionList
 
     /// <summary>Whether the session outlasts its connection.</summary>
     public bool IsPersistent { get; init; }
+
+    /// <summary>The number of the present connection if the client is a bridge.</summary>
+    public long? BridgeConnection { get; init; }
+
+    public bool HasSystemFilters => _systemFilters > 0;
 
     private IEnumerable<ClientSubscription> Unshared => _table.Values.Where(s => !s.IsShared);
 
@@ -100,25 +106,21 @@ internal sealed class SubscriptionList
     /// </summary>
     /// <param name="message">The message.</param>
     /// <param name="source">If given, the subscriptions that began after it do not count.</param>
-    public PublishFields? Match(Publication message, PlacedMessage? source = null)
-    {
-        PublishFields? fields = null;
-        _tree?.Match(message.Name, _candidates);
-        foreach (var subscription in _candidates)
-        {
-            if (Wants(subscription, message)
-                && (source is null || !subscription.BeganAfter(source, IsPersistent)))
-            {
-                fields = Apply(subscription, message, fields ?? default);
-            }
-        }
+    public PublishFields? Match(Publication message, PlacedMessage? source = null) =>
+        SystemNames.IsFigure(message.Name) ? null : Combine(message, source);
 
-        return fields;
-    }
+    /// <summary>Does the same as <see cref="Match"/> for one of the listener's own values.
+    /// </summary>
+    public PublishFields? MatchFigure(Publication value) => Combine(value, source: null);
 
-    public bool Wants(ClientSubscription subscription, Publication message) =>
+    /// <summary>
+    /// Whether a new subscription gets a retained message. A bridge also gets those of its earlier
+    /// connections, because it has lost what it has not published again.
+    /// </summary>
+    public bool WantsRetained(ClientSubscription subscription, Publication message) =>
         TopicFilter.Matches(subscription.Filter, message.Name)
-        && !(subscription.NoLocal && MqttHeaders.PublisherIn(message.Headers) == _client);
+        && !SystemNames.IsFigure(message.Name)
+        && (!IsEcho(subscription, message) || PrecedesBridge(message));
 
     public static PublishFields Apply(
         ClientSubscription subscription, Publication message, PublishFields others = default) =>
@@ -128,6 +130,29 @@ internal sealed class SubscriptionList
             subscription.Id == 0
                 ? others.SubscriptionIds
                 : [.. others.SubscriptionIds ?? [], subscription.Id]);
+
+    private PublishFields? Combine(Publication message, PlacedMessage? source)
+    {
+        PublishFields? fields = null;
+        _tree?.Match(message.Name, _candidates);
+        foreach (var subscription in _candidates)
+        {
+            if (TopicFilter.Matches(subscription.Filter, message.Name)
+                && !IsEcho(subscription, message)
+                && (source is null || !subscription.BeganAfter(source, IsPersistent)))
+            {
+                fields = Apply(subscription, message, fields ?? default);
+            }
+        }
+
+        return fields;
+    }
+
+    private bool IsEcho(ClientSubscription subscription, Publication message) =>
+        subscription.NoLocal && MqttHeaders.PublisherIn(message.Headers) == _client;
+
+    private bool PrecedesBridge(Publication message) =>
+        MqttHeaders.NumberIn(message.Headers, MqttHeaders.Connection) < BridgeConnection;
 
     private void Put(ClientSubscription subscription)
     {
@@ -146,6 +171,7 @@ internal sealed class SubscriptionList
         }
 
         _wantingStored += subscription.Qos > 0 ? 1 : 0;
+        _systemFilters += SystemNames.Includes(subscription.Filter) ? 1 : 0;
         if (_tree is not null)
         {
             _tree.Add(subscription.Filter, subscription);
@@ -166,6 +192,7 @@ internal sealed class SubscriptionList
         if (subscription is { IsShared: false })
         {
             _wantingStored -= subscription.Qos > 0 ? 1 : 0;
+            _systemFilters -= SystemNames.Includes(subscription.Filter) ? 1 : 0;
             _tree?.Remove(subscription.Filter, subscription);
             _candidates.Remove(subscription);
         }

@@ -28,6 +28,13 @@ internal sealed class NameShares(Footprint limits, TimeSpan keepEnded, TimeProvi
     /// <summary>Whether an authenticated name uses any room.</summary>
     public bool HasAuthenticated => HasOtherThan(Anonymous);
 
+    /// <summary>Returns the number of keys that have not ended.</summary>
+    public int CountLive()
+    {
+        using var scope = _gate.EnterScope();
+        return _charges.Count - _ended.Count;
+    }
+
     public bool HasOtherThan(string name)
     {
         using var scope = _gate.EnterScope();

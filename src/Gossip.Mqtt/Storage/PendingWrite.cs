@@ -21,6 +21,9 @@ internal sealed class PendingWrite(ClientMessage message, LatestWrite write, Mqt
     public void DateBack(DateTimeOffset time) =>
         Write = Write.Key is null ? Write : Write with { Version = LatestWrite.VersionAt(time) };
 
+    /// <summary>Lets a retained message lose to the value that has a version.</summary>
+    public void LoseTo(long version) => Write = Write with { Version = version - 1 };
+
     /// <summary>Makes it a message that only subscribers get, and that therefore needs no room.
     /// </summary>
     public void DropKey() => Write = LatestWrite.WithoutKey(Write.Message);

@@ -44,6 +44,9 @@ internal sealed class RetainedQuota(
         Multiple = MultipleOfFree,
     };
 
+    /// <summary>The number of retained messages.</summary>
+    public int Count => _shares.CountLive();
+
     /// <summary>Follows the retained messages of all nodes.</summary>
     public async Task RunAsync(CancellationToken stop)
     {

@@ -26,6 +26,10 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
 
     public Total Sent { get; } = new();
 
+    public Traffic Input { get; } = new();
+
+    public Traffic Output { get; } = new();
+
     public Total WithoutCopy { get; } = new();
 
     public Total Overflows { get; } = new();

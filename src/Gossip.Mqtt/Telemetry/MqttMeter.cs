@@ -24,6 +24,8 @@ internal sealed class MqttMeter : IDisposable
         Gauge("catching_up", "MQTT clients that read from the store.", s => s.CatchingUp);
         Counter("messages.received", "Messages stored for MQTT clients.", s => s.MessagesReceived);
         Counter("messages.sent", "Messages sent to MQTT clients.", s => s.MessagesSent);
+        Counter("bytes.received", "Bytes of packets from MQTT clients.", s => s.BytesReceived);
+        Counter("bytes.sent", "Bytes of packets to MQTT clients.", s => s.BytesSent);
         Counter(
             "answers_without_copy", "MQTT answers that were given before a peer had a copy.",
             s => s.AnswersWithoutCopy);

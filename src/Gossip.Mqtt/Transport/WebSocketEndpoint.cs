@@ -8,14 +8,16 @@ namespace Gossip.Mqtt.Transport;
 /// <summary>Turns a WebSocket request on any path into a <see cref="ClientLink"/>.</summary>
 internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvider time)
 {
-    private const string SubProtocol = "mqtt";
+    /// <summary>Clients of MQTT 3.1 ask for the second one.</summary>
+    private static readonly string[] SubProtocols = ["mqtt", "mqttv3.1"];
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     public async Task HandleAsync(HttpContext http)
     {
         if (!http.WebSockets.IsWebSocketRequest
-            || !http.WebSockets.WebSocketRequestedProtocols.Contains(SubProtocol))
+            || Array.Find(SubProtocols, http.WebSockets.WebSocketRequestedProtocols.Contains)
+                is not { } subProtocol)
         {
             http.Response.StatusCode = StatusCodes.Status400BadRequest;
             await http.Response.WriteAsync("Open a WebSocket with the subprotocol mqtt.\n")
@@ -24,7 +26,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         }
 
         using var socket =
-            await http.WebSockets.AcceptWebSocketAsync(SubProtocol).ConfigureAwait(false);
+            await http.WebSockets.AcceptWebSocketAsync(subProtocol).ConfigureAwait(false);
         using var closing = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
 
         // Canceling a read would abort the WebSocket before DISCONNECT is sent, hence the pipe.

@@ -32,8 +32,13 @@ internal static class Codec
     public static ReadOnlySpan<byte> Encode(MqttPacket packet, bool isVersion5) =>
         For(isVersion5).Encode(packet).Packet;
 
-    public static void Write(IBufferWriter<byte> output, MqttPacket packet, bool isVersion5) =>
-        output.Write(Encode(packet, isVersion5));
+    /// <summary>Writes a packet without a payload, and returns its size in bytes.</summary>
+    public static int Write(IBufferWriter<byte> output, MqttPacket packet, bool isVersion5)
+    {
+        var bytes = Encode(packet, isVersion5);
+        output.Write(bytes);
+        return bytes.Length;
+    }
 
     private static IMqttPacketFormatter For(bool isVersion5) =>
         (isVersion5 ? Version5 : Version3).Value!;

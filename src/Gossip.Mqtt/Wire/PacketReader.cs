@@ -13,10 +13,14 @@ internal sealed class PacketReader(int maxPacketBytes)
     private const byte ConnectHeader = 0x10;
     private const int FixedHeaderBytesMax = 5;
 
+    /// <summary>Mosquitto's bridges set this bit in the protocol level of 3.1 and 3.1.1.</summary>
+    private const int BridgeBit = 0x80;
+
     private const string LimitSource =
         "It follows from sizes.payload-bytes-max, or from mqtt.payload-bytes-max if that is lower.";
 
     private bool _hasConnected;
+    private bool _isVersion31;
 
     public bool IsVersion5 { get; private set; }
 
@@ -38,12 +42,18 @@ internal sealed class PacketReader(int maxPacketBytes)
         if (!_hasConnected)
         {
             ReadVersion(body);
+            PacketSyntax.CheckHeader(_isVersion31 ? ConnectHeader : header);
+            body = _isVersion31 ? Version31.NormalizeConnect(body) : body;
         }
 
+        header = _isVersion31 ? Version31.NormalizeHeader(header) : header;
         var syntax = new PacketSyntax(body, IsVersion5);
         syntax.CheckBody(header);
         var content = Codec.Decode(header, body, IsVersion5);
-        return new(content, start + length, syntax.Properties, syntax.WillProperties);
+        return new(content, start + length, syntax.Properties, syntax.WillProperties)
+        {
+            IsVersion31 = _isVersion31,
+        };
     }
 
     private (byte Header, int BodyStart, int BodyLength)? TryReadFixedHeader(
@@ -56,9 +66,13 @@ internal sealed class PacketReader(int maxPacketBytes)
 
         Span<byte> bytes = stackalloc byte[(int)Math.Min(buffer.Length, FixedHeaderBytesMax)];
         buffer.Slice(0, bytes.Length).CopyTo(bytes);
-        PacketSyntax.CheckHeader(bytes[0]);
+
+        // The flags of the first CONNECT are checked when its version is known.
+        var mayBeVersion31 = _hasConnected ? _isVersion31 : (bytes[0] & 0xF0) == ConnectHeader;
+        var header = mayBeVersion31 ? Version31.NormalizeHeader(bytes[0]) : bytes[0];
+        PacketSyntax.CheckHeader(header);
         MqttRefusalException.ThrowIf(
-            bytes[0] == ConnectHeader ? _hasConnected : !_hasConnected,
+            header == ConnectHeader ? _hasConnected : !_hasConnected,
             Reason.ProtocolError, "CONNECT must be the first packet, and must not be repeated.");
         if (bytes.Length < FixedHeaderBytesMax && !bytes[1..].ContainsAnyInRange<byte>(0, 0x7F))
         {
@@ -78,11 +92,13 @@ internal sealed class PacketReader(int maxPacketBytes)
     private void ReadVersion(ReadOnlySpan<byte> connect)
     {
         var fields = new FieldReader(connect);
-        var isMqtt = fields.ReadBinary().SequenceEqual("MQTT"u8);
+        var name = fields.ReadBinary();
         var level = fields.ReadByte();
+        _isVersion31 = name.SequenceEqual("MQIsdp"u8) && level is 3 or (3 | BridgeBit);
+        var isLater = name.SequenceEqual("MQTT"u8) && level is 4 or (4 | BridgeBit) or 5;
         MqttRefusalException.ThrowIf(
-            !isMqtt || level is not (4 or 5),
-            Reason.UnsupportedVersion, "Only MQTT 3.1.1 and 5 are supported.");
+            !_isVersion31 && !isLater,
+            Reason.UnsupportedVersion, "Only MQTT 3.1, 3.1.1 and 5 are supported.");
         IsVersion5 = level == 5;
         _hasConnected = true;
     }

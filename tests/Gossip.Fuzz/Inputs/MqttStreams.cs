@@ -9,16 +9,20 @@ namespace Gossip.Fuzz.Inputs;
 internal static class MqttStreams
 {
     private static readonly string[] Names = ["a", "a/b", "/", "$x/y", "v1.0/Hall 2/é"];
-    private static readonly string[] Filters = [.. Names, "#", "+/b", "a/#", "$share/g/a/+"];
+    private static readonly string[] Filters =
+        [.. Names, "#", "+/b", "a/#", "$share/g/a/+", "$SYS/#"];
 
     public static IEnumerable<byte[]> Samples(Random random)
     {
         while (true)
         {
-            var version = random.Next(3) == 0 ? MqttProtocolVersion.V311 : MqttProtocolVersion.V500;
+            var version = random.Next(2) == 0
+                ? Pick(random, MqttProtocolVersion.V310, MqttProtocolVersion.V311)
+                : MqttProtocolVersion.V500;
+            var isBridge = version != MqttProtocolVersion.V500 && random.Next(4) == 0;
             var codec = MqttPacketFormatterAdapter.GetMqttPacketFormatter(version, new(256, 4096));
             yield return [.. Enumerable.Range(0, random.Next(1, 8))
-                .Select(i => i == 0 ? DrawConnect(random) : DrawPacket(random))
+                .Select(i => i == 0 ? DrawConnect(random, isBridge) : DrawPacket(random))
                 .Select(codec.Encode)
                 .SelectMany(encoded => encoded.Packet.Concat(encoded.Payload.ToArray()))];
         }
@@ -100,10 +104,11 @@ internal static class MqttStreams
     private static MqttQualityOfServiceLevel DrawQos(Random random) =>
         (MqttQualityOfServiceLevel)random.Next(3);
 
-    private static MqttConnectPacket DrawConnect(Random random) => new()
+    private static MqttConnectPacket DrawConnect(Random random, bool isBridge) => new()
     {
         ClientId = Pick(random, "1", "one", "two/#"),
         CleanSession = Pick(random, true, false),
+        TryPrivate = isBridge,
         KeepAlivePeriod = Pick<ushort>(random, 0, 600),
         SessionExpiryInterval = Pick(random, 0u, 60u, uint.MaxValue),
         ReceiveMaximum = Pick<ushort>(random, 0, 1),

@@ -16,7 +16,7 @@ public sealed class RealClientTests
         var addresses = await StartNodeAsync(shell, "mqtt", "mqtts");
         var cases =
             from address in addresses.Select(address => new Uri(address))
-            from version in new[] { "mqttv311", "mqttv5" }
+            from version in new[] { "mqttv31", "mqttv311", "mqttv5" }
             from qos in Enumerable.Range(0, 3)
             select (Name: $"{address.Scheme}-{version}-{qos}", Qos: qos, Options:
                 $"-h 127.0.0.1 -p {address.Port} -V {version} -q {qos} -u any -P $(cat token)"
@@ -38,6 +38,9 @@ public sealed class RealClientTests
                 lines);
         }
 
+        var uptime = await shell.RunAsync(
+            $"mosquitto_sub {cases.First().Options} -t '$SYS/broker/uptime' -C 1 -F '%r %p'");
+        Assert.Matches(@"^1 \d+ seconds$", Assert.Single(uptime));
         Assert.Equal(["0"], await shell.RunAsync("kill $node; wait $node; echo $?"));
     }
 
@@ -51,7 +54,8 @@ public sealed class RealClientTests
             $"node '{SourceTree.Root}/tests/mqtt-js/exercise.cjs' mqtt.crt $(cat token) "
             + string.Join(' ', addresses));
 
-        Assert.Equal(addresses.SelectMany(at => new[] { $"{at} 4", $"{at} 5" }), passed);
+        Assert.Equal(
+            addresses.SelectMany(at => new[] { $"{at} 3", $"{at} 4", $"{at} 5" }), passed);
     }
 
     [ReleaseTheory(Builds.OldestCompatible, Builds.FirstWithGroups)]

@@ -10,7 +10,7 @@ internal sealed class Mosquitto(Process process, string configuration, Uri addre
 
     public Uri Address => address;
 
-    public static async Task<Mosquitto> StartAsync()
+    public static async Task<Mosquitto> StartAsync(string settings = "")
     {
         var port = Ports.Find(1)[0];
         var path = Path.GetTempFileName();
@@ -23,6 +23,7 @@ internal sealed class Mosquitto(Process process, string configuration, Uri addre
             max_inflight_messages 1000
             set_tcp_nodelay true
             user {Environment.UserName}
+            {settings}
             """);
         var process = Process.Start(
             new ProcessStartInfo(Program, ["-c", path]) { RedirectStandardError = true })!;
