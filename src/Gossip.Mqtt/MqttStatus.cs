@@ -32,7 +32,7 @@ public sealed record MqttStatus
     /// <summary>The messages that were sent to clients.</summary>
     public long MessagesSent { get; init; }
 
-    /// <summary>The size of all MQTT packets from clients whose credentials were accepted.</summary>
+    /// <summary>The size of all MQTT packets from clients with accepted credentials.</summary>
     public long BytesReceived { get; init; }
 
     /// <summary>The size of all MQTT packets that were sent to clients.</summary>

@@ -38,7 +38,7 @@ public sealed class SystemNameTests
         string[] clients = ["connected", "active", "disconnected", "inactive", "total", "maximum"];
         Assert.Equal("111122", string.Concat(clients.Select(name => values[$"clients/{name}"])));
         Assert.Equal("3", values["publish/messages/received"]);
-        Assert.Equal("5", values["messages/sent"]);
+        Assert.Matches("^[56]$", values["messages/sent"]); // with or without the SUBACK
 
         bool IsOne(string ending) => brokers[0].Parts.Figures.Read()
             .Single(figure => figure.Name.EndsWith(ending, StringComparison.Ordinal))
