@@ -19,7 +19,7 @@ internal static class RetainedCommand
         CommandHelp.Of(
             "Lists, sets, deletes and copies retained messages.",
             "Subscribers at all nodes get each change as if a client had published it.",
-            "gossip mqtt retained list 'sensors/#'"))
+            "gossip mqtt retained list \"sensors/#\""))
     {
         List(), Set().RequireUtf8(), Delete().RequireUtf8(), RetainedCopyCommand.Create(time),
     };
@@ -41,7 +41,7 @@ internal static class RetainedCommand
             "Prints retained messages.",
             "Each line has a name, a tab and the payload, with line breaks escaped. With --json, "
             + "it prints one object for each message.",
-            "gossip mqtt retained list 'sensors/+/temperature'"))
+            "gossip mqtt retained list sensors/+/temperature"))
         {
             filter, topic,
         }.Asks(async call =>
@@ -69,7 +69,7 @@ internal static class RetainedCommand
         var name = Name();
         var command = new Command("set", CommandHelp.Of(
             "Sets the retained message of a name.",
-            "gossip mqtt retained set config/pump-7 '{\"interval\":30}'"))
+            "gossip mqtt retained set config/pump-7/interval 30"))
         {
             name, payload, qos,
         };
@@ -83,7 +83,7 @@ internal static class RetainedCommand
         var command = new Command("delete", CommandHelp.Of(
             "Deletes the retained message of a name.",
             "Subscribers get an empty message, also if the name had no retained one.",
-            "gossip mqtt retained delete config/pump-7"))
+            "gossip mqtt retained delete config/pump-7/interval"))
         {
             name,
         };
