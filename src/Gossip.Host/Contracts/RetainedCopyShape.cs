@@ -3,7 +3,7 @@ namespace Gossip.Host.Contracts;
 /// <summary>The result of <c>gossip mqtt retained copy</c>.</summary>
 /// <param name="Copied">The messages that were written.</param>
 /// <param name="Unchanged">The messages that the node already had.</param>
-/// <param name="Kept">The names for which the node keeps another value.</param>
+/// <param name="Kept">The names for which the node keeps another value or a deletion.</param>
 /// <param name="Refused">The messages that the node has refused.</param>
 internal sealed record RetainedCopyShape(
     int Copied, int Unchanged, string[] Kept, RefusedNameShape[] Refused)

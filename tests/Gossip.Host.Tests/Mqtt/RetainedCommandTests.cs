@@ -78,6 +78,7 @@ public sealed class RetainedCommandTests : IAsyncLifetime
 
     [Theory]
     [InlineData("is not an MQTT name", "set", "a/#", "v")]
+    [InlineData("cannot be set", "set", "$SYS/broker/uptime", "v")]
     [InlineData("cannot be empty", "set", "a", "")]
     [InlineData("is not an MQTT name", "delete", "a/+")]
     [InlineData("is not an MQTT filter", "list", "a#")]

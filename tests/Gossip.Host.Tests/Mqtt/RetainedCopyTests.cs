@@ -53,7 +53,7 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
     public void Dispose() => _shell.Dispose();
 
     [Fact]
-    public async Task All_messages_arrive_as_they_were_and_a_newer_value_is_kept()
+    public async Task All_messages_arrive_as_they_were_and_newer_changes_are_kept()
     {
         // This is more than Mosquitto queues for a client.
         const int Many = 1500;
@@ -65,11 +65,12 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
             .WithQualityOfServiceLevel(MqttQualityOfServiceLevel.ExactlyOnce));
         using var moved = await RecordingClient.ConnectAsync(_rig.Address);
         await moved.PublishAsync("n/7", "newer");
+        await moved.PublishAsync("n/8", "");
 
         var first = await CopyAsync(ExitCode.Done, $"{Open}");
 
-        Assert.Equal(Many, first.GetProperty("copied").GetInt32());
-        Assert.Equal("n/7", first.GetProperty("kept").EnumerateArray().Single().GetString());
+        Assert.Equal(Many - 1, first.GetProperty("copied").GetInt32());
+        Assert.Equal("""["n/7","n/8"]""", first.GetProperty("kept").GetRawText());
         using var reader = await RecordingClient.SubscribeAsync(_rig.Address, "Hall 2.0/");
         var image = await reader.NextAsync();
         Assert.Equal([0xff, 0], image.Payload.ToArray());
@@ -83,7 +84,7 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
         var second = await CopyAsync(ExitCode.Done, $"{Open}", "--replace");
 
         Assert.Equal(
-            (1, Many),
+            (2, Many - 1),
             (second.GetProperty("copied").GetInt32(), second.GetProperty("unchanged").GetInt32()));
         Assert.Equal("n/7=1", await watcher.NextTextAsync());
     }
@@ -95,17 +96,6 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
         await old.PublishAsync("large", new('x', 300_000));
         await old.PublishAsync("small", "1");
         await old.PublishAllAsync("secret", 100);
-        using var counts =
-            await RecordingClient.SubscribeAsync(Open, "$SYS/broker/retained messages/count");
-
-        // The count lags, and includes about 50 names in $SYS.
-        int count;
-        do
-        {
-            count = JsonSerializer.Deserialize<int>((await counts.NextAsync()).Payload.FirstSpan);
-        }
-        while (count < 140);
-
         var password = Path.Combine(_shell.Folder, "secret");
         PrivateFile.Write(password, "two words\r\n", replaces: true);
         string[] access = [Guarded, "--authority", Path.Combine(_shell.Folder, "mqtt.crt")];
@@ -115,7 +105,9 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
 
         Assert.Equal(1, result.GetProperty("copied").GetInt32());
         Assert.Equal("large", result.GetProperty("refused")[0].GetProperty("name").GetString());
-        Assert.InRange(result.GetProperty("missing").GetInt32(), 1, 100);
+
+        // Mosquitto counts before it stores its own values, some of which can be new.
+        Assert.InRange(result.GetProperty("missing").GetInt32(), 50, 100);
         Assert.Equal(ExitCode.Refused, (await RunAsync([.. access, "--user", "reader"])).Code);
         Assert.Equal(ExitCode.Unreachable, (await RunAsync(Guarded)).Code);
     }

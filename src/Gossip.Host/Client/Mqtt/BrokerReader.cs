@@ -6,6 +6,7 @@ using System.Security.Cryptography;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Topics;
 using MQTTnet;
 using MQTTnet.Exceptions;
 using MQTTnet.Formatter;
@@ -21,7 +22,7 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
     public const int QueuedMax = 1000;
 
     private const string SystemFilter = "$SYS/#";
-    private const string SystemPrefix = "$SYS/";
+    private const string UptimeName = "$SYS/broker/uptime";
     private const string CountName = "$SYS/broker/retained messages/count";
 
     /// <summary>MQTT does not mark the last retained message, so a pause stands for the end.
@@ -35,16 +36,20 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
     /// </summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(1);
 
+    /// <summary>By default, Mosquitto renews the values in $SYS every 10 seconds.</summary>
+    private static readonly TimeSpan RenewalMax = TimeSpan.FromSeconds(12);
+
     private readonly IMqttClient _client = new MqttClientFactory().CreateMqttClient();
     private readonly ConcurrentDictionary<string, ClientMessage> _received = new();
     private readonly CancellationTokenSource _silence = new(Timeout.InfiniteTimeSpan, time);
     private bool _isVersion5 = true;
+    private volatile int _uptimes;
     private volatile Exception? _disconnection;
 
     /// <summary>The messages outside <c>$SYS</c>, by name.</summary>
     public ClientMessage[] Messages =>
     [
-        .. _received.Values.Where(message => !message.Payload.IsEmpty && !IsSystem(message.Name))
+        .. Present.Where(message => !SystemNames.Includes(message.Name))
             .OrderBy(message => message.Name, StringComparer.Ordinal),
     ];
 
@@ -54,8 +59,12 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
     /// </summary>
     public int? Missing => _received.TryGetValue(CountName, out var count)
         && int.TryParse(count.Payload.Span, CultureInfo.InvariantCulture, out var total)
-            ? Math.Max(0, total - _received.Count)
+            ? Math.Max(0, total - Present.Count())
             : null;
+
+    /// <summary>A deletion that arrives meanwhile is an empty message.</summary>
+    private IEnumerable<ClientMessage> Present =>
+        _received.Values.Where(message => !message.Payload.IsEmpty);
 
     /// <exception cref="CommandException">The broker is unreachable, or refuses.</exception>
     public async Task ReadAsync(IReadOnlyList<string> filters, CancellationToken stop)
@@ -91,9 +100,6 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
         _silence.Dispose();
     }
 
-    private static bool IsSystem(string name) =>
-        name.StartsWith(SystemPrefix, StringComparison.Ordinal);
-
     private async Task ConnectAsync(CancellationToken stop)
     {
         _silence.CancelAfter(SilenceMax);
@@ -125,6 +131,8 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
             {
                 await ReadFilterAsync(filter, stop);
             }
+
+            await WaitForFreshCountAsync(stop);
         }
         while (_received.Count > names && _received.Count >= QueuedMax && Missing != 0);
     }
@@ -145,6 +153,18 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
             await WaitForSentAsync(stop);
         }
         while (_received.Count > names);
+    }
+
+    /// <summary>A broker renews its count together with its uptime, but only if it has changed.
+    /// </summary>
+    private async Task WaitForFreshCountAsync(CancellationToken stop)
+    {
+        var start = time.GetTimestamp();
+        while (_uptimes == 1 && time.GetElapsedTime(start) < RenewalMax)
+        {
+            await Task.Delay(Quiet, time, stop);
+            await WaitForSentAsync(stop);
+        }
     }
 
     /// <summary>The answer to a ping follows all that the broker has begun to send.</summary>
@@ -181,6 +201,7 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
                 _silence.CancelAfter(SilenceMax);
             }
 
+            _uptimes += message.Topic == UptimeName ? 1 : 0;
             var headers = ClientMessage.HeadersOf(MqttPublishPacketFactory.Create(message));
             var expiry = message.MessageExpiryInterval;
             _received[message.Topic] = new(

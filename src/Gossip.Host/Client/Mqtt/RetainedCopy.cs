@@ -7,23 +7,27 @@ using Gossip.Mqtt.Messages;
 namespace Gossip.Host.Client;
 
 /// <summary>Stores another broker's retained messages at a node.</summary>
+/// <param name="node">The node.</param>
+/// <param name="target">Its retained messages.</param>
+/// <param name="acks">What each write waits for.</param>
+/// <param name="replaces">
+/// Whether to replace values and deletions, which may come from clients that have already moved.
+/// </param>
 internal sealed class RetainedCopy(
-    NodeClient node, RetainedMessages target, PublishQueryString acks)
+    NodeClient node, RetainedMessages target, PublishQueryString acks, bool replaces)
 {
+    /// <summary>It loses to every other write, including one that is made meanwhile.</summary>
+    private const long OldestVersion = 1;
+
+    private readonly List<string> _kept = [];
     private readonly List<RefusedNameShape> _refused = [];
     private int _copied;
 
-    /// <param name="messages">The broker's messages.</param>
-    /// <param name="replaces">
-    /// Whether to replace other values, which may come from clients that have already moved.
-    /// </param>
-    /// <param name="stop">Cancels the copy. What has been written stays.</param>
     public async Task<RetainedCopyShape> RunAsync(
-        IReadOnlyList<ClientMessage> messages, bool replaces, CancellationToken stop)
+        IReadOnlyList<ClientMessage> messages, CancellationToken stop)
     {
         var wanted = messages.ToDictionary(message => message.Name);
         var unchanged = 0;
-        List<string> kept = [];
         await foreach (var value in target.ListAsync("#", stop))
         {
             if (!wanted.TryGetValue(value.Key, out var message))
@@ -39,7 +43,7 @@ internal sealed class RetainedCopy(
             else if (!replaces)
             {
                 wanted.Remove(value.Key);
-                kept.Add(value.Key);
+                _kept.Add(value.Key);
             }
         }
 
@@ -48,7 +52,7 @@ internal sealed class RetainedCopy(
             await WriteAsync(batch, stop);
         }
 
-        return new(_copied, unchanged, [.. kept], [.. _refused]);
+        return new(_copied, unchanged, [.. _kept], [.. _refused]);
     }
 
     private static byte[] BytesOf(LatestValueShape value) => value.Data is { } text
@@ -86,8 +90,10 @@ internal sealed class RetainedCopy(
     {
         try
         {
-            await node.SendAsync(target.CreateWrite(batch, acks), stop);
-            _copied += batch.Count;
+            var request = target.CreateWrite(batch, acks, replaces ? null : OldestVersion);
+            var receipts = (await node.SendAsync<LatestReceiptsShape>(request, stop)).Receipts;
+            _copied += receipts.Count(receipt => !receipt.Superseded);
+            _kept.AddRange(from receipt in receipts where receipt.Superseded select receipt.Key);
         }
         catch (CommandException e)
             when (e.Code is "payload-too-large" or "body-too-large" or "latest-key-invalid")

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Gossip.Actors;
@@ -14,7 +15,7 @@ internal sealed class RetainedMessages(NodeClient node, string topic)
 {
     private readonly string _path = NodeClient.Path(topic, "/latest/values");
 
-    /// <summary>Returns the values that a subscriber of the filter would get, by name.</summary>
+    /// <summary>Returns the messages by name. Wildcards also match names with $.</summary>
     public async IAsyncEnumerable<LatestValueShape> ListAsync(
         string filter, [EnumeratorCancellation] CancellationToken stop)
     {
@@ -37,10 +38,14 @@ internal sealed class RetainedMessages(NodeClient node, string topic)
     }
 
     /// <summary>Returns the request that stores messages as a listener would.</summary>
+    /// <param name="messages">The retained messages and deletions.</param>
+    /// <param name="acks">What the request waits for.</param>
+    /// <param name="version">Null to replace the present values.</param>
     public HttpRequestMessage CreateWrite(
-        IEnumerable<ClientMessage> messages, PublishQueryString acks)
+        IEnumerable<ClientMessage> messages, PublishQueryString acks, long? version = null)
     {
-        var lines = string.Join('\n', messages.Select(message => ApiJson.Text(LineOf(message))));
+        var lines = string.Join(
+            '\n', messages.Select(message => ApiJson.Text(LineOf(message, version))));
         return new(HttpMethod.Post, $"{_path}{acks}")
         {
             Content = new StringContent(lines, Encoding.UTF8, ApiNames.BatchType),
@@ -54,13 +59,14 @@ internal sealed class RetainedMessages(NodeClient node, string topic)
         return value.Data is not "" && MqttNames.Of(subject, headers, value.Key) == value.Key;
     }
 
-    private PayloadShape LineOf(ClientMessage message)
+    private PayloadShape LineOf(ClientMessage message, long? version)
     {
         var write = message.ToWrite(MqttPartitioning.Name);
         var expiry = node.Time.GetUtcNow() + message.TimeToLive;
         var headers = new Dictionary<string, string?>(write.Message.Headers!)
         {
             [LatestHeaders.Key] = write.Key,
+            [LatestHeaders.Version] = version?.ToString(CultureInfo.InvariantCulture),
             [LatestHeaders.Deleted] = write.IsDeletion ? "true" : null,
             [Payload.SubjectHeader] = write.Message.Subject,
             [Buckets.KeyHeader] = write.Message.PartitionKey,

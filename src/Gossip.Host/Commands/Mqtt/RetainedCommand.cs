@@ -66,7 +66,9 @@ internal static class RetainedCommand
             : null);
         var qos = Option("--qos", "N", "The QoS of the message.", 1)
             .Check(level => level is < 0 or > 2 ? "--qos must be 0, 1 or 2." : null);
-        var name = Name();
+        var name = Name().Check(text => SystemNames.IsFigure(text)
+            ? $"'{text}' always has the listener's own value, and cannot be set."
+            : null);
         var command = new Command("set", CommandHelp.Of(
             "Sets the retained message of a name.",
             "gossip mqtt retained set config/pump-7/interval 30"))
@@ -101,8 +103,12 @@ internal static class RetainedCommand
             var result = call.Result;
             var request = new RetainedMessages(call.Node, result.GetValue(topic)!)
                 .CreateWrite([message(result)], acks.Of(result));
-            await call.ShowAsync<LatestReceiptsShape>(request, _ => { });
-            return ExitCode.Done;
+            var answer = await call.ShowAsync<LatestReceiptsShape>(request, _ => { });
+            return answer.Receipts[0].Superseded
+                ? throw CommandException.Failed(
+                    "retained-superseded",
+                    "The retained message has not changed, because the name has a newer one.")
+                : ExitCode.Done;
         });
     }
 

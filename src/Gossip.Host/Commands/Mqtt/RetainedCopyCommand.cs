@@ -22,8 +22,8 @@ internal static class RetainedCopyCommand
             .Check(all => all.Select(RetainedCommand.RefusalOfFilter)
                 .FirstOrDefault(refusal => refusal is not null));
         var replace = Flag("--replace",
-            "Also replace the node's value of a name if it differs. Otherwise it is kept, because "
-            + "a client that has already moved may have written it.");
+            "Also replace the node's own values and deletions. Otherwise they are kept, because "
+            + "they may come from clients that have already moved.");
         var topic = RetainedCommand.Topic();
         var acks = new AcksOptions();
         var command = new Command("copy", CommandHelp.Of(
@@ -44,8 +44,9 @@ internal static class RetainedCopyCommand
             await reader.ReadAsync(chosen is [] ? ["#"] : chosen, call.Stop);
             var messages = reader.Messages;
             var target = new RetainedMessages(call.Node, result.GetValue(topic)!);
-            var outcome = await new RetainedCopy(call.Node, target, acks.Of(result))
-                .RunAsync(messages, result.GetValue(replace), call.Stop);
+            var copy =
+                new RetainedCopy(call.Node, target, acks.Of(result), result.GetValue(replace));
+            var outcome = await copy.RunAsync(messages, call.Stop);
             outcome = outcome with { Missing = chosen is [] ? reader.Missing : null };
             Print(outcome, messages.Length, call.Terminal);
             return outcome is { Refused: [], Missing: null or 0 } ? ExitCode.Done : ExitCode.Failed;
@@ -75,17 +76,20 @@ internal static class RetainedCopyCommand
             terminal.Warn(
                 $"The broker counts {outcome.Missing} more retained messages than it has sent. "
                 + "The user may lack the right to read them, their names may begin with $, or "
-                + $"they may have just expired or been deleted. {DropAdvice}");
-        }
-        else if (outcome.Missing is null && received >= BrokerReader.QueuedMax)
-        {
-            terminal.Warn($"It is unknown whether the broker has sent all messages. {DropAdvice}");
+                + $"they may have just expired. {DropAdvice}");
         }
         else if (received == 0)
         {
             terminal.Warn(
                 "The broker has sent no retained messages. If it has some, check that the user "
                 + "may read them.");
+        }
+        else if (outcome.Missing is null)
+        {
+            terminal.Warn(
+                "It is unknown whether the broker has sent all messages. That is checked only "
+                + "without --filter, and if the user may read $SYS/#."
+                + (received >= BrokerReader.QueuedMax ? $" {DropAdvice}" : ""));
         }
     }
 }
