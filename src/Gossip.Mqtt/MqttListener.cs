@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Gossip.Actors;
+using Gossip.Mqtt.Administration;
 using Gossip.Mqtt.Connections;
 using Gossip.Mqtt.Hosting;
 using Gossip.Mqtt.Storage;
@@ -14,7 +15,7 @@ namespace Gossip.Mqtt;
 /// Serves MQTT 3.1.1 and 5 clients from a node. A client can continue its session at any node that
 /// runs a listener. Dispose of it before the node. Thread-safe.
 /// </summary>
-public sealed class MqttListener : IAsyncDisposable
+public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
 {
     private readonly ListenerParts _parts;
     private readonly KestrelEndpoints _endpoints;
@@ -35,12 +36,20 @@ public sealed class MqttListener : IAsyncDisposable
         _problemSource = node.AddProblemSource(_problems.FindAll, hasOwnHealthCheck);
         _running = parts.RunAsync(_stopping.Token);
         _stopped = new(StopAsync);
+        node.AddMqttListener(this);
     }
 
     /// <summary>The bound addresses, in the order of <see cref="MqttOptions.Listen"/>.</summary>
     public IReadOnlyList<Uri> Addresses { get; private set; } = [];
 
+    /// <inheritdoc/>
+    public string Topic => _parts.Topic.Values.Topic;
+
     internal ListenerParts Parts => _parts;
+
+    private ClientList Clients => _stopped.IsValueCreated
+        ? throw new GossipException(GossipErrorCodes.Stopped, "The MQTT listener has stopped.")
+        : new(_parts);
 
     /// <summary>
     /// Starts a listener. It first catches up with the node's peers, or waits for one for
@@ -116,6 +125,27 @@ public sealed class MqttListener : IAsyncDisposable
         };
     }
 
+    /// <inheritdoc/>
+    public MqttClientPage ListClients(MqttClientQuery? query = null) =>
+        Clients.List(query ?? new());
+
+    /// <inheritdoc/>
+    public MqttClientInfo GetClient(string id, string? user = null) => Clients.Describe(id, user);
+
+    /// <inheritdoc/>
+    public async Task<MqttClientResult> DisconnectClientAsync(
+        string id, string? user = null, CancellationToken cancellationToken = default) =>
+        await new ClientActions(_parts)
+            .DisconnectAsync(Clients.Find(id, user).Record, cancellationToken)
+            .ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public async Task<MqttClientResult> DeleteSessionAsync(
+        string id, string? user = null, CancellationToken cancellationToken = default) =>
+        await new ClientActions(_parts)
+            .DeleteSessionAsync(Clients.Find(id, user).Record, cancellationToken)
+            .ConfigureAwait(false);
+
     /// <summary>Disconnects all clients, saves their sessions and publishes their wills.</summary>
     public ValueTask DisposeAsync() => new(_stopped.Value);
 
@@ -151,6 +181,7 @@ public sealed class MqttListener : IAsyncDisposable
 
     private async Task StopAsync()
     {
+        _parts.Context.Node.RemoveMqttListener(this);
         _meter.Dispose();
         await _parts.Clients.CloseAllAsync().ConfigureAwait(false);
         await _parts.WithdrawAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

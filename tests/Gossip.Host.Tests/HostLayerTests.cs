@@ -17,7 +17,8 @@ public sealed partial class HostLayerTests
     [
         ".",
         "Commands",
-        "Commands/Messaging Commands/Topics Commands/Operating Commands/Diagnosing Commands/Local",
+        "Commands/Messaging Commands/Topics Commands/Operating Commands/Diagnosing Commands/Local"
+            + " Commands/Mqtt",
         "Commands/Common",
         "Demo Doctor Node",
         "Server Client",

@@ -84,6 +84,9 @@ public static class GossipErrorCodes
     public const string MessageTypeUnknown = "message-type-unknown";
     public const string MessageUnreadable = "message-unreadable";
     public const string MethodUnknown = "method-unknown";
+    public const string MqttClientAmbiguous = "mqtt-client-ambiguous";
+    public const string MqttClientUnknown = "mqtt-client-unknown";
+    public const string MqttNodeUnreachable = "mqtt-node-unreachable";
     public const string NotCaughtUp = "not-caught-up";
     public const string NotStarted = "not-started";
     public const string OptionsInvalid = "options-invalid";

@@ -96,6 +96,7 @@ internal sealed class NodeApi(
             new LatestValueRoutes(latest, options, pump).Map(routes);
             new TrustRoutes(node, options).Map(routes);
             new PeerRoutes(node).Map(routes);
+            new MqttClientRoutes(node).Map(routes);
             new NodeRoutes(node, options, refusals, histograms, IsStopping, () => ServiceNotReady)
                 .Map(routes);
             OpenApiRoute.Map(routes);

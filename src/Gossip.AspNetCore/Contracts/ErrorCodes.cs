@@ -20,17 +20,18 @@ internal static class ErrorCodes
                 + "message-invalid message-type-unknown message-unreadable "
                 + "method-unknown options-invalid payload-header-invalid payloads-none "
                 + "message-id-invalid site-invalid subject-invalid ttl-invalid delay-invalid "
-                + "latest-key-invalid latest-version-invalid "
+                + "latest-key-invalid latest-version-invalid mqtt-client-ambiguous "
                 + "policy-terms subscription-name topic-label topic-missing topic-reserved"),
             (StatusCodes.Status403Forbidden, "policy-refused write-refused"),
             (StatusCodes.Status404NotFound,
                 "actor-unknown attestation-unknown entity-unknown entry-unknown member-unknown "
+                + "mqtt-client-unknown "
                 + "dead-letter-unknown group-unknown peer-unknown site-unknown topic-unknown"),
             (StatusCodes.Status409Conflict,
                 "actor-exists actor-not-parked actor-nothing-to-skip actor-parked "
                 + "already-invited command-known command-refused entity-checkpoint "
                 + "command-conflict cursor-other-node "
-                + "message-id-conflict "
+                + "message-id-conflict mqtt-node-unreachable "
                 + "dead-letter-unavailable group-in-use "
                 + "latest-full latest-incomplete latest-topic-conflict "
                 + "force-required removal-refused topic-in-use "

@@ -28,7 +28,7 @@ internal sealed class ListenerParts
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
         Bookmark end, StartAt clientsEnd)
     {
-        var silence = new ListenerSilence(context.Time);
+        Silence = new(context.Time);
         _peers = peers;
         Context = context;
         Topic = topic;
@@ -54,8 +54,8 @@ internal sealed class ListenerParts
         _queueSaver = new(context, Messages, queues, Records);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
         Shared = new(context, topic.Values.Topic, peers);
-        Directory = new(context, Records, Clients, Roster, Quota, silence, peers);
-        _settler = new(context, Records, Wills, Directory, Clients, silence, Gate, Pauses);
+        Directory = new(context, Records, Clients, Roster, Quota, Silence, peers);
+        _settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, Pauses);
         _upkeep = new(Clients, Records, Live, Pauses);
         Restarts = new(context, Messages, clientsTopic, Records, Directory, peers);
         _stalled = new(Clients, context.Options.MaxStalledBytes);
@@ -98,6 +98,8 @@ internal sealed class ListenerParts
     public RecordQuota Quota { get; }
 
     public SessionDirectory Directory { get; }
+
+    public ListenerSilence Silence { get; }
 
     /// <summary>Opens both topics, and catches up with the node's peers.</summary>
     public static async Task<ListenerParts> OpenAsync(
@@ -151,6 +153,9 @@ internal sealed class ListenerParts
             Repeat("check connections", tick, _ => CheckConnections()),
             Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),
             Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
+            Repeat(
+                "save the details of clients", ConnectionUpkeep.DetailsInterval,
+                _upkeep.SaveDetailsAsync),
             Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
             Repeat(
                 "write its heartbeat", Context.Options.HeartbeatInterval,

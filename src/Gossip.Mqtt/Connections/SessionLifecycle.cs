@@ -28,6 +28,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         ConnectionTerms terms, ConnectScreen screen, CancellationToken stop)
     {
         var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
+        parts.Context.Reports.IncompleteHandovers.Add(reach == Reach.Complete ? 0 : 1);
         var previous = await screen.CheckAsync(terms, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
@@ -142,6 +143,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             Expiry = terms.Expiry,
             Will = terms.Will,
             WillDelay = terms.WillDelay,
+            Details = new(_claim.Control.Address, terms.ProtocolLevel, terms.KeepAlive),
         };
         var kept =
             await parts.Messages.ResumeSubscriptionsAsync(resumed, stop).ConfigureAwait(false);

@@ -22,6 +22,11 @@ internal sealed class ActiveSession(
     private long _savedAcknowledged;
     private bool _isOvertaken;
     private SessionFork? _fork = first.Fork;
+    private bool _hadWaiting;
+
+    /// <summary>What the last record says for operators. Null if it must be written again.
+    /// </summary>
+    private (WaitingCount Waiting, object Subscriptions)? _reported;
 
     /// <summary>Guards <see cref="State"/>. Take no other lock while holding it.</summary>
     public Lock Gate { get; } = new();
@@ -66,6 +71,24 @@ internal sealed class ActiveSession(
         lock (Gate)
         {
             _savedAcknowledged = -1;
+            _reported = first.IsPersistent ? _reported : null;
+        }
+    }
+
+    /// <summary>
+    /// Returns whether other nodes show outdated details of this client. Messages that did not wait
+    /// at the previous call too are merely under way, and are not worth a write.
+    /// </summary>
+    public bool CheckForNewDetails()
+    {
+        lock (Gate)
+        {
+            var waiting = state.Waiting;
+            var isBrief = waiting != default && !_hadWaiting;
+            _hadWaiting = waiting != default;
+            return _reported is not { } reported
+                || (reported.Waiting != waiting && !isBrief)
+                || (!first.IsPersistent && reported.Subscriptions != state.Subscriptions.Revision);
         }
     }
 
@@ -98,6 +121,8 @@ internal sealed class ActiveSession(
             _fork = state.HasSentValues && _fork is not null
                 ? _fork with { HasSentValues = true }
                 : _fork;
+            var (waiting, subscriptions) = (state.Waiting, state.Subscriptions);
+            _reported = (waiting, subscriptions.Revision);
             return first with
             {
                 Writes = _writes++,
@@ -113,6 +138,12 @@ internal sealed class ActiveSession(
                     }
                     : null,
                 Fork = first.IsPersistent ? _fork : null,
+                Details = first.Details is not { } details ? null : details with
+                {
+                    Waiting = waiting,
+                    SubscriptionCount = subscriptions.Count,
+                    Excerpt = first.IsPersistent ? [] : ClientDetails.ExcerptOf(subscriptions.All),
+                },
             };
         }
     }

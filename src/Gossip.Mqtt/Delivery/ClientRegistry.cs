@@ -31,8 +31,9 @@ internal sealed class ClientRegistry(int connectionsMax)
     }
 
     /// <summary>Gives a client id to a connection, and ends the earlier one.</summary>
+    /// <remarks>An operator also gets the id if the listener is full.</remarks>
     /// <exception cref="MqttRefusalException">The listener is full or is stopping.</exception>
-    public Claim Add(ClientKey client, ConnectionControl control)
+    public Claim Add(ClientKey client, ConnectionControl control, bool isByOperator = false)
     {
         Claim claim;
         Claim? earlier;
@@ -41,14 +42,15 @@ internal sealed class ClientRegistry(int connectionsMax)
             MqttRefusalException.ThrowIf(
                 _isClosed, Reason.ServerShuttingDown, "The listener is stopping.");
             MqttRefusalException.ThrowIf(
-                !_claims.TryGetValue(client, out earlier) && _count >= connectionsMax,
+                !_claims.TryGetValue(client, out earlier) && _count >= connectionsMax
+                    && !isByOperator,
                 Reason.QuotaExceeded, "The listener has reached MaxConnections.");
             claim = new(client, control, earlier?.Released.Task ?? Task.CompletedTask);
             _claims[client] = claim;
             _count = _claims.Count;
         }
 
-        earlier?.Control.TakeOver();
+        earlier?.Control.TakeOver(isByOperator);
         return claim;
     }
 

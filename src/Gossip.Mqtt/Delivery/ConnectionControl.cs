@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.WebSockets;
 using Gossip.Actors;
 using Gossip.Mqtt.Storage;
@@ -43,6 +44,9 @@ internal sealed class ConnectionControl(
     /// <summary>Names the client in the log: first its address, and then its id.</summary>
     public object? Client { get; set; } = client;
 
+    /// <summary>The client's address and port. It is empty without a socket.</summary>
+    public string Address { get; } = (client as EndPoint)?.ToString() ?? "";
+
     public CancellationToken Closing => _closing.Token;
 
     /// <summary>Null while open, and Success if the client ended the connection.</summary>
@@ -87,13 +91,16 @@ internal sealed class ConnectionControl(
         _ = _closing.CancelAsync();
     }
 
-    /// <summary>Closes the connection for a later one, after the packets that have arrived.
+    /// <summary>
+    /// Closes the connection for a later one or for an operator, after the packets that have
+    /// arrived.
     /// </summary>
-    public void TakeOver()
+    public void TakeOver(bool isByOperator = false)
     {
         if (!Interlocked.Exchange(ref _isTakenOver, true))
         {
-            _ = CloseWhenDrainedAsync();
+            _ = CloseWhenDrainedAsync(
+                isByOperator ? Reason.AdministrativeAction : Reason.SessionTakenOver);
         }
     }
 
@@ -145,7 +152,7 @@ internal sealed class ConnectionControl(
         _ => Reason.ServerBusy,
     };
 
-    private async Task CloseWhenDrainedAsync()
+    private async Task CloseWhenDrainedAsync(Reason reason)
     {
         var start = context.Time.GetTimestamp();
         while (CloseReason is null
@@ -156,6 +163,6 @@ internal sealed class ConnectionControl(
             await Task.Delay(DrainPollInterval, context.Time).ConfigureAwait(false);
         }
 
-        Close(Reason.SessionTakenOver);
+        Close(reason);
     }
 }

@@ -27,6 +27,29 @@ internal sealed class OfflineQueues(
     private readonly FilterTree<AbsentSession> _tree = new();
     private Bookmark _lastEnd = Bookmark.Beginning;
 
+    /// <summary>The end of the last extension that has finished.</summary>
+    private volatile Bookmark? _collectedTo;
+
+    /// <summary>Returns null until an absent session's queue is loaded. Thread-safe.</summary>
+    public WaitingCount? CountWaiting(SessionRecord record)
+    {
+        if (!OfflineQueue.FiltersOf(record).Any())
+        {
+            return new(0, MayHaveMore: false);
+        }
+
+        if (_sessions.GetValueOrDefault(record.Client) is not { } session
+            || session.Record.Version != record.Version)
+        {
+            return null;
+        }
+
+        var isBehind = _collectedTo?.IsAfter(session.Place) != false;
+        var (queue, now) = (session.Queue, context.ExpiredBy);
+        var count = queue.Messages.Count(message => !(message.ExpiresAt <= now));
+        return new(count, isBehind || queue.IsFull);
+    }
+
     /// <summary>Returns where a session resumes, and what it may have lost. Thread-safe.</summary>
     public async Task<(Bookmark Start, long MissedEntries)> FindStartAsync(
         SessionRecord record, CancellationToken stop)
@@ -71,6 +94,7 @@ internal sealed class OfflineQueues(
             saver.NoteTraffic(await pass.RunAsync(group, end, stop).ConfigureAwait(false));
         }
 
+        _collectedTo = end;
         await saver.SaveIfDueAsync(_sessions, stop).ConfigureAwait(false);
     }
 

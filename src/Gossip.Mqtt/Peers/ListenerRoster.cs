@@ -62,6 +62,10 @@ internal sealed class ListenerRoster(ListenerContext context, ListenerTopic topi
             || (entry is { IsListed: false, LostAt: not null } && entry.Run == holder)));
     }
 
+    /// <summary>Whether a node runs a listener of release 0.3.0.</summary>
+    public bool RunsOlderRelease(string? node) =>
+        Select(entry => entry.Node == node && IsOlder(entry)).Count > 0;
+
     /// <summary>Reads the other listeners, and announces this one.</summary>
     public async Task OpenAsync(CancellationToken stop)
     {

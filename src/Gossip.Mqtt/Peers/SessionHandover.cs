@@ -22,6 +22,10 @@ internal sealed class SessionHandover(
     /// </summary>
     private const int BusyTimeouts = 3;
 
+    /// <summary>An operator's request stays valid although the clocks differ by this much.
+    /// </summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private readonly HandoverMachine _machine = new(context.Id);
     private readonly Dictionary<long, (HandoverAttempt Attempt, TaskCompletionSource Done)> _waits =
@@ -36,17 +40,23 @@ internal sealed class SessionHandover(
     private readonly Dictionary<long, (long HeardAt, long ProbedAt)> _signs = [];
 
     /// <summary>Takes a client id from all earlier connections, here and elsewhere.</summary>
+    /// <remarks>An operator takes it in the same way as a new connection does.</remarks>
     /// <exception cref="Wire.MqttRefusalException">The listener is full or is stopping.</exception>
-    public Ticket Begin(ClientKey client, ConnectionControl control, SessionRecord? stored)
+    public Ticket Begin(
+        ClientKey client, ConnectionControl control, SessionRecord? stored,
+        bool isByOperator = false)
     {
         var holder = stored is { DisconnectedAt: null } ? stored.Listener : (long?)null;
         var rank = SessionRecord.NextConnection(stored, control.WaitingSince ?? context.Now);
         var serving = roster.Serving;
         var asked = serving.Count == 0 ? [] : roster.FindConnected(holder);
         var asksAll = asked.Count >= serving.Count && !roster.HasUnaskable;
+        var deadline = isByOperator
+            ? context.Now + (BusyTimeouts * context.Options.HandoverTimeout) + ClockTolerance
+            : (DateTimeOffset?)null;
         using var scope = _gate.EnterScope();
-        var claim = clients.Add(client, control);
-        return new(claim, Request(client, rank, asked), holder, asksAll);
+        var claim = clients.Add(client, control, isByOperator);
+        return new(claim, Request(client, rank, asked, deadline), holder, asksAll);
     }
 
     /// <summary>Waits until the earlier connections have ended, and this node has their data.
@@ -58,11 +68,9 @@ internal sealed class SessionHandover(
             ticket.Attempt, timeout, () => roster.FindConnected(ticket.Holder), stop)
             .ConfigureAwait(false);
         await ticket.Claim.EarlierReleased.WaitAsync(stop).ConfigureAwait(false);
-        var reach = roster.HasOlderListener ? Reach.OlderRelease
+        return roster.HasOlderListener ? Reach.OlderRelease
             : isAnswered && ticket.AsksAll ? Reach.Complete
             : Reach.Partial;
-        context.Reports.IncompleteHandovers.Add(reach == Reach.Complete ? 0 : 1);
-        return reach;
     }
 
     /// <inheritdoc cref="HandoverMachine.Establish"/>
@@ -112,12 +120,13 @@ internal sealed class SessionHandover(
 
     public Task RunAsync(CancellationToken stop) => channel.ReadAsync(Handle, stop);
 
-    private HandoverAttempt Request(ClientKey? client, long rank, List<long> asked)
+    private HandoverAttempt Request(
+        ClientKey? client, long rank, List<long> asked, DateTimeOffset? operatorDeadline = null)
     {
         var attempt = _machine.Begin(client, rank, asked);
         if (asked.Count > 0)
         {
-            channel.Send(attempt.Request);
+            channel.Send(attempt.Request with { OperatorDeadline = operatorDeadline });
         }
 
         return attempt;
@@ -149,10 +158,15 @@ internal sealed class SessionHandover(
 
     private void Answer(HandoverRequest request)
     {
+        if (request.OperatorDeadline < context.ExpiredBy)
+        {
+            return;
+        }
+
         var (yields, answer) = _machine.Receive(request);
         if (yields)
         {
-            clients.Find(request.Client!)!.Control.TakeOver();
+            clients.Find(request.Client!)!.Control.TakeOver(request.OperatorDeadline is not null);
         }
 
         if (answer is not null)

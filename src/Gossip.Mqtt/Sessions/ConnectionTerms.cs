@@ -61,6 +61,9 @@ internal sealed class ConnectionTerms
 
     public PacketFormat Format { get; }
 
+    /// <summary>The number by which CONNECT names the version of MQTT.</summary>
+    public byte ProtocolLevel => Format.IsVersion5 ? (byte)5 : (byte)4;
+
     public int ReceiveMaximum { get; }
 
     public TimeSpan Expiry { get; }

@@ -20,6 +20,7 @@ internal sealed class RecordRoom(int payloadLimit, SessionRecord empty)
     /// <summary>The ways to make a record smaller, the most harmless first.</summary>
     private static readonly Func<SessionRecord, SessionRecord>[] Reductions =
     [
+        record => record with { Details = null },
         record => Change(record, s => s with { MadeAt = null }),
         record => Change(
             record, s => s with { RetainedAfter = s.RetainedAfter is null ? null : "" }),
@@ -82,5 +83,5 @@ internal sealed class RecordRoom(int payloadLimit, SessionRecord empty)
     }
 
     private static SessionRecord WithoutSections(SessionRecord record) =>
-        record with { Corrections = [], Exchanges = null, Fork = null };
+        record with { Corrections = [], Exchanges = null, Fork = null, Details = null };
 }

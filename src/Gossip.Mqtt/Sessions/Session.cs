@@ -51,6 +51,10 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
     /// <summary>The size of the messages that wait for the client, and not for a pass.</summary>
     public int WaitingBytes => Feed.QueuedBytes + _window.Bytes;
 
+    public WaitingCount Waiting => new(
+        Feed.Messages.Count() + _ready.Count + _shared.Count + _window.Messages.Count,
+        Feed.GapStart is not null && subscriptions.Count > 0);
+
     /// <summary>The queued and unacknowledged messages, with their sizes in bytes.</summary>
     public IEnumerable<(Publication Message, int Size)> Backlog =>
         Feed.Messages.Select(queued => (queued.Content, queued.Size))

@@ -54,6 +54,12 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     /// <summary>Null if all listeners have handed the session over to this connection.</summary>
     public SessionFork? Fork { get; init; }
 
+    /// <summary>Null if release 0.3.0 wrote the record, or if it had no room.</summary>
+    public ClientDetails? Details { get; init; }
+
+    /// <summary>The DID of the node that wrote it. Only the directory's records have it.</summary>
+    public string? Author { get; init; }
+
     /// <summary>The will, until it is published or discarded.</summary>
     public ClientMessage? Will { get; init; }
 

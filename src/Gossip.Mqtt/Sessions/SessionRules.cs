@@ -65,6 +65,7 @@ internal static class SessionRules
             DisconnectedAt = end,
             Expiry = expiry,
             Will = discardsWill ? null : current.Will,
+            Details = expiry > TimeSpan.Zero ? current.Details : null,
         };
         return (record, record.Will is not null && record.EffectiveWillDelay == TimeSpan.Zero);
     }

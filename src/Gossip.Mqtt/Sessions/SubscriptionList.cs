@@ -36,6 +36,9 @@ internal sealed class SubscriptionList
 
     public int Count => _table.Count;
 
+    /// <summary>Is another object after each change.</summary>
+    public object Revision => _table;
+
     /// <summary>The bytes that the subscriptions need in a record.</summary>
     public int StoredBytes { get; private set; }
 

@@ -34,6 +34,6 @@ internal sealed class QueueStore(ILatestValues<ReadOnlyMemory<byte>> values)
     public Task DeleteAsync(ClientKey client, CancellationToken stop) =>
         values.DeleteAsync(KeyOf(client), null, stop);
 
-    private static string KeyOf(ClientKey client) =>
+    public static string KeyOf(ClientKey client) =>
         $"{Prefix}{Uri.EscapeDataString(client.Name)}/{client.Id}";
 }

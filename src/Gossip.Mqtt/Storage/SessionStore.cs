@@ -114,6 +114,48 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     public Task SaveAsync(IEnumerable<SessionRecord> records, CancellationToken stop) =>
         topic.WriteAsync(records.Select(record => WriteOf(record)), answers: 0, stop);
 
+    /// <summary>
+    /// Replaces a session with one that has ended, and deletes its queue and its salvaged record.
+    /// </summary>
+    /// <remarks>
+    /// A deletion of the record's key would not do. Connections read the version from the record,
+    /// and only a record makes a node close a connection that it supersedes.
+    /// </remarks>
+    /// <param name="stored">The client's newest record.</param>
+    /// <param name="isEverywhere">
+    /// If false, an unreachable node can bring the session back for as long as that would last.
+    /// </param>
+    /// <param name="stop">Ends the wait.</param>
+    public async Task<SessionRecord> DeleteSessionAsync(
+        SessionRecord stored, bool isEverywhere, CancellationToken stop)
+    {
+        var (client, now) = (stored.Client, context.Now);
+        var ended = new SessionRecord(client, context.Id, SessionRecord.NextConnection(stored, now))
+        {
+            SeenAt = now,
+            DisconnectedAt = now,
+        };
+        var lifetime = isEverywhere ? Afterlife : stored.Expiry + Afterlife;
+        List<LatestWrite> writes = [WriteOf(ended, Encode(ended), lifetime)];
+
+        // A full topic has no room for the deletion of a key that it lacks.
+        var queueKey = QueueStore.KeyOf(client);
+        if (await topic.Values.GetAsync(queueKey, stop).ConfigureAwait(false) is not null)
+        {
+            writes.Add(LatestWrite.Delete(queueKey));
+        }
+
+        // After a fork, a node may be about to store a salvaged record.
+        var salvaged = await FindSalvagedAsync(client, stop).ConfigureAwait(false);
+        if (salvaged is not null || stored.Fork is not null)
+        {
+            writes.Add(DeletionOf(ended));
+        }
+
+        await topic.WriteAsync(writes, answers: 0, stop).ConfigureAwait(false);
+        return ended;
+    }
+
     public Task SaveHeartbeatAsync(CancellationToken stop) => topic.Values.PutAsync(
         HeartbeatKeyOf(context.Id), Heartbeat, new() { TimeToLive = TimeSpan.FromDays(1) }, stop);
 
@@ -135,12 +177,12 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         return write with { Version = record.Version };
     }
 
-    private static LatestWrite WriteOf(SessionRecord record, byte[] bytes)
+    private static LatestWrite WriteOf(SessionRecord record, byte[] bytes) =>
+        WriteOf(record, bytes, record.IsOpen ? null : record.Expiry + Afterlife);
+
+    private static LatestWrite WriteOf(SessionRecord record, byte[] bytes, TimeSpan? lifetime)
     {
-        var message = OutgoingMessage.Of(bytes) with
-        {
-            TimeToLive = record.IsOpen ? null : record.Expiry + Afterlife,
-        };
+        var message = OutgoingMessage.Of(bytes) with { TimeToLive = lifetime };
         return LatestWrite.Put(KeyOf(record.Client), message) with { Version = record.Version };
     }
 

@@ -12,6 +12,8 @@ internal sealed class ConnectionUpkeep(
 {
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
+    public static readonly TimeSpan DetailsInterval = TimeSpan.FromSeconds(2);
+
     /// <summary>At most 2,000 records a second leave the disk to the messages.</summary>
     private const int SavesMax = 1000;
 
@@ -29,9 +31,16 @@ internal sealed class ConnectionUpkeep(
         }
     }
 
-    public async Task SaveProgressAsync(CancellationToken stop)
+    public Task SaveProgressAsync(CancellationToken stop) =>
+        SaveAsync(session => session.IsSaveDue, stop);
+
+    /// <summary>Lets operators see the subscriptions and waiting messages at other nodes.</summary>
+    public Task SaveDetailsAsync(CancellationToken stop) =>
+        SaveAsync(session => session.IsAccepted && session.CheckForNewDetails(), stop);
+
+    private async Task SaveAsync(Func<ActiveSession, bool> isDue, CancellationToken stop)
     {
-        var records = clients.ListSessions().Where(session => session.IsSaveDue)
+        var records = clients.ListSessions().Where(isDue)
             .OrderBy(session => session.SavedAt).Take(SavesMax)
             .Select(session => session.NextRecordIfOpen(live.Place)).OfType<SessionRecord>()
             .ToList();

@@ -3,6 +3,7 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Upkeep;
 
@@ -34,6 +35,9 @@ internal sealed class SessionDirectory(
         where subscription.IsShared
         select subscription.Filter;
 
+    public SessionRecord? Find(ClientKey client) =>
+        _records.GetValueOrDefault(SessionStore.KeyOf(client));
+
     public async Task RunAsync(CancellationToken stop)
     {
         await foreach (var change in store.WatchAsync(stop).ConfigureAwait(false))
@@ -59,7 +63,7 @@ internal sealed class SessionDirectory(
             else if (value is not null && SessionRecordFormat.TryDecode(value.Value) is { } record)
             {
                 quota.Update(key, record.Client.Name, value.Value.Length);
-                ApplyRecord(key, record);
+                ApplyRecord(key, record with { Author = value.Author });
                 if (!change.IsInitial && record.IsOfOlderRelease)
                 {
                     roster.AddOlder(value.Author);

@@ -121,7 +121,8 @@ public sealed partial class ErrorCodesTests
         var faults = Enum.GetNames<Actors.Storage.StoreFault>()
             .Select(name => $"store-{Kebab(name)}");
         var codes = SourceTree.CSharp
-            .Where(file => file.StartsWith("src/Gossip.Actors/", StringComparison.Ordinal))
+            .Where(file => file.StartsWith("src/Gossip.Actors/", StringComparison.Ordinal)
+                || file.StartsWith("src/Gossip.Mqtt/Administration/", StringComparison.Ordinal))
             .SelectMany(file => Codes().Matches(SourceTree.Read(file)))
             .Select(match => Kebab(match.Groups["code"].Value))
             .Concat(faults)

@@ -15,7 +15,7 @@ internal static class Operations
         {
             ("Messages", Messages), ("Topics", Topics), ("Subscriptions", Subscriptions),
             ("Groups", Groups), ("Entities", Entities), ("Policies", Policies), ("Peers", Peers),
-            ("Latest", Latest), ("Node", Node),
+            ("Latest", Latest), ("Mqtt", Mqtt), ("Node", Node),
         }
         from operation in tag.Operations
         select operation with { Tag = tag.Name };
@@ -202,6 +202,16 @@ internal static class Operations
         new("GET /trust/{did}", "getTrust", "Explains the trust in an identity."),
         With<AttestShape>("POST /trust", "attest", "Attests trust in an identity."),
         new("DELETE /trust/{did}", "withdrawAttestation", "Withdraws this node's attestation."),
+    ];
+
+    private static Operation[] Mqtt =>
+    [
+        new("GET /mqtt/clients", "listMqttClients", "Lists a page of all nodes' MQTT clients."),
+        new("GET /mqtt/client", "getMqttClient", "Shows an MQTT client with its subscriptions."),
+        new("POST /mqtt/client/disconnect", "disconnectMqttClient",
+            "Closes the connection of an MQTT client, at any node."),
+        new("POST /mqtt/client/delete-session", "deleteMqttSession",
+            "Disconnects an MQTT client and deletes its session."),
     ];
 
     private static Operation[] Peers =>

@@ -64,6 +64,11 @@ internal static class Parameters
         ["delay-key"] = "Replace the delayed message that waits under this key.",
         ["prefix"] = "Only keys that begin with this text.",
         ["after-key"] = "Start after this key, which is next in the previous page.",
+        ["Mqtt id"] = "The client id.",
+        ["Mqtt user"] = "The client's authenticated name. It is empty for an anonymous client.",
+        ["Mqtt topic"] = "The topic of the listener, if the node runs several.",
+        ["Mqtt search"] = "Only clients whose id, user or address contains this text.",
+        ["Mqtt state"] = "Only clients in this state: connected, absent or unreachable.",
         ["slot"] = "The last slot to skip: LOG#SEQ.",
         ["skip"] = "Skip the message at which the actor is parked.",
         ["entry"] = "An entry's id, the beginning of one, or a slot: LOG#SEQ.",
@@ -77,7 +82,7 @@ internal static class Parameters
         ["public", "skip", "follow", "force", "accept-gap", "wait", "ready"];
 
     private static readonly string[] Lists = ["header"];
-    private static readonly string[] Required = ["entry", "slot"];
+    private static readonly string[] Required = ["entry", "slot", "id"];
 
     /// <summary>Returns a parameter without a description if it has no row.</summary>
     public static OpenApiParameter Of(Operation operation, string name, ParameterLocation place)

@@ -19,7 +19,15 @@ internal abstract record HandoverMessage(long From, long Id);
 /// <param name="Rank">The connection with the higher rank survives.</param>
 internal sealed record HandoverRequest(
     long From, long Id, ImmutableArray<long> To, ClientKey? Client, long Rank)
-    : HandoverMessage(From, Id);
+    : HandoverMessage(From, Id)
+{
+    /// <summary>
+    /// Set if an operator ends the connection. After this time, the operator has been told that it
+    /// failed, so the request is ignored.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? OperatorDeadline { get; init; }
+}
 
 /// <summary>Says that the sender has no earlier connection of the client any more.</summary>
 /// <param name="From">The listener that answers.</param>

@@ -1,5 +1,6 @@
 // The page: follows the node, and draws what changed.
 import { Browse } from './browse.js';
+import { Clients } from './clients.js';
 import { buttons } from './commands.js';
 import { Consumers } from './consumers.js';
 import { $, el, keyed, say, set, visible } from './dom.js';
@@ -29,6 +30,7 @@ const showMessages = (topic) => {
 const topics = new Topics($('#topics'), showMessages);
 const sites = new Sites($('#sites'), showMessages);
 const consumers = new Consumers($('#consumers'));
+const clients = new Clients($('#clients'));
 const entries = new Entries($('#entries'));
 const nodes = new Nodes($('#nodes'), (id) => {
   picture.select(id);
@@ -53,6 +55,7 @@ function draw() {
   nodes.draw(model);
   consumers.draw(model);
   mqtt($('#mqtt'), model);
+  clients.draw(model);
   deadLetters.draw(model);
   browse.draw(model);
   limits($('#limits'), model);

@@ -1,0 +1,142 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Delivery;
+using Gossip.Mqtt.Peers;
+using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Sessions.Handover;
+using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Administration;
+
+/// <summary>Disconnects clients and deletes sessions for an operator. Thread-safe.</summary>
+/// <remarks>
+/// An action takes the client id as a new connection does. The earlier connection has therefore
+/// stored everything before the action writes, and a client that reconnects waits for its end.
+/// </remarks>
+internal sealed class ClientActions(ListenerParts parts)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+
+    public Task<MqttClientResult> DisconnectAsync(SessionRecord known, CancellationToken stop) =>
+        RunAsync(known, deletesSession: false, stop);
+
+    public Task<MqttClientResult> DeleteSessionAsync(SessionRecord known, CancellationToken stop) =>
+        RunAsync(known, deletesSession: true, stop);
+
+    /// <summary>Whether a record shows that the listener of a connection has ended it.</summary>
+    private static bool IsClosedByItsListener(SessionRecord before, SessionRecord after) =>
+        after.DisconnectedAt is not null && !(after.IsSettled && before.DisconnectedAt is null
+            && after.IsOfSameConnection(before) && after.Writes == before.Writes);
+
+    private async Task<MqttClientResult> RunAsync(
+        SessionRecord known, bool deletesSession, CancellationToken stop)
+    {
+        var client = known.Client;
+        var before = await FindNewestAsync(known, stop).ConfigureAwait(false);
+        ThrowIfUnreachable(before, known.Author);
+        var ticket = TakeClientId(before);
+        SessionRecord after;
+        MqttClientResult result;
+        try
+        {
+            var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
+            after = await FindNewestAsync(before, stop).ConfigureAwait(false);
+            if (!IsClosedByItsListener(before, after))
+            {
+                throw new GossipException(
+                    GossipErrorCodes.MqttNodeUnreachable,
+                    $"The node of the MQTT client '{client.Id}' has not confirmed that it closed "
+                    + "the connection. The session was not deleted. Try again.");
+            }
+
+            var wasConnected = before.DisconnectedAt is null || !after.IsOfSameConnection(before)
+                || after.Writes > before.Writes;
+            result = new(client.Id, client.Name, wasConnected, reach == Reach.Complete);
+            if (deletesSession)
+            {
+                after = await DeleteAsync(after, reach, stop).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            await parts.Handover.EndAsync(ticket).ConfigureAwait(false);
+        }
+
+        await WaitUntilListedAsync(client, after.Version, stop).ConfigureAwait(false);
+        return result;
+    }
+
+    private async Task<SessionRecord> FindNewestAsync(SessionRecord known, CancellationToken stop)
+    {
+        try
+        {
+            return await parts.Records.FindAsync(known.Client, stop).ConfigureAwait(false) ?? known;
+        }
+        catch (MqttRefusalException e)
+        {
+            throw new GossipException(
+                GossipErrorCodes.MqttClientUnknown,
+                $"The MQTT client '{known.Client.Id}' cannot be changed. {e.Message}", e);
+        }
+    }
+
+    private void ThrowIfUnreachable(SessionRecord record, string? node)
+    {
+        var holder = record.Listener;
+        if (record.DisconnectedAt is not null || holder == parts.Context.Id
+            || parts.Roster.FindConnected(holder).Contains(holder))
+        {
+            return;
+        }
+
+        var cause = record.IsOfOlderRelease || parts.Roster.RunsOlderRelease(node)
+            ? "runs release 0.3.0 and cannot be asked to close a connection. Upgrade that node."
+            : "is unreachable or has restarted. Try again when the node is back, or when the "
+                + "client counts as absent after mqtt.node-timeout.";
+        throw new GossipException(
+            GossipErrorCodes.MqttNodeUnreachable,
+            $"Nothing was changed. The MQTT client '{record.Client.Id}' was last connected to "
+            + $"{node ?? "another node"}, which {cause}");
+    }
+
+    private SessionHandover.Ticket TakeClientId(SessionRecord record)
+    {
+        // It is closed from the start, so that a later connection need not wait for its input.
+        var control = new ConnectionControl(parts.Context, record.Client);
+        control.Close(Reason.AdministrativeAction);
+        try
+        {
+            return parts.Handover.Begin(record.Client, control, record, isByOperator: true);
+        }
+        catch (MqttRefusalException e)
+        {
+            throw new GossipException(GossipErrorCodes.Stopped, e.Message, e);
+        }
+    }
+
+    private async Task<SessionRecord> DeleteAsync(
+        SessionRecord record, Reach reach, CancellationToken stop)
+    {
+        if (SessionRules.EndsWillDelay(record, resumed: null))
+        {
+            await parts.Wills.PublishAsync(record, wasPaused: false, stop).ConfigureAwait(false);
+        }
+
+        return await parts.Records.DeleteSessionAsync(record, reach == Reach.Complete, stop)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>The directory follows with a delay, but the next list must show the change.
+    /// </summary>
+    private async Task WaitUntilListedAsync(ClientKey client, long version, CancellationToken stop)
+    {
+        var (_, options, time, _) = parts.Context;
+        var start = time.GetTimestamp();
+        while (parts.Directory.Find(client)?.Version < version
+            && time.GetElapsedTime(start) < options.HandoverTimeout)
+        {
+            await Task.Delay(PollInterval, time, stop).ConfigureAwait(false);
+        }
+    }
+}

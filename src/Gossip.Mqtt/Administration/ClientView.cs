@@ -1,0 +1,108 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Connections;
+using Gossip.Mqtt.Sessions;
+
+namespace Gossip.Mqtt.Administration;
+
+/// <summary>
+/// Describes clients for operators. It remembers which nodes are reachable, so use an instance for
+/// one call only.
+/// </summary>
+internal sealed class ClientView(ListenerParts parts)
+{
+    /// <summary>The connection to a node that hangs can stay open for longer than this.</summary>
+    private const int MissedHeartbeatsMax = 3;
+
+    private readonly Dictionary<long, bool> _isReachable = [];
+
+    private string Self => field ??= parts.Context.Node.Did.ToString();
+
+    private ILookup<string?, string?> NodeNames => field ??= parts.Context.Node.Peers()
+        .Select(peer => (peer.Did, peer.Name))
+        .Append((Did: Self, parts.Context.Node.Status().Name))
+        .Where(node => node.Did is not null && node.Name is not null)
+        .ToLookup(node => node.Did, node => node.Name);
+
+    public MqttClientState StateOf(KnownClient client) =>
+        client.Record.DisconnectedAt is not null ? MqttClientState.Absent
+        : IsReachable(client.Record) ? MqttClientState.Connected
+        : MqttClientState.Unreachable;
+
+    public MqttClientInfo Describe(KnownClient client, bool withSubscriptions)
+    {
+        var (record, session) = client;
+        var (state, details) = (StateOf(client), record.Details);
+        var waiting = CountWaiting(client, state);
+
+        // A settled record was written by whichever node noticed that the connection was gone.
+        var node = session is not null ? Self : record.IsSettled ? null : record.Author;
+        var all = session?.State.Subscriptions.All
+            ?? (record.IsPersistent ? record.Subscriptions : null);
+        var shown = withSubscriptions ? all ?? details?.Excerpt ?? [] : [];
+        return new()
+        {
+            Id = record.Client.Id,
+            User = record.Client.Name,
+            State = state,
+            Node = node,
+            NodeName = NodeNames[node].FirstOrDefault(),
+            Address = details?.Address is { Length: > 0 } address ? address : null,
+            Since = record.DisconnectedAt
+                ?? (DateTimeOffset.UnixEpoch + TimeSpan.FromMicroseconds(record.Connection)),
+            SubscriptionCount = all?.Length ?? details?.SubscriptionCount,
+            Waiting = waiting is { Messages: 0, MayHaveMore: true } ? null : waiting?.Messages,
+            MayHaveMoreWaiting = waiting?.MayHaveMore ?? true,
+            ProtocolVersion = VersionOf(details?.ProtocolLevel),
+            KeepAlive = details?.KeepAlive,
+            WillName = record.Will?.Name,
+            SessionExpiry = record.Expiry,
+            Subscriptions = [.. shown.Select(s => new MqttSubscriptionInfo(s.Filter, s.Qos))],
+        };
+    }
+
+    private static string? VersionOf(byte? protocolLevel) => protocolLevel switch
+    {
+        3 => "3.1",
+        4 => "3.1.1",
+        5 => "5",
+        _ => null,
+    };
+
+    private WaitingCount? CountWaiting(KnownClient client, MqttClientState state)
+    {
+        if (client.Session is { } session)
+        {
+            using var scope = session.Gate.EnterScope();
+            return session.State.Waiting;
+        }
+
+        return state switch
+        {
+            MqttClientState.Connected => client.Record.Details?.Waiting,
+            MqttClientState.Absent => parts.Queues.CountWaiting(client.Record),
+            _ => null,
+        };
+    }
+
+    private bool IsReachable(SessionRecord record)
+    {
+        var listener = record.Listener;
+        if (!_isReachable.TryGetValue(listener, out var isReachable))
+        {
+            isReachable = listener == parts.Context.Id || (IsLinked(record) && !IsSilent(listener));
+            _isReachable[listener] = isReachable;
+        }
+
+        return isReachable;
+    }
+
+    private bool IsSilent(long listener) =>
+        parts.Silence.Of(listener) > MissedHeartbeatsMax * parts.Context.Options.HeartbeatInterval;
+
+    /// <summary>A listener of release 0.3.0 does not announce its run, so its node counts.
+    /// </summary>
+    private bool IsLinked(SessionRecord record) =>
+        parts.Roster.FindConnected(record.Listener).Contains(record.Listener)
+        || (parts.Roster.RunsOlderRelease(record.Author) && parts.Context.Node
+            .ConnectedPeersOf(parts.Context.Options.ClientsTopic).Contains(record.Author));
+}
