@@ -26,8 +26,8 @@ internal sealed class ClientActions(ListenerParts parts)
 
     /// <summary>Whether a record shows that the listener of a connection has ended it.</summary>
     private static bool IsClosedByItsListener(SessionRecord before, SessionRecord after) =>
-        after.DisconnectedAt is not null && !(after.IsSettled && before.DisconnectedAt is null
-            && after.IsOfSameConnection(before) && after.Writes == before.Writes);
+        after.DisconnectedAt is not null
+        && !(after.IsSettled && before.DisconnectedAt is null && after.IsOfSameConnection(before));
 
     private async Task<MqttClientResult> RunAsync(
         SessionRecord known, bool deletesSession, CancellationToken stop)
@@ -47,7 +47,7 @@ internal sealed class ClientActions(ListenerParts parts)
                 throw new GossipException(
                     GossipErrorCodes.MqttNodeUnreachable,
                     $"The node of the MQTT client '{client.Id}' has not confirmed that it closed "
-                    + "the connection. The session was not deleted. Try again.");
+                    + "the connection. Try again.");
             }
 
             var wasConnected = before.DisconnectedAt is null || !after.IsOfSameConnection(before)

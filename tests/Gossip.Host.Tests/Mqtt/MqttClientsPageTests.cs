@@ -35,14 +35,12 @@ public sealed class MqttClientsPageTests(Browser browser) : IClassFixture<Browse
 
         await Expect(rows).ToHaveCountAsync(20);
         await Expect(page.Locator("#clients .summary")).ToHaveTextAsync("26 clients on all nodes");
-        await page.Locator("#clients").ScreenshotAsync(new() { Path = "/tmp/wt/ops-tools/1.png" });
         await page.Locator("#clients .next").ClickAsync();
         await Expect(rows).ToHaveCountAsync(6);
         await page.GetByLabel("Find a client").FillAsync("<IMG");
         await Expect(rows).ToHaveCountAsync(1);
         await ClickAsync(page, Markup);
         await Expect(page.Locator("#client dl")).ToContainTextAsync("commands/<b> (QoS 1)");
-        await page.ScreenshotAsync(new() { Path = "/tmp/wt/ops-tools/2.png" });
 
         await ClickAsync(page, "Disconnect…");
         await ClickAsync(page, "Disconnect");

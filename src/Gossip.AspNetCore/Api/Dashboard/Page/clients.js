@@ -57,7 +57,8 @@ export class Clients {
     $('table', root).hidden = !clients.length;
     $('.previous', root).disabled = starts.length < 2;
     $('.next', root).disabled = !next;
-    say($('.summary', root), failure ? '' : `${plural(total, 'client')} on all nodes`);
+    const noun = search || state ? 'matching client' : 'client';
+    say($('.summary', root), failure ? '' : `${plural(total, noun)} on all nodes`);
     say($('.status', root), failure?.message ?? (clients.length ? '' : 'No clients were found.'));
   }
 
