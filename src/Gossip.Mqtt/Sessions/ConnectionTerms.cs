@@ -73,6 +73,9 @@ internal sealed class ConnectionTerms
 
     public PacketFormat Format { get; }
 
+    /// <summary>The number by which CONNECT names the version of MQTT.</summary>
+    public byte ProtocolLevel => (byte)(Format.IsVersion5 ? 5 : _isVersion31 ? 3 : 4);
+
     public int ReceiveMaximum { get; }
 
     public TimeSpan Expiry { get; }

@@ -10,6 +10,7 @@ internal static class MqttCommand
             "Manages MQTT clients and retained messages, and imports from Mosquitto.",
             "gossip mqtt clients"))
     {
+        ClientsCommand.Create(),
         RetainedCommand.Create(TimeProvider.System),
     };
 }
