@@ -7,6 +7,7 @@ namespace Gossip.Mqtt;
 internal sealed class ListenerProblems(ListenerParts parts)
 {
     public IEnumerable<NodeProblem> FindAll() => FindFailures().Concat(FindLimits())
+        .Concat(parts.Access.FindProblems())
         .Select(problem => problem with { Topic = parts.Topic.Values.Topic });
 
     private IEnumerable<NodeProblem> FindFailures() =>

@@ -1,3 +1,5 @@
+using Gossip.Mqtt.Topics;
+
 namespace Gossip.Mqtt;
 
 /// <summary>Who a client is, and what it may do.</summary>
@@ -15,4 +17,7 @@ public sealed record MqttAccess(string Name)
 
     /// <summary>Canceling it closes the connection and discards its will.</summary>
     public CancellationToken Revoked { get; init; }
+
+    /// <summary>Returns the client's present rights in an ACL file, which limit it too.</summary>
+    internal Func<ClientAcl>? Acl { get; init; }
 }

@@ -13,6 +13,6 @@ public sealed record MqttCredentials(
     /// <summary>The address of the client.</summary>
     public EndPoint? RemoteEndPoint { get; init; }
 
-    /// <summary>The client's certificate, if <see cref="MqttOptions.Tls"/> asks for one.</summary>
+    /// <summary>The client's certificate, if the listener has asked for one.</summary>
     public X509Certificate2? Certificate { get; init; }
 }

@@ -8,7 +8,9 @@ public sealed record MqttOptions
 {
     /// <summary>
     /// The addresses, each as <c>IP:PORT</c> with an optional scheme: <c>mqtt://</c>,
-    /// <c>mqtts://</c>, <c>ws://</c> or <c>wss://</c>. Port 0 chooses a free port.
+    /// <c>mqtts://</c>, <c>ws://</c> or <c>wss://</c>. Port 0 chooses a free port. A query overrides
+    /// the options for access at one address, such as
+    /// <c>?client-certificate=name&amp;allow-anonymous=false</c>.
     /// </summary>
     public IReadOnlyList<string> Listen { get; init; } = ["127.0.0.1:1883"];
 
@@ -19,8 +21,9 @@ public sealed record MqttOptions
     public Func<SslServerAuthenticationOptions>? Tls { get; init; }
 
     /// <summary>
-    /// Returns a client's name and rights, or null to refuse it. Without this callback, every
-    /// client may do everything.
+    /// Returns a client's name and rights, or null to refuse it. It is not called for the users of
+    /// <see cref="PasswordFile"/> or for clients that a certificate names. Without this callback,
+    /// files or certificates, every client may do everything.
     /// </summary>
     public Func<MqttCredentials, CancellationToken, ValueTask<MqttAccess?>>? Authenticate
     {
@@ -28,7 +31,36 @@ public sealed record MqttOptions
         init;
     }
 
-    /// <summary>Allows an address beyond loopback without <see cref="Authenticate"/>.</summary>
+    /// <summary>
+    /// The path of a password file in Mosquitto's format. It is reloaded when it changes.
+    /// </summary>
+    public string? PasswordFile { get; init; }
+
+    /// <summary>
+    /// The path of an ACL file in Mosquitto's format, which limits all clients except those that
+    /// <see cref="Authenticate"/> names. It is reloaded when it changes.
+    /// </summary>
+    public string? AclFile { get; init; }
+
+    /// <summary>Whether clients of TLS addresses need a certificate, and what it means.</summary>
+    public MqttClientCertificate ClientCertificate { get; init; }
+
+    /// <summary>
+    /// The path of a PEM file with the authorities that issue client certificates, or of a
+    /// directory of such files. It is reloaded when it changes.
+    /// </summary>
+    public string? ClientAuthority { get; init; }
+
+    /// <summary>
+    /// The path of a file with the revocation lists of those authorities. It is reloaded when it
+    /// changes.
+    /// </summary>
+    public string? ClientRevocations { get; init; }
+
+    /// <summary>
+    /// Allows an address beyond loopback at which nobody is authenticated. With
+    /// <see cref="PasswordFile"/> or <see cref="AclFile"/>, it admits clients without a user.
+    /// </summary>
     public bool AllowAnonymous { get; init; }
 
     /// <summary>Allows an address beyond loopback without TLS.</summary>
@@ -136,6 +168,15 @@ public sealed record MqttOptions
     public TimeSpan SharedAckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     internal TimeSpan HeartbeatInterval => NodeTimeout / 10;
+
+    /// <summary>The pause between two looks at the files for access.</summary>
+    internal TimeSpan ReloadInterval { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Selects the passwords that go to <see cref="Authenticate"/> even if the password file has
+    /// the user, because a token of the command works with any user name.
+    /// </summary>
+    internal Func<ReadOnlyMemory<byte>, bool>? IsToken { get; init; }
 
     /// <summary>Null unless <see cref="MaxPayloadBytes"/> was set.</summary>
     internal int? OwnPayloadLimit { get; init; }

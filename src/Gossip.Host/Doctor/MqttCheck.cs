@@ -4,6 +4,7 @@ using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 using Gossip.Host.Server;
+using Gossip.Mqtt.Access;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Doctor;
@@ -22,6 +23,11 @@ internal static class MqttCheck
         }
 
         yield return CheckFiles(settings, time);
+        foreach (var finding in CheckAccessFiles(mqtt, time))
+        {
+            yield return finding;
+        }
+
         if (AccessSettings.Exposure(settings.Options) is not null)
         {
             yield return new(Name, FindingLevel.Warning,
@@ -31,19 +37,51 @@ internal static class MqttCheck
 
         foreach (var address in mqtt.Listen.Where(address => !address.IsLoopback))
         {
-            if (mqtt.AllowAnonymous)
+            var access = mqtt.AccessAt(address);
+            if (access is { AllowsAnonymous: true, NeedsCertificate: false })
             {
                 yield return new(Name, FindingLevel.Warning,
-                    $"Anyone who can reach {address} can connect without a token, because "
-                    + "mqtt.allow-anonymous is set. Limit their rights with mqtt.anonymous.");
+                    $"Anyone who can reach {address.Location} can connect without credentials, "
+                    + "because mqtt.allow-anonymous is set. Limit their rights with "
+                    + "mqtt.anonymous or mqtt.acl-file.");
             }
 
             if (!address.HasTls)
             {
+                var secrets = access.PasswordFile is null ? "Tokens" : "Passwords, tokens";
                 yield return new(Name, FindingLevel.Warning,
-                    $"Tokens and messages travel unencrypted to {address}, because "
+                    $"{secrets} and messages travel unencrypted to {address.Location}, because "
                     + "mqtt.allow-plaintext is set.");
             }
+        }
+
+        foreach (var address in mqtt.Listen.Where(at => mqtt.AccessAt(at).TrustsUserNames))
+        {
+            yield return new(Name, FindingLevel.Warning,
+                $"Nothing verifies user names at {address.Location}, so a client gets the rights "
+                + "of any user in the ACL file by sending that name. Set mqtt.password-file.");
+        }
+    }
+
+    /// <summary>Checks the files of passwords, rights, authorities and revocations.</summary>
+    private static List<Finding> CheckAccessFiles(MqttSettings mqtt, TimeProvider time)
+    {
+        try
+        {
+            var files = new AccessFiles(mqtt.ToOptions());
+            return
+            [
+                .. from file in files.All.OfType<WatchedFiles<PasswordFile>>()
+                   let count = file.Current.Count
+                   select new Finding(Name, count > 0 ? FindingLevel.Ok : FindingLevel.Warning,
+                       $"The number of MQTT users in {file.Name} is {count}."),
+                .. files.FindProblems(time.GetUtcNow())
+                    .Select(problem => new Finding(Name, FindingLevel.Failure, $"{problem}")),
+            ];
+        }
+        catch (GossipException e)
+        {
+            return [new(Name, FindingLevel.Failure, e.Message)];
         }
     }
 
@@ -55,13 +93,20 @@ internal static class MqttCheck
             _ = ApiCertificate.Load(
                 mqtt.Certificate ?? settings.Http.Certificate,
                 mqtt.CertificateKey ?? settings.Http.CertificateKey, time, NullLogger.Instance);
+            var hasOtherWay = mqtt.Listen.Select(mqtt.AccessAt).Any(access =>
+                access.PasswordFile is not null || access.CertificateNamesUser)
+                || mqtt.Listen.Any(at => mqtt.AdmitsAnonymousAt(at, settings.Http.Tokens != null));
             if (settings.Http.Tokens is not { } path)
             {
-                return new(Name, FindingLevel.Ok, "MQTT clients need no token.");
+                return hasOtherWay
+                    ? new(Name, FindingLevel.Ok, "MQTT clients need no token.")
+                    : new(Name, FindingLevel.Warning,
+                        "No MQTT client can connect. Set mqtt.password-file or "
+                        + "mqtt.allow-anonymous.");
             }
 
             var count = new TokenFile(path).Read().Count(t => MqttAuthentication.Admits(t, mqtt));
-            return count > 0 || mqtt.AllowAnonymous
+            return count > 0 || hasOtherWay
                 ? new(Name, FindingLevel.Ok, $"The number of MQTT tokens in {path} is {count}.")
                 : new(Name, FindingLevel.Warning,
                     $"No MQTT client can connect, because {path} has no token for it. Create one "

@@ -3,6 +3,7 @@ using Gossip.Host.Configuration;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 using Gossip.Mqtt;
+using Gossip.Mqtt.Transport;
 
 namespace Gossip.Host.Server;
 
@@ -37,7 +38,8 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
         var options = mqtt.ToOptions() with
         {
             Tls = tls,
-            AllowAnonymous = authentication.AdmitsAnonymous,
+            Listen = [.. mqtt.Listen.Select(at => DecideAnonymous(at, mqtt, api.Tokens != null))],
+            IsToken = authentication.IsToken,
             Authenticate = (client, _) => new(authentication.Authenticate(client.Password.Span)),
         };
         try
@@ -71,5 +73,13 @@ internal sealed class MqttServer(MqttListener listener, MqttAuthentication authe
     {
         authentication.Dispose();
         await StopAsync();
+    }
+
+    /// <summary>The callback does not know a client's address, so each address gets the answer.
+    /// </summary>
+    private static string DecideAnonymous(ListenAddress address, MqttSettings mqtt, bool hasTokens)
+    {
+        var isAdmitted = mqtt.AdmitsAnonymousAt(address, hasTokens);
+        return $"{address with { Query = address.Query with { AllowAnonymous = isAdmitted } }}";
     }
 }

@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Transport;
@@ -22,6 +23,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private readonly ConnectionControl _control =
         new(parts.Context, link.RemoteEndPoint, link.Arrivals);
 
+    private readonly Admission _admission = parts.Access.Begin(link);
+
     private readonly PacketReader _reader = new(parts.Context.Options.MaxPacketBytes);
 
     private readonly CancellationTokenSource _abort =
@@ -35,7 +38,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         try
         {
             var (terms, revoked) = await Handshake
-                .RunAsync(link, _reader, parts.Context.Options, link.Dismissed)
+                .RunAsync(link, _reader, _admission, parts.Context, link.Dismissed)
                 .ConfigureAwait(false);
             _control.Client = terms.Client;
             using var revocation = revoked.Register(Revoke);
@@ -49,12 +52,16 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         await SendLastPacketAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _abort.Dispose();
+    public void Dispose()
+    {
+        _admission.Dispose();
+        _abort.Dispose();
+    }
 
     private void Revoke()
     {
         _control.DiscardWill();
-        _control.Refuse(Reason.NotAuthorized, "Its access was revoked.");
+        _control.Refuse(Reason.NotAuthorized, _admission.Loss ?? "Its access was revoked.");
     }
 
     private async Task RunSessionAsync(ConnectionTerms terms)

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Peers;
@@ -63,6 +64,8 @@ internal sealed class ListenerParts
 
     public ListenerContext Context { get; }
 
+    public required AccessControl Access { get; init; }
+
     public ListenerTopic Topic { get; }
 
     public MessageStore Messages { get; }
@@ -104,6 +107,7 @@ internal sealed class ListenerParts
         ListenerContext context, CancellationToken stop)
     {
         var (node, options, _, _) = context;
+        var access = new AccessControl(options, context.Time, context.Reports.Logger);
         var retention = new LatestOptions { Keep = options.Keep, KeepBytes = options.KeepBytes };
         var messages =
             await node.OpenLatestAsync(options.Topic, retention, stop).ConfigureAwait(false);
@@ -120,7 +124,10 @@ internal sealed class ListenerParts
         var clientsEnd =
             await node.ResolveStartAsync(records.Topic, StartAt.Now, stop).ConfigureAwait(false);
         var parts = new ListenerParts(
-            context, peers, topic, new(context, records, peers), end, clientsEnd.FromPosition);
+            context, peers, topic, new(context, records, peers), end, clientsEnd.FromPosition)
+        {
+            Access = access,
+        };
         await parts.Roster.OpenAsync(stop).ConfigureAwait(false);
         await parts.Gate.CheckAsync(hasCaughtUp, records.Topic, stop).ConfigureAwait(false);
         return parts;
@@ -133,6 +140,7 @@ internal sealed class ListenerParts
         return Task.WhenAll(
         [
             Repeat("read new messages", retry, Live.RunAsync),
+            Repeat("reload its files", Context.Options.ReloadInterval, _ => ReloadFiles()),
             .. Enumerable.Range(0, CatchUpScheduler.PassesMax)
                 .Select(_ => Repeat("read stored messages", retry, CatchUp.RunAsync)),
             Repeat("follow the offline queues", retry, _queueSaver.WatchAsync),
@@ -174,6 +182,12 @@ internal sealed class ListenerParts
     {
         using var timeout = new CancellationTokenSource(WithdrawTimeout, Context.Time);
         await Roster.WithdrawAsync(timeout.Token).ConfigureAwait(false);
+    }
+
+    private Task ReloadFiles()
+    {
+        Access.Reload();
+        return Task.CompletedTask;
     }
 
     private Task CheckForPause()

@@ -105,7 +105,8 @@ internal sealed class PublishBatcher(
         if (message is null)
         {
             var qos = packet.QualityOfServiceLevel;
-            RefuseName(needsAnswer: qos != MqttQualityOfServiceLevel.AtMostOnce);
+            RefuseName(
+                needsAnswer: qos != MqttQualityOfServiceLevel.AtMostOnce && !rules.DropsForbidden);
             return (null, Reason.NotAuthorized);
         }
 

@@ -22,12 +22,17 @@ internal static class ListenerKeys
         List(
             "listen",
             "an address of this machine \"127.0.0.1:PORT\", alone or after mqtts://, ws:// or "
-            + "wss://",
+            + "wss://, and optionally before a query such as ?allow-anonymous=false",
             ListenAddress.TryParse),
         PackageSetting.File("certificate").OrNull(NoCertificate),
         PackageSetting.File("certificate-key").OrNull(NoCertificate),
         Switch("allow-plaintext"),
         Switch("allow-anonymous"),
+        PackageSetting.File("password-file").OrNull("no password file"),
+        PackageSetting.File("acl-file").OrNull("no ACL file"),
+        Choice<MqttClientCertificate>("client-certificate"),
+        PackageSetting.File("client-authority").OrNull("no authority"),
+        PackageSetting.File("client-revocations").OrNull("no revocation list"),
         List(
             "origins",
             "an origin \"https://HOST\" or \"http://HOST:PORT\", without a path",

@@ -22,6 +22,16 @@ internal record ListenerSettings
 
     public bool AllowAnonymous { get; init; }
 
+    public string? PasswordFile { get; init; }
+
+    public string? AclFile { get; init; }
+
+    public MqttClientCertificate ClientCertificate { get; init; }
+
+    public string? ClientAuthority { get; init; }
+
+    public string? ClientRevocations { get; init; }
+
     public IReadOnlyList<string> Origins { get; init; } = [];
 
     public string Topic { get; init; } = Defaults.Topic;
@@ -69,12 +79,17 @@ internal record ListenerSettings
             ? uri.GetLeftPart(UriPartial.Authority)
             : null;
 
-    /// <summary>Returns the listener's options, without TLS and authentication.</summary>
+    /// <summary>Returns the listener's options, without TLS and callbacks.</summary>
     public MqttOptions ToOptions() => new()
     {
         Listen = [.. Listen.Select(address => $"{address}")],
         AllowPlaintext = AllowPlaintext,
         AllowAnonymous = AllowAnonymous,
+        PasswordFile = PasswordFile,
+        AclFile = AclFile,
+        ClientCertificate = ClientCertificate,
+        ClientAuthority = ClientAuthority,
+        ClientRevocations = ClientRevocations,
         AllowedOrigins = [.. Origins.Select(text => OriginIn(text)!)],
         Topic = Topic,
         ClientsTopic = ClientsTopic,

@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Transport;
 
 namespace Gossip.Mqtt.Hosting;
@@ -14,6 +15,9 @@ internal static class OptionRules
         Require(o.Topic != o.ClientsTopic, "Topic and ClientsTopic must differ."),
         Require(Enum.IsDefined(o.Acks), "Acks must be local, available or always."),
         Require(Enum.IsDefined(o.PartitionBy), "PartitionBy must be name, client or none."),
+        Require(
+            Enum.IsDefined(o.ClientCertificate),
+            "ClientCertificate must be none, required, name or subject."),
         Require(o.Keep > TimeSpan.Zero, "Keep must be positive."),
         Require(o.KeepBytes > 0, "KeepBytes must be positive."),
         Range(nameof(o.MaxQueueBytes), o.MaxQueueBytes, 1024, 240 * 1024),
@@ -38,11 +42,13 @@ internal static class OptionRules
             return
             [
                 $"The address '{text}' in Listen must be IP:PORT, optionally after mqtt://, "
-                + "mqtts://, ws:// or wss://.",
+                + "mqtts://, ws:// or wss://. A query can set password-file, acl-file, "
+                + "client-certificate, client-authority, client-revocations and allow-anonymous.",
             ];
         }
 
         var isLocal = address.IsLoopback;
+        var access = AddressAccess.Of(address, options);
         return
         [
             Require(!address.HasTls || options.Tls is not null, $"The address {text} needs Tls."),
@@ -51,8 +57,15 @@ internal static class OptionRules
                 $"Other machines can reach {text}, so use mqtts:// or wss://, or set "
                 + "AllowPlaintext."),
             Require(
-                isLocal || options.Authenticate is not null || options.AllowAnonymous,
-                $"Other machines can reach {text}, so set Authenticate or AllowAnonymous."),
+                isLocal || options.Authenticate is not null || access.DecidesWhoConnects,
+                $"Other machines can reach {text}, so set Authenticate or AllowAnonymous, or use "
+                + "PasswordFile or ClientCertificate."),
+            Require(
+                address.HasTls || !access.NeedsCertificate,
+                $"The address {text} has no TLS, so it cannot ask for client certificates."),
+            Require(
+                !access.NeedsCertificate || access.Authority is not null,
+                $"The address {text} asks for client certificates, so set ClientAuthority."),
         ];
     }
 

@@ -28,8 +28,10 @@ internal sealed class ConnectionTerms
         _options = options;
         _isIdAssigned = clientId != connect.ClientId;
         Client = new(access.Name, clientId);
-        Publishing = new(Client, new(access.Publish, Client), options);
-        Reading = new(access.Subscribe, Client);
+        var acl = access.Acl;
+        Publishing = new(
+            Client, new(access.Publish, Client, acl is null ? null : () => acl().Publish), options);
+        Reading = new(access.Subscribe, Client, acl is null ? null : () => acl().Subscribe);
         IsCleanStart = connect.CleanSession;
         Format = new(
             isVersion5, connect.MaximumPacketSize > 0 ? connect.MaximumPacketSize : uint.MaxValue);
@@ -98,10 +100,12 @@ internal sealed class ConnectionTerms
 
     /// <summary>
     /// A member of a shared subscription needs the right to all of its messages, because the other
-    /// members do not get those that it is given.
+    /// members do not get those that it is given. An ACL file only has to allow some of them, and
+    /// refuses no other subscription, because its devices were written for Mosquitto.
     /// </summary>
     public bool MaySubscribe(string filter) => TopicFilter.IsShared(filter)
         ? Reading.AllowsAllOf(TopicFilter.WithoutShare(filter))
+            && Reading.AclAllowsSomeOf(TopicFilter.WithoutShare(filter))
         : Reading.AllowsSomeOf(filter);
 
     public MqttConnAckPacket ToConnAck(bool isSessionPresent) => new()

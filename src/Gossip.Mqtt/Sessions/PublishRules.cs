@@ -16,6 +16,8 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
     /// <summary>Each alias keeps a name in memory while the client is connected.</summary>
     public const ushort AliasesMax = 16;
 
+    public const string ForbiddenWill = "The client may not publish under the name of its will.";
+
     private string?[]? _aliases;
 
     /// <summary>Messages without properties share their headers while the QoS stays.</summary>
@@ -24,6 +26,9 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
     public string TooLarge =>
         $"A payload is larger than {options.MaxPayloadBytes} bytes. The limit is "
         + "sizes.payload-bytes-max, or mqtt.payload-bytes-max if that is lower.";
+
+    /// <summary>Whether a forbidden message or will is dropped, and the client stays.</summary>
+    public bool DropsForbidden => rights.HasAcl;
 
     public bool IsTooLarge(MqttPublishPacket packet) =>
         packet.Payload.Length > options.MaxPayloadBytes;
@@ -48,8 +53,9 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
             : null;
     }
 
+    /// <summary>Returns null if the will is dropped.</summary>
     /// <exception cref="MqttRefusalException">The will is invalid or not allowed.</exception>
-    public ClientMessage ReadWill(MqttConnectPacket connect, PropertySet present)
+    public ClientMessage? ReadWill(MqttConnectPacket connect, PropertySet present)
     {
         var packet = new MqttPublishPacket
         {
@@ -65,8 +71,10 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
             UserProperties = connect.WillUserProperties,
         };
         MqttRefusalException.ThrowIf(IsTooLarge(packet), Reason.PacketTooLarge, TooLarge);
-        return Read(packet, present) ?? throw new MqttRefusalException(
-            Reason.NotAuthorized, "The client may not publish under the name of its will.");
+        var will = Read(packet, present);
+        MqttRefusalException.ThrowIf(
+            will is null && !DropsForbidden, Reason.NotAuthorized, ForbiddenWill);
+        return will;
     }
 
     private Dictionary<string, string> HeadersOf(MqttPublishPacket packet, PropertySet present)

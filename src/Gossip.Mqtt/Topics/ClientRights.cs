@@ -8,10 +8,12 @@ internal sealed class ClientRights
 
     private readonly string[] _allowed;
     private readonly string[] _denied;
+    private readonly Func<AclRights>? _acl;
 
     /// <exception cref="ArgumentException">A filter is invalid.</exception>
-    public ClientRights(MqttRights rights, ClientKey client)
+    public ClientRights(MqttRights rights, ClientKey client, Func<AclRights>? acl = null)
     {
+        _acl = acl;
         if (rights.Allow.Concat(rights.Deny).FirstOrDefault(f => !TopicFilter.IsValid(f))
             is { } invalid)
         {
@@ -27,7 +29,17 @@ internal sealed class ClientRights
         ];
     }
 
-    public bool Allows(string name) => AnyContains(_allowed, name) && !AnyContains(_denied, name);
+    /// <summary>
+    /// Whether an ACL file applies. Its clients expect, as at Mosquitto, that forbidden messages
+    /// are dropped and that nothing else is refused.
+    /// </summary>
+    public bool HasAcl => _acl is not null;
+
+    public bool Allows(string name) => AnyContains(_allowed, name) && !AnyContains(_denied, name)
+        && _acl?.Invoke().Allows(name) != false;
+
+    /// <summary>Whether the ACL file, if there is one, allows any name of a filter.</summary>
+    public bool AclAllowsSomeOf(string filter) => _acl?.Invoke().AllowsSomeOf(filter) != false;
 
     public bool AllowsSomeOf(string filter) =>
         _allowed.Any(allowed => TopicFilter.Overlaps(allowed, filter))

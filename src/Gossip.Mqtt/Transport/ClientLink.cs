@@ -11,6 +11,12 @@ internal sealed record ClientLink(PipeReader Input, PipeWriter Output)
 
     public X509Certificate2? Certificate { get; init; }
 
+    /// <summary>Null unless the address requires a certificate.</summary>
+    public PresentedCertificates? Presented { get; init; }
+
+    /// <summary>The address that the client has used. It is null without a socket.</summary>
+    public ListenAddress? Address { get; init; }
+
     /// <summary>The web page that opened the WebSocket.</summary>
     public string? Origin { get; init; }
 

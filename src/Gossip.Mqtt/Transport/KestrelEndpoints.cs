@@ -1,5 +1,7 @@
+using System.Net.Security;
 using System.Net.Sockets;
 using Gossip.Actors;
+using Gossip.Mqtt.Access;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -43,9 +45,10 @@ internal sealed class KestrelEndpoints(
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
+            var locations = options.Listen.Select(text => text.Split('?')[0]);
             throw new GossipException(
                 GossipErrorCodes.AddressUnusable,
-                $"The MQTT listener cannot listen at {string.Join(", ", options.Listen)}: "
+                $"The MQTT listener cannot listen at {string.Join(", ", locations)}: "
                 + $"{e.GetBaseException().Message}. Choose another address or port.",
                 e);
         }
@@ -74,12 +77,17 @@ internal sealed class KestrelEndpoints(
     {
         _bound.Add((address.Scheme, socket));
         socket.Protocols = address.IsWebSocket ? HttpProtocols.Http1 : HttpProtocols.None;
-        socket.Use(next => connection => pending.GuardAsync(connection, next));
+        socket.Use(next => connection =>
+        {
+            connection.Features.Set(address);
+            return pending.GuardAsync(connection, next);
+        });
         if (address.HasTls)
         {
+            var needsCertificate = AddressAccess.Of(address, options).NeedsCertificate;
             socket.UseHttps(new TlsHandshakeCallbackOptions
             {
-                OnConnection = _ => new(options.Tls!()),
+                OnConnection = client => new(CreateTls(client.Connection, needsCertificate)),
                 HandshakeTimeout = options.ConnectTimeout,
             });
         }
@@ -90,10 +98,26 @@ internal sealed class KestrelEndpoints(
             {
                 RemoteEndPoint = client.RemoteEndPoint,
                 Certificate = client.Features.Get<ITlsConnectionFeature>()?.ClientCertificate,
+                Presented = client.Features.Get<PresentedCertificates>(),
+                Address = address,
                 Arrivals = client.Features.Get<IArrivals>(),
                 Ticket = client.Features.Get<PendingConnections.Ticket>(),
             }));
         }
+    }
+
+    private SslServerAuthenticationOptions CreateTls(
+        ConnectionContext connection, bool needsCertificate)
+    {
+        var tls = options.Tls!();
+        if (!needsCertificate)
+        {
+            return tls;
+        }
+
+        var presented = new PresentedCertificates();
+        connection.Features.Set(presented);
+        return presented.AddRequest(tls);
     }
 
     /// <summary>Leaves the signals of the process to the application.</summary>

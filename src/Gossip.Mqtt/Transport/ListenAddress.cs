@@ -5,23 +5,31 @@ namespace Gossip.Mqtt.Transport;
 /// <summary>An element of <see cref="MqttOptions.Listen"/>.</summary>
 internal sealed record ListenAddress(string Scheme, IPEndPoint EndPoint)
 {
+    public AddressQuery Query { get; init; } = AddressQuery.Empty;
+
+    /// <summary>The address without its query.</summary>
+    public string Location => $"{Scheme}://{EndPoint}";
+
     public bool HasTls => Scheme is "mqtts" or "wss";
 
     public bool IsWebSocket => Scheme is "ws" or "wss";
 
     public bool IsLoopback => IPAddress.IsLoopback(EndPoint.Address);
 
-    public override string ToString() => $"{Scheme}://{EndPoint}";
+    public override string ToString() => $"{Location}{Query}";
 
     public static ListenAddress? TryParse(string text)
     {
-        var parts = text.TrimEnd('/').Split("://", 2);
+        var halves = text.Split('?', 2);
+        var query = halves.Length == 2 ? AddressQuery.TryParse(halves[1]) : AddressQuery.Empty;
+        var parts = halves[0].TrimEnd('/').Split("://", 2);
         var scheme = parts.Length == 2 ? parts[0] : "mqtt";
         var rest = parts[^1].Replace("localhost:", "127.0.0.1:", StringComparison.Ordinal);
-        return scheme is "mqtt" or "mqtts" or "ws" or "wss"
+        return query is not null
+            && scheme is "mqtt" or "mqtts" or "ws" or "wss"
             && IPEndPoint.TryParse(rest, out var endPoint)
             && rest.EndsWith($":{endPoint.Port}", StringComparison.Ordinal)
-                ? new(scheme, endPoint)
+                ? new(scheme, endPoint) { Query = query }
                 : null;
     }
 }

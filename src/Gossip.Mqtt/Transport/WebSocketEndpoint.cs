@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.WebSockets;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Gossip.Mqtt.Transport;
 
@@ -36,6 +37,8 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         {
             RemoteEndPoint = new IPEndPoint(client.RemoteIpAddress!, client.RemotePort),
             Certificate = client.ClientCertificate,
+            Presented = http.Features.Get<PresentedCertificates>(),
+            Address = http.Features.GetRequiredFeature<ListenAddress>(),
             Origin = http.Request.Headers.Origin,
             Arrivals = http.Features.Get<IArrivals>(),
             Ticket = http.Features.Get<PendingConnections.Ticket>(),

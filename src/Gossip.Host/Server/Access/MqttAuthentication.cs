@@ -27,7 +27,7 @@ internal sealed class MqttAuthentication : IDisposable
         _registry = registry;
         _settings = settings;
         if (settings.AllowAnonymous
-            || (registry is null && settings.Listen.All(address => address.IsLoopback)))
+            || settings.Listen.Any(at => settings.AdmitsAnonymousAt(at, registry is not null)))
         {
             _anonymous = settings.Anonymous.ToAccess("");
         }
@@ -38,13 +38,17 @@ internal sealed class MqttAuthentication : IDisposable
         }
     }
 
-    public bool AdmitsAnonymous => _anonymous is not null;
-
     /// <summary>A token that is limited to topics must include the listener's topic.</summary>
     public static bool Admits(AccessToken token, MqttSettings settings) =>
         token.Mqtt is not null && token.Topics?.Contains(settings.Topic) != false;
 
-    /// <summary>Returns null to refuse the client. A wrong token never counts as none.</summary>
+    public bool IsToken(ReadOnlyMemory<byte> password) =>
+        Authenticate(password.Span) is { Name.Length: > 0 };
+
+    /// <summary>
+    /// Returns null to refuse the client. A wrong token never counts as none. The listener refuses
+    /// an anonymous client at the addresses that admit none.
+    /// </summary>
     public MqttAccess? Authenticate(ReadOnlySpan<byte> password)
     {
         if (_registry is null || password.IsEmpty)

@@ -1,0 +1,81 @@
+using System.Collections.Concurrent;
+using Gossip.Actors;
+using Gossip.Mqtt.Transport;
+using Microsoft.Extensions.Logging;
+
+namespace Gossip.Mqtt.Access;
+
+/// <summary>
+/// Holds what the admissions of all connections share, and reviews them when a file has changed.
+/// Thread-safe.
+/// </summary>
+internal sealed class AccessControl
+{
+    private readonly Lock _reloading = new();
+    private readonly ConcurrentDictionary<Admission, bool> _admitted = new();
+    private readonly AccessFiles _files;
+    private readonly ILogger _logger;
+
+    /// <exception cref="GossipException">options-invalid: a file is unusable.</exception>
+    public AccessControl(MqttOptions options, TimeProvider time, ILogger logger)
+    {
+        Options = options;
+        Time = time;
+        Hashes = new(options);
+        _logger = logger;
+        _files = new(options);
+        foreach (var (address, rules) in _files.Addresses)
+        {
+            WarnOfRisks(address, rules.Options);
+        }
+    }
+
+    public MqttOptions Options { get; }
+
+    public TimeProvider Time { get; }
+
+    public HashQueue Hashes { get; }
+
+    /// <summary>A connection without a socket counts as one to the first address.</summary>
+    public Admission Begin(ClientLink link) => new(
+        this, _files.Addresses[link.Address ?? ListenAddress.TryParse(Options.Listen[0])!], link);
+
+    public void Watch(Admission admission) => _admitted.TryAdd(admission, true);
+
+    public void Forget(Admission admission) => _admitted.TryRemove(admission, out _);
+
+    public IEnumerable<NodeProblem> FindProblems() => _files.FindProblems(Time.GetUtcNow());
+
+    /// <summary>Reloads changed files, and closes the connections that have lost something.
+    /// </summary>
+    public void Reload()
+    {
+        using var scope = _reloading.EnterScope();
+        var changed = _files.All.Where(files => files.Reload()).ToList();
+        if (changed.Count == 0)
+        {
+            return;
+        }
+
+        changed.ForEach(files => _logger.Reloaded(files.Name));
+        foreach (var admission in _admitted.Keys)
+        {
+            admission.Review();
+        }
+    }
+
+    private void WarnOfRisks(ListenAddress address, AddressAccess access)
+    {
+        var needsPasswords = access.PasswordFile is not null
+            || (Options.Authenticate is not null && access.AllowsAnonymous != true);
+        if (needsPasswords && !address.HasTls && !address.IsLoopback)
+        {
+            _logger.PasswordsUnencrypted(address.Location);
+        }
+
+        if (access.TrustsUserNames)
+        {
+            _logger.UserNamesUnverified(address.Location);
+        }
+    }
+}

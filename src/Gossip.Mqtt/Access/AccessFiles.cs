@@ -1,0 +1,98 @@
+using Gossip.Actors;
+using Gossip.Mqtt.Transport;
+
+namespace Gossip.Mqtt.Access;
+
+/// <summary>The files of all addresses. One that several addresses use is read once.</summary>
+internal sealed class AccessFiles
+{
+    private readonly Dictionary<(Type, string, string?), WatchedFiles> _files = [];
+    private readonly Dictionary<ListenAddress, AddressRules> _addresses = [];
+
+    /// <exception cref="GossipException">options-invalid: a file is unusable.</exception>
+    public AccessFiles(MqttOptions options)
+    {
+        try
+        {
+            foreach (var address in options.Listen.Select(text => ListenAddress.TryParse(text)!))
+            {
+                _addresses[address] = Open(AddressAccess.Of(address, options));
+            }
+        }
+        catch (AccessFileException e)
+        {
+            throw new GossipException(
+                GossipErrorCodes.OptionsInvalid,
+                $"The MQTT listener cannot use a file. {e.Message}", e);
+        }
+    }
+
+    public IEnumerable<WatchedFiles> All => _files.Values;
+
+    public IReadOnlyDictionary<ListenAddress, AddressRules> Addresses => _addresses;
+
+    /// <summary>Describes the files that are not in use, and the lists that have expired.</summary>
+    public IEnumerable<NodeProblem> FindProblems(DateTimeOffset now) =>
+    [
+        .. from file in All
+           let error = file.Error
+           where error is not null
+           select new NodeProblem(
+               MqttProblemCodes.AccessFile,
+               $"The MQTT listener uses the previous version of a file. {error}",
+               "Correct the file. The listener then reloads it.")
+           {
+               Subject = file.Name,
+           },
+        .. from trust in All.OfType<WatchedFiles<ClientTrust>>()
+           from issuer in trust.Current.FindExpiredLists(now)
+           select new NodeProblem(
+               MqttProblemCodes.AccessFile,
+               $"The revocation list of {issuer} has expired, so the MQTT listener refuses the "
+               + "certificates of that authority.",
+               "Write a new list to the file in mqtt.client-revocations.")
+           {
+               Subject = issuer,
+           },
+    ];
+
+    private AddressRules Open(AddressAccess access) => new(access)
+    {
+        Passwords = access is { PasswordFile: { } passwords, CertificateNamesUser: false }
+            ? Watch<PasswordFile>(
+                passwords, null, () => [passwords],
+                (files, previous) => PasswordFile.Parse(files[0], previous))
+            : null,
+        Acl = access.AclFile is { } acl
+            ? Watch<AclFile>(acl, null, () => [acl], (files, _) => AclFile.Parse(files[0]))
+            : null,
+        Trust = access is { NeedsCertificate: true, Authority: { } authority }
+            ? WatchTrust(authority, access.Revocations)
+            : null,
+    };
+
+    private WatchedFiles<ClientTrust> WatchTrust(string authority, string? revocations) =>
+        revocations is null
+            ? Watch<ClientTrust>(
+                authority, null, () => ClientTrust.ListAuthorityFiles(authority),
+                (files, _) => ClientTrust.Parse(authority, files, null))
+            : Watch<ClientTrust>(
+                authority, revocations,
+                () => [revocations, .. ClientTrust.ListAuthorityFiles(authority)],
+                (files, _) => ClientTrust.Parse(authority, files.Skip(1), files[0]));
+
+    private WatchedFiles<T> Watch<T>(
+        string path, string? second, Func<IEnumerable<string>> list,
+        Func<IReadOnlyList<FileContent>, T?, T> parse)
+        where T : class
+    {
+        var key = (typeof(T), path, second);
+        if (!_files.TryGetValue(key, out var files))
+        {
+            files = new WatchedFiles<T>(second is null ? path : $"{path} or {second}", list, parse);
+            _files.Add(key, files);
+        }
+
+        return (WatchedFiles<T>)files;
+    }
+}

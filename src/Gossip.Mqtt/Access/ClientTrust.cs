@@ -1,0 +1,176 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Gossip.Mqtt.Transport;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Access;
+
+/// <summary>
+/// Validates client certificates against one version of the authorities and their revocation lists.
+/// Thread-safe.
+/// </summary>
+internal sealed class ClientTrust
+{
+    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
+    private const string NotForClients = "Its certificate is not meant for TLS clients.";
+
+    private readonly X509Certificate2Collection _authorities;
+    private readonly HashSet<string> _identities;
+    private readonly List<RevocationList>? _lists;
+    private readonly ConcurrentDictionary<string, CertificateIssuer> _issuers = new();
+    private readonly ConcurrentDictionary<string, RevocationList[]> _listsByIssuer = new();
+
+    private ClientTrust(X509Certificate2Collection authorities, List<RevocationList>? lists)
+    {
+        _authorities = authorities;
+        _identities = [.. authorities.Select(IdentityOf)];
+        _lists = lists;
+    }
+
+    /// <summary>Returns a file, or the files in a directory.</summary>
+    public static IEnumerable<string> ListAuthorityFiles(string path) => Directory.Exists(path)
+        ? Directory.EnumerateFiles(path).Where(HasTarget).Order(StringComparer.Ordinal)
+        : [path];
+
+    /// <exception cref="AccessFileException">A file is invalid.</exception>
+    public static ClientTrust Parse(
+        string path, IEnumerable<FileContent> authorityFiles, FileContent? revocations)
+    {
+        X509Certificate2Collection authorities =
+        [
+            .. authorityFiles.SelectMany(file =>
+                PemBlocks.Read(file, "CERTIFICATE", X509CertificateLoader.LoadCertificate)),
+        ];
+        if (!authorities.Any(one => one.SubjectName.Name == one.IssuerName.Name))
+        {
+            throw new AccessFileException(
+                $"{path} has no root certificate in PEM format. Add the self-signed certificate "
+                + "of the authority that issues the clients' certificates.");
+        }
+
+        return new(authorities, revocations is null ? null : ReadLists(revocations, authorities));
+    }
+
+    /// <summary>Returns the issuers whose revocation lists have all expired.</summary>
+    public IEnumerable<string> FindExpiredLists(DateTimeOffset now) => (_lists ?? [])
+        .GroupBy(list => list.Issuer).Where(lists => lists.All(list => list.ExpiresAt < now))
+        .Select(lists => lists.Key);
+
+    /// <exception cref="MqttRefusalException">The certificate is not accepted.</exception>
+    public CertificatePath Validate(
+        X509Certificate2 certificate, IEnumerable<byte[]> intermediates, DateTimeOffset now)
+    {
+        var path = BuildPath(certificate, intermediates, now);
+        var refusal = FindLoss(path) ?? FindWrongUsage(certificate) ?? FindExpiredList(path, now);
+        return refusal is null
+            ? path
+            : throw new MqttRefusalException(Reason.NotAuthorized, refusal);
+    }
+
+    /// <summary>Says why these files do not accept a path, or returns null if they do.</summary>
+    public string? FindLoss(CertificatePath path) => path switch
+    {
+        _ when !path.Authorities.All(_identities.Contains) =>
+            "The authority of its certificate is no longer in mqtt.client-authority.",
+        _ when _lists is null => null,
+        _ when ListsOf(path.Links[0].Issuer).Length == 0 =>
+            "The issuer of its certificate has no list in mqtt.client-revocations.",
+        _ when IsRevoked(path.Links[0]) => "Its certificate is revoked.",
+        _ when path.Links.Any(IsRevoked) => "An issuer of its certificate is revoked.",
+        _ => null,
+    };
+
+    /// <summary>A directory for OpenSSL keeps the link to a certificate that was deleted.</summary>
+    private static bool HasTarget(string path) =>
+        File.ResolveLinkTarget(path, returnFinalTarget: true)?.Exists != false;
+
+    private static List<RevocationList> ReadLists(
+        FileContent file, X509Certificate2Collection authorities)
+    {
+        var lists = PemBlocks.Read(file, "X509 CRL", encoded => new RevocationList(encoded));
+        if (lists.Count == 0)
+        {
+            throw new AccessFileException(
+                $"{file.Path} has no revocation list in PEM format. To convert one, use openssl "
+                + "crl -inform DER.");
+        }
+
+        // The list of an intermediate that only clients send is verified when one of them connects.
+        var known = authorities.Select(authority => authority.RawData).ToList();
+        return lists.Find(list => known.Any(list.Names) && !known.Any(list.IsSignedBy)) is { } bad
+            ? throw new AccessFileException(
+                $"{file.Path} has a revocation list that its authority {bad.Issuer} did not sign.")
+            : lists;
+    }
+
+    private static string IdentityOf(X509Certificate2 authority) => Convert.ToHexString(
+        SHA512.HashData([.. authority.SubjectName.RawData, .. authority.GetPublicKey()]));
+
+    private static string? FindWrongUsage(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509KeyUsageExtension>().All(usage =>
+            usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature)
+            || usage.KeyUsages.HasFlag(X509KeyUsageFlags.KeyAgreement))
+            ? null
+            : NotForClients;
+
+    private static string Describe(X509ChainStatusFlags flags) => flags switch
+    {
+        _ when flags.HasFlag(X509ChainStatusFlags.PartialChain)
+            || flags.HasFlag(X509ChainStatusFlags.UntrustedRoot) =>
+            "Its certificate is not from an authority in mqtt.client-authority.",
+        _ when flags.HasFlag(X509ChainStatusFlags.NotTimeValid) =>
+            "Its certificate, or that of an issuer, has expired or is not valid yet.",
+        _ when flags.HasFlag(X509ChainStatusFlags.NotValidForUsage) => NotForClients,
+        _ => $"Its certificate is invalid ({flags}).",
+    };
+
+    private CertificatePath BuildPath(
+        X509Certificate2 certificate, IEnumerable<byte[]> intermediates, DateTimeOffset now)
+    {
+        X509Certificate2[] sent = [.. intermediates.Select(X509CertificateLoader.LoadCertificate)];
+        var policy = PresentedCertificates.CreateOfflinePolicy();
+        policy.CustomTrustStore.AddRange(_authorities);
+        policy.ExtraStore.AddRange(_authorities);
+        policy.ExtraStore.AddRange(sent);
+        policy.ApplicationPolicy.Add(new(ClientAuthentication));
+        policy.VerificationTime = now.UtcDateTime;
+        using var chain = new X509Chain { ChainPolicy = policy };
+        var isValid = chain.Build(certificate);
+        var elements = chain.ChainElements.Select(element => element.Certificate).ToArray();
+        try
+        {
+            var flags = chain.ChainStatus.Aggregate(
+                X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
+            return isValid
+                ? ToPath(elements)
+                : throw new MqttRefusalException(Reason.NotAuthorized, Describe(flags));
+        }
+        finally
+        {
+            Array.ForEach([.. elements, .. sent], used => used.Dispose());
+        }
+    }
+
+    private CertificatePath ToPath(X509Certificate2[] chain)
+    {
+        // A self-signed certificate that is itself an authority is its own issuer.
+        var issuers = chain.Skip(1).DefaultIfEmpty(chain[0])
+            .Select(issuer => _issuers.GetOrAdd(IdentityOf(issuer), id => new(id, issuer.RawData)))
+            .ToList();
+        return new(
+            [.. chain.Zip(issuers, (own, issuer) => (own.SerialNumberBytes.ToArray(), issuer))],
+            [.. issuers.Select(issuer => issuer.Identity).Where(_identities.Contains)]);
+    }
+
+    private string? FindExpiredList(CertificatePath path, DateTimeOffset now) =>
+        _lists is not null && ListsOf(path.Links[0].Issuer).All(list => list.ExpiresAt < now)
+            ? "The revocation list of its certificate's issuer has expired."
+            : null;
+
+    private bool IsRevoked((byte[] Serial, CertificateIssuer Issuer) link) =>
+        ListsOf(link.Issuer).Any(list => list.Contains(link.Serial));
+
+    private RevocationList[] ListsOf(CertificateIssuer issuer) => _listsByIssuer.GetOrAdd(
+        issuer.Identity, _ => [.. _lists!.Where(list => list.IsSignedBy(issuer.Encoded))]);
+}
