@@ -49,6 +49,12 @@ public sealed class MqttKeyTests : IDisposable
         ["mqtt.start-timeout"] = ("1 h", new() { StartTimeout = TimeSpan.FromHours(1) }),
         ["mqtt.shared-ack-timeout"] = ("1 h", new() { SharedAckTimeout = TimeSpan.FromHours(1) }),
         ["mqtt.allow-plaintext"] = ("on", new() { AllowPlaintext = true }),
+        ["mqtt.password-file"] = ("a", new() { PasswordFile = "a" }),
+        ["mqtt.acl-file"] = ("a", new() { AclFile = "a" }),
+        ["mqtt.client-authority"] = ("a", new() { ClientAuthority = "a" }),
+        ["mqtt.client-revocations"] = ("a", new() { ClientRevocations = "a" }),
+        ["mqtt.client-certificate"] =
+            ("name", new() { ClientCertificate = MqttClientCertificate.Name }),
     };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-mqtt-").FullName;

@@ -10,7 +10,7 @@ internal sealed class Mosquitto(Process process, string configuration, Uri addre
 
     public Uri Address => address;
 
-    public static async Task<Mosquitto> StartAsync()
+    public static async Task<Mosquitto> StartAsync(string access = "allow_anonymous true")
     {
         var port = Ports.Find(1)[0];
         var path = Path.GetTempFileName();
@@ -18,7 +18,7 @@ internal sealed class Mosquitto(Process process, string configuration, Uri addre
         // Without duplicates, a 3.1.1 client gets the QoS of any one of its matching subscriptions.
         await File.WriteAllTextAsync(path, $"""
             listener {port} 127.0.0.1
-            allow_anonymous true
+            {access}
             allow_duplicate_messages true
             max_inflight_messages 1000
             set_tcp_nodelay true

@@ -74,6 +74,26 @@ public sealed class ConfigurationTests : IDisposable
     }
 
     [Fact]
+    public async Task The_guides_application_reads_the_files_of_Mosquitto()
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "passwd"), AccessRig.LineOf("pump-7"));
+        await File.WriteAllTextAsync(Path.Combine(_folder, "acl"), "pattern write sensors/%u/#");
+        var builder = CreateBuilder("ClientCertificate=name");
+        builder.Services.AddGossip(builder.Configuration.GetSection("Gossip"));
+        MqttPage.RegisterWithFiles(builder, _folder);
+        using var host = builder.Build();
+        await host.StartAsync();
+        using var pump = await RawClient.OpenAsync(AddressOf(host));
+
+        await pump.SendAsync(AccessRig.Connect("a", "pump-7", "pump-7"));
+        await pump.ExpectAsync<MqttConnAckPacket>();
+
+        Assert.Equal(0, await pump.PublishAsync("sensors/pump-7/a", ""));
+        Assert.Equal(0x87, await pump.PublishAsync("sensors/pump-8/a", ""));
+        await host.StopAsync();
+    }
+
+    [Fact]
     public async Task Every_mistake_in_the_section_is_named()
     {
         var builder = CreateBuilder("Ack=local", "Keep=7", "PartitionBy=topic", "TlsVersion=1.3");

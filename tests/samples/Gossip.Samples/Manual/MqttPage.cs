@@ -21,6 +21,15 @@ public static class MqttPage
         builder.Services.AddGossipMqtt();
     }
 
+    public static void RegisterWithFiles(IHostApplicationBuilder builder, string directory)
+    {
+        builder.Services.AddGossipMqtt((_, options) => options with
+        {
+            PasswordFile = Path.Combine(directory, "passwd"),
+            AclFile = Path.Combine(directory, "acl"),
+        });
+    }
+
     public static void RegisterWithPasswords(IHostApplicationBuilder builder)
     {
         builder.Services.AddGossipMqtt((services, options) => options with

@@ -1,0 +1,137 @@
+using System.Net;
+using System.Text;
+using Gossip.Mqtt.Access;
+using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Transport;
+using Gossip.Mqtt.Wire;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>The formats of the files, the query of an address and the queue for hashes.</summary>
+public sealed class AccessRuleTests
+{
+    /// <summary>
+    /// The first two are from mosquitto_passwd 2.0, and the third is from the reference library of
+    /// Argon2 with the costs and lengths of Mosquitto 2.1.
+    /// </summary>
+    [Theory]
+    [InlineData("$6$Ut6FCrrXohgceTQx$SxLHXA9+WMbVfrzCpbmwsXQ9qZbvPo65llzJPpAiQO/5PBqgA9f8HiVh9FDp2b"
+        + "vDneaoSfjcV1C1MSLQ/twssQ==")]
+    [InlineData("$7$101$fDfFKvOiecoUB2SA$p6gR8BlXtQ+w9Fhh7Aqn7ExFHLFUM08Hd/KuEEKu4Z20QNnp4zc5AJ5unr"
+        + "GHQp4xlOtlGPcj6Ad5AMnDBZQeqQ==")]
+    [InlineData("$argon2id$v=19$m=47104,t=1,p=1$gYpbEGgI2YOd9z7UO2ojdn/GFUAuXHJAsygMX2NaiHQS9cYhK0C"
+        + "P7iFWLsF25GxXAvW6THUMPdK3H6V86ujclg$ALHnmAp8CfJ7TQANkdIUE32fL/ZOrnk0eBcJRWfkLqWsv4VCCGWA"
+        + "LG8NNLlxTocQJA64YOyF5RNiI0JYBNDBbA")]
+    public void Each_format_accepts_only_its_password(string text)
+    {
+        byte[] right = [.. "secret"u8], wrong = [.. "Secret"u8];
+        var file = PasswordFile.Parse(Content($"\uFEFF# Users\r\n\r\nJörg M : {text} \r\n"));
+        var hash = file.Find("Jörg M")!;
+
+        Assert.False(hash.Verify(wrong));
+        Assert.False(hash.HasAccepted(right) || hash.HasAccepted(wrong));
+        Assert.True(hash.Verify(right));
+        Assert.True(hash.HasAccepted(right));
+        Assert.False(hash.HasAccepted(wrong));
+    }
+
+    [Theory]
+    [InlineData("secret", "must be USER:HASH")]
+    [InlineData(":secret", "must be USER:HASH")]
+    [InlineData("ann:secret", "mosquitto_passwd -U")]
+    [InlineData("ann:", "mosquitto_passwd -U")]
+    [InlineData("ann:$6$secretAA$secretAA", "incomplete or damaged")]
+    [InlineData("ann:$7$101$secret", "incomplete or damaged")]
+    [InlineData("ann:$7$0$secretAA$secretAA", "from 1 to")]
+    [InlineData("ann:$argon2id$v=19$m=999999,t=1,p=1$secretAA$secretAAsecretAAsecretAA", "262144")]
+    public void A_bad_password_line_is_named_but_not_quoted(string line, string mistake)
+    {
+        var error = Assert.Throws<AccessFileException>(
+            () => PasswordFile.Parse(Content($"# Users\r\n\r\n{line}\r\n")));
+
+        Assert.Matches($"^file, line 3: .*{mistake}", error.Message);
+        Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("user", "name is missing")]
+    [InlineData("topic", "missing or invalid")]
+    [InlineData("pattern read a#", "missing or invalid")]
+    [InlineData("topic Hall 2/#", "contains a space")]
+    [InlineData("topics a", "must begin with")]
+    public void A_bad_ACL_line_is_named(string line, string mistake) => Assert.Matches(
+        $"^file, line 3: .*{mistake}",
+        Assert.Throws<AccessFileException>(
+            () => AclFile.Parse(Content($"\uFEFFtopic a\r\n# Rights\r\n{line}\r\n"))).Message);
+
+    [Fact]
+    public void Rights_include_others_exactly_if_no_name_is_lost()
+    {
+        string[] filters =
+            ["#", "+", "a", "a/#", "a/+", "+/b", "a/b", "+/+/#", "+/#", "$s/#", "a/b/+", "a/"];
+        string[] levels = ["a", "b", "$s", "", "other"];
+        List<string> names = [.. levels];
+        for (var i = 0; names[i].Count(c => c == '/') < 3; i++)
+        {
+            names.AddRange([.. levels.Select(level => $"{names[i]}/{level}")]);
+        }
+
+        var random = new Random(1);
+        for (var round = 0; round < 2000; round++)
+        {
+            var (before, after) = (Draw(), Draw());
+            Assert.Equal(
+                names.Where(before.Allows).All(after.Allows), after.Includes(before));
+        }
+
+        AclRights Draw() => new(
+            [.. random.GetItems(filters, random.Next(5)).Select(f => (f, random.Next(3) > 0))]);
+    }
+
+    [Theory]
+    [InlineData("mqtts://0.0.0.0:1?acl-file=/a%20b/c%26d/&client-certificate=name", true)]
+    [InlineData("ws://[::1]:1?password-file=&allow-anonymous=false", true)]
+    [InlineData("mqtt://0.0.0.0:1?acl=a", false)]
+    [InlineData("mqtt://0.0.0.0:1?acl-file", false)]
+    [InlineData("mqtt://0.0.0.0:1?acl-file=a&acl-file=b", false)]
+    [InlineData("mqtt://0.0.0.0:1?allow-anonymous=maybe", false)]
+    [InlineData("mqtts://0.0.0.0:1?client-certificate=2", false)]
+    public void A_query_is_kept_or_refused(string text, bool isValid) =>
+        Assert.Equal(isValid ? text : null, ListenAddress.TryParse(text)?.ToString());
+
+    [Fact]
+    public async Task An_address_that_fills_the_queue_neither_locks_out_nor_delays_another()
+    {
+        IPEndPoint flooder = IPEndPoint.Parse("192.0.2.1:1"), other = new(IPAddress.Loopback, 1);
+        var queue = new HashQueue(threadsMax: 1, waitingMax: 4);
+        using var release = new SemaphoreSlim(0);
+        var isOnPool = new TaskCompletionSource<bool>(
+            TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = queue.RunAsync(flooder, Block, default);
+        Assert.False(await isOnPool.Task);
+        List<string> order = [];
+
+        var flood = Enumerable.Range(0, 5).Select(i => RunAsync(flooder, $"{i}")).ToArray();
+        var honest = RunAsync(other, "honest");
+        release.Release();
+
+        await Task.WhenAll([honest, .. flood[..3]]);
+        Assert.Equal(["0", "honest", "1", "2"], order);
+        await Assert.ThrowsAsync<MqttRefusalException>(() => flood[3]);
+        await Assert.ThrowsAsync<MqttRefusalException>(() => flood[4]);
+
+        bool Block()
+        {
+            isOnPool.SetResult(Thread.CurrentThread.IsThreadPoolThread);
+            return release.Wait(Brokers.Patience);
+        }
+
+        Task<bool> RunAsync(IPEndPoint client, string name) => queue.RunAsync(client, () =>
+        {
+            order.Add(name);
+            return true;
+        }, default);
+    }
+
+    private static FileContent Content(string text) => new("file", Encoding.UTF8.GetBytes(text));
+}
