@@ -8,8 +8,8 @@ public sealed record MqttOptions
 {
     /// <summary>
     /// The addresses, each as <c>IP:PORT</c> with an optional scheme: <c>mqtt://</c>,
-    /// <c>mqtts://</c>, <c>ws://</c> or <c>wss://</c>. Port 0 chooses a free port. A query overrides
-    /// the options for access at one address, such as
+    /// <c>mqtts://</c>, <c>ws://</c> or <c>wss://</c>. Port 0 chooses a free port. A query
+    /// overrides the options for access at one address, such as
     /// <c>?client-certificate=name&amp;allow-anonymous=false</c>.
     /// </summary>
     public IReadOnlyList<string> Listen { get; init; } = ["127.0.0.1:1883"];

@@ -1,3 +1,5 @@
+using System.Formats.Asn1;
+using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
@@ -102,13 +104,21 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
             throw new MqttRefusalException(Reason.NotAuthorized, "It has sent no certificate.");
         }
 
-        using var certificate = X509CertificateLoader.LoadCertificate(own);
-        _path = trust.Current.Validate(certificate, intermediates, control.Time.GetUtcNow());
-        if (!rules.Options.CertificateNamesUser)
+        try
         {
-            return null;
+            using var certificate = X509CertificateLoader.LoadCertificate(own);
+            _path = trust.Current.Validate(certificate, intermediates, control.Time.GetUtcNow());
+            return rules.Options.CertificateNamesUser ? ReadUser(certificate) : null;
         }
+        catch (Exception e) when (e is CryptographicException or AsnContentException)
+        {
+            throw new MqttRefusalException(
+                Reason.NotAuthorized, "Its certificate cannot be read.", e);
+        }
+    }
 
+    private string ReadUser(X509Certificate2 certificate)
+    {
         var user = rules.Options.Certificate == MqttClientCertificate.Name
             ? CertificateNames.CommonNameOf(certificate.SubjectName)
             : CertificateNames.SubjectOf(certificate.SubjectName);

@@ -39,7 +39,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
             Certificate = client.ClientCertificate,
             Presented = http.Features.Get<PresentedCertificates>(),
             Address = http.Features.GetRequiredFeature<ListenAddress>(),
-            Origin = http.Request.Headers.Origin,
+            Origin = IsFromDevice(http) ? null : (string?)http.Request.Headers.Origin,
             Arrivals = http.Features.Get<IArrivals>(),
             Ticket = http.Features.Get<PendingConnections.Ticket>(),
         }).ConfigureAwait(false);
@@ -49,6 +49,16 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         await Task.WhenAll(receiving, CloseAsync(socket, closing.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    /// <summary>
+    /// Libraries such as Paho send the listener's own address as the origin. No web page has that
+    /// origin, because the listener serves none, and TLS keeps others from using its name.
+    /// </summary>
+    private static bool IsFromDevice(HttpContext http) =>
+        http.Features.Get<PresentedCertificates>() is not null
+        && string.Equals(
+            http.Request.Headers.Origin, $"https://{http.Request.Headers.Host}",
+            StringComparison.OrdinalIgnoreCase);
 
     private static async Task CloseAsync(WebSocket socket, CancellationToken stop) => await socket
         .CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop).ConfigureAwait(false);

@@ -125,6 +125,22 @@ public sealed class ClientCertificateTests
     }
 
     [Fact]
+    public async Task A_required_certificate_alone_admits_a_client_and_closes_other_addresses()
+    {
+        await using var rig = new AccessRig();
+        await rig.StartAsync(OptionsOf(rig, _root.Revoke()) with
+        {
+            Listen = ["127.0.0.1:0", "mqtts://127.0.0.1:0"],
+            ClientCertificate = MqttClientCertificate.Required,
+            AclFile = null,
+        });
+        using var device = new TlsDevice(_server, _root.Issue("CN=pump"));
+
+        Assert.Equal(0, await device.ConnectAsync(rig.Listener.Addresses[1]));
+        Assert.Equal(0x86, await rig.TryAsync("pump", "pump"));
+    }
+
+    [Fact]
     public async Task An_unusable_list_or_authority_is_named()
     {
         await using var rig = new AccessRig();

@@ -18,6 +18,7 @@ internal sealed class TlsDevice(X509Certificate2 server, params X509Certificate2
     private readonly List<IDisposable> _owned = [];
     private Stream _stream = Stream.Null;
 
+    /// <summary>By default, it names the listener, as Paho's clients do.</summary>
     public string? Origin { get; init; }
 
     /// <summary>Returns the reason code of CONNACK.</summary>
@@ -72,8 +73,10 @@ internal sealed class TlsDevice(X509Certificate2 server, params X509Certificate2
     private async Task<Stream> OpenWebSocketAsync(Uri address, SslClientAuthenticationOptions tls)
     {
         var socket = Own(new ClientWebSocket());
+        var host = $"broker.example:{address.Port}";
         socket.Options.AddSubProtocol("mqtt");
-        socket.Options.SetRequestHeader("Origin", Origin);
+        socket.Options.SetRequestHeader("Host", host);
+        socket.Options.SetRequestHeader("Origin", Origin ?? $"https://{host}");
         var http = Own(
             new HttpMessageInvoker(new SocketsHttpHandler { SslOptions = tls, UseProxy = false }));
         await socket.ConnectAsync(address, http, default);
