@@ -1,3 +1,4 @@
+using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Telemetry;
@@ -24,6 +25,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private readonly ConnectionControl _control =
         new(parts.Context, link.RemoteEndPoint, link.Arrivals);
 
+    private readonly Admission _admission = parts.Access.Begin(link);
+
     private readonly PacketReader _reader = new(parts.Context.Options.MaxPacketBytes);
 
     private readonly CancellationTokenSource _abort =
@@ -37,7 +40,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         try
         {
             var (terms, revoked) = await Handshake
-                .RunAsync(link, _reader, parts.Context.Options, NoteId, link.Dismissed)
+                .RunAsync(link, _reader, _admission, parts.Context.Options, NoteId)
                 .ConfigureAwait(false);
             NameInLog(terms.Client);
             using var revocation = revoked.Register(Revoke);
@@ -51,7 +54,11 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         await SendLastPacketAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _abort.Dispose();
+    public void Dispose()
+    {
+        _admission.Dispose();
+        _abort.Dispose();
+    }
 
     /// <summary>The user name is left out, because a refused one may be a secret.</summary>
     private void NoteId(string id) => NameInLog(new("", id));
@@ -62,7 +69,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private void Revoke()
     {
         _control.DiscardWill();
-        _control.Refuse(Reason.NotAuthorized, "Its access was revoked.");
+        _control.Refuse(Reason.NotAuthorized, _admission.Loss ?? "Its access was revoked.");
     }
 
     private async Task RunSessionAsync(ConnectionTerms terms)

@@ -2,7 +2,7 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
-using Gossip.Mqtt.Topics;
+using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -115,20 +115,14 @@ internal sealed class PublishBatcher(
 
     private void RefuseName(MqttPublishPacket packet)
     {
-        const string Detail = "It may not publish under this name.";
-
-        // A bridge announces itself there at every connect, so closing would lock it out.
-        if (SystemNames.Includes(packet.Topic))
-        {
-            ReportRefusal(Reason.NotAuthorized, "It may not publish under this name in $SYS.");
-            return;
-        }
+        var detail = $"It may not publish under the name '{MqttLog.Printable(packet.Topic)}'.";
 
         // Version 3.1.1 has no negative answer, and a positive one would promise delivery.
-        var needsAnswer = packet.QualityOfServiceLevel != MqttQualityOfServiceLevel.AtMostOnce;
+        var needsAnswer = packet.QualityOfServiceLevel != MqttQualityOfServiceLevel.AtMostOnce
+            && !session.Terms.Publishing.DropsIfForbidden(packet.Topic);
         MqttRefusalException.ThrowIf(
-            needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, Detail);
-        ReportRefusal(Reason.NotAuthorized, Detail);
+            needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, detail);
+        ReportRefusal(Reason.NotAuthorized, detail);
     }
 
     private void ReportRefusal(Reason reason, string detail) =>

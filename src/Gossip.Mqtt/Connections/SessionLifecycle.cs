@@ -206,8 +206,8 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         if (terms.HasIgnoredWill)
         {
             parts.Context.Reports.ReportRefusal(
-                terms.Client, Reason.NotAuthorized,
-                "Its will is ignored, because it may not publish under that name in $SYS.");
+                session.Control.Client, Reason.NotAuthorized,
+                "Its will is ignored, because it may not publish under that name.");
         }
 
         parts.Live.Attach(session);

@@ -25,6 +25,12 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         $"A payload is larger than {options.MaxPayloadBytes} bytes. The limit is "
         + "sizes.payload-bytes-max, or mqtt.payload-bytes-max if that is lower.";
 
+    /// <summary>
+    /// Whether a forbidden message or will is dropped while the client stays, as in Mosquitto. A
+    /// bridge announces itself in $SYS at every connect, so closing would lock it out.
+    /// </summary>
+    public bool DropsIfForbidden(string name) => rights.HasAcl || SystemNames.Includes(name);
+
     public bool IsTooLarge(MqttPublishPacket packet) =>
         packet.Payload.Length > options.MaxPayloadBytes;
 
@@ -48,7 +54,7 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
             : null;
     }
 
-    /// <summary>Returns null for a will that the client may not publish under $SYS.</summary>
+    /// <summary>Returns null if the will is dropped.</summary>
     /// <exception cref="MqttRefusalException">The will is invalid or not allowed.</exception>
     public ClientMessage? ReadWill(MqttConnectPacket connect, PropertySet present)
     {
@@ -68,7 +74,7 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         MqttRefusalException.ThrowIf(IsTooLarge(packet), Reason.PacketTooLarge, TooLarge);
         var will = Read(packet, present);
         MqttRefusalException.ThrowIf(
-            will is null && !SystemNames.Includes(packet.Topic),
+            will is null && !DropsIfForbidden(packet.Topic),
             Reason.NotAuthorized, "The client may not publish under the name of its will.");
         return will;
     }

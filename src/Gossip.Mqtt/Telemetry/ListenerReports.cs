@@ -94,9 +94,7 @@ internal sealed class ListenerReports(ILogger logger, TimeProvider time)
     {
         if (subject is not null && Interlocked.Exchange(ref _hasReportedNameless, 1) == 0)
         {
-            // An author can put anything into the header.
-            var shown = subject.Take(MqttNames.SubjectBytesMax).Where(c => !char.IsControl(c));
-            logger.SubjectIsNoName(message, string.Concat(shown));
+            logger.SubjectIsNoName(message, MqttLog.Printable(subject));
         }
     }
 

@@ -8,6 +8,11 @@ internal static partial class MqttLog
 {
     public const string Category = "Gossip.Mqtt";
 
+    /// <summary>Makes a name that anybody may have chosen safe and short enough for the log.
+    /// </summary>
+    public static string Printable(string name) =>
+        string.Concat(name.Take(MqttNames.SubjectBytesMax).Where(c => !char.IsControl(c)));
+
     [LoggerMessage(1020, LogLevel.Information, "MQTT clients can connect at {address}.")]
     public static partial void Listening(this ILogger logger, string address);
 
@@ -18,14 +23,14 @@ internal static partial class MqttLog
         Exception? error);
 
     [LoggerMessage(
-        EventId = 1070,
+        EventId = 1080,
         Message = "The MQTT client {client} has connected, with a {session} session and a "
             + "keep-alive of {keepAlive} s.")]
     public static partial void Connected(
         this ILogger logger, LogLevel level, object? client, string session, int keepAlive);
 
     [LoggerMessage(
-        EventId = 1071, Message = "The MQTT client {client} has disconnected ({reason}).")]
+        EventId = 1081, Message = "The MQTT client {client} has disconnected ({reason}).")]
     public static partial void Disconnected(
         this ILogger logger, LogLevel level, object? client, string reason);
 
