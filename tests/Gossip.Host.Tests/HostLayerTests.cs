@@ -19,7 +19,7 @@ public sealed partial class HostLayerTests
         "Commands",
         "Commands/Messaging Commands/Topics Commands/Operating Commands/Diagnosing Commands/Local",
         "Commands/Common",
-        "Demo Doctor Node",
+        "Demo Doctor Import Node",
         "Server Client",
         "Server/Listening Server/Access",
         "Server/Reloading",

@@ -11,6 +11,7 @@ namespace Gossip.Host.Contracts;
 [JsonSerializable(typeof(WorkResultShape))]
 [JsonSerializable(typeof(DemoReport))]
 [JsonSerializable(typeof(ConfigShape))]
+[JsonSerializable(typeof(ImportShape))]
 [JsonSerializable(typeof(FindingsShape))]
 [JsonSerializable(typeof(TokensShape))]
 [JsonSerializable(typeof(StoreFileShape))]

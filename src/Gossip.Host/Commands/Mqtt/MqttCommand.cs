@@ -10,5 +10,6 @@ internal static class MqttCommand
             "Manages MQTT clients and retained messages, and imports from Mosquitto.",
             "gossip mqtt clients"))
     {
+        MqttImportCommand.Create(),
     };
 }

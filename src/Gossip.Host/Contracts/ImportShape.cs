@@ -1,0 +1,30 @@
+using System.Text.Json.Serialization;
+
+namespace Gossip.Host.Contracts;
+
+/// <summary>JSON output of <c>gossip mqtt import</c>.</summary>
+/// <param name="Complete">Whether every MQTT listener was carried over.</param>
+/// <param name="Output">The file that was written, or null.</param>
+/// <param name="Configuration">The HOCON text.</param>
+/// <param name="Notes">What was not carried over, and what differs.</param>
+internal sealed record ImportShape(
+    bool Complete, string? Output, string Configuration, ImportNote[] Notes);
+
+/// <summary>A note on a line of Mosquitto's configuration, or on the whole file.</summary>
+internal sealed record ImportNote(
+    ImportNoteKind Kind, string File, int? Line, string? Setting, string Reason);
+
+[JsonConverter(typeof(JsonStringEnumConverter<ImportNoteKind>))]
+internal enum ImportNoteKind
+{
+    /// <summary>A listener is not in the result.</summary>
+    [JsonStringEnumMemberName("left-out")]
+    LeftOut,
+
+    /// <summary>A setting is not in the result.</summary>
+    [JsonStringEnumMemberName("dropped")]
+    Dropped,
+
+    [JsonStringEnumMemberName("remark")]
+    Remark,
+}

@@ -1,0 +1,29 @@
+namespace Gossip.Host.Import;
+
+/// <summary>A file of Mosquitto that the node reads where it is.</summary>
+internal static class ImportedFile
+{
+    /// <summary>Returns the absolute path, and notes what keeps a node from using it.</summary>
+    public static string? PathOf(MosquittoLine? line, IMachine machine, ImportNotes notes)
+    {
+        if (line is null)
+        {
+            return null;
+        }
+
+        var path = line.ToPath(machine.WorkingDirectory);
+        if (path != line.Value)
+        {
+            notes.Remark(line,
+                $"The relative path was resolved to {path}. If Mosquitto runs in another "
+                + "directory, import from there.");
+        }
+
+        if (machine.FindProblem(line.Name, path) is { } problem)
+        {
+            notes.Remark(line, $"The node does not start until it can use this file: {problem}");
+        }
+
+        return path;
+    }
+}

@@ -1,0 +1,102 @@
+namespace Gossip.Host.Import;
+
+/// <summary>Carries Mosquitto's limits over, as far as the node's ranges allow.</summary>
+internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
+{
+    private const long KiB = 1024;
+    private const long Day = 24 * 3600;
+
+    /// <summary>It leaves room for a message's name and properties in an entry.</summary>
+    private const long PayloadBytesMax = 900 * KiB;
+
+    public IEnumerable<ImportedSetting> Map(IEnumerable<MosquittoSection> listeners) =>
+        [.. MapConnections([.. listeners]), .. MapSessions(), .. MapPayloads()];
+
+    /// <summary>In Mosquitto, zero and negative numbers mean that there is no limit.</summary>
+    private static (MosquittoLine Line, long Value)? LimitIn(MosquittoSection section, string name)
+    {
+        var line = section[name];
+        return line?.ToNumber(int.MinValue) is > 0 and long value ? (line!, value) : null;
+    }
+
+    private (MosquittoLine Line, long Value)? Lowest(params string[] names) =>
+        names.Select(name => LimitIn(broker, name)).MinBy(limit => limit?.Value);
+
+    private IEnumerable<ImportedSetting> MapConnections(MosquittoSection[] listeners)
+    {
+        var limits = listeners.Select(listener => LimitIn(listener, "max_connections"))
+            .OfType<(MosquittoLine Line, long Value)>().ToArray();
+        var lowest = Lowest("global_max_connections", "global_max_clients");
+        var sum = limits.Sum(limit => limit.Value);
+        var isEachLimited = limits.Length > 0 && limits.Length == listeners.Length;
+        if (isEachLimited && (lowest is null || sum < lowest.Value.Value))
+        {
+            lowest = (limits[0].Line, sum);
+        }
+
+        foreach (var (line, _) in limits.Where(_ => listeners.Length > 1))
+        {
+            notes.Drop(line, "The node has one limit for all addresses, mqtt.connections-max"
+                + (isEachLimited ? ", which is at most the sum of these limits." : "."));
+        }
+
+        if (lowest is var (source, value))
+        {
+            yield return new("mqtt.connections-max", Clamp(source, value, 1, KiB * KiB, "clients"));
+        }
+    }
+
+    private IEnumerable<ImportedSetting> MapSessions()
+    {
+        const string Expiry = "mqtt.session-expiry-max";
+        yield return broker["persistent_client_expiration"] is { } expiry
+            ? new(Expiry, Duration(Clamp(expiry, expiry.ToSeconds(), 1, 3650 * Day, "seconds")))
+            : new(Expiry, "3650 d", "Mosquitto keeps the sessions of absent clients forever.");
+
+        if (LimitIn(broker, "max_queued_bytes") is var (queue, bytes))
+        {
+            yield return new("mqtt.queue-bytes-max", Clamp(queue, bytes, KiB, 240 * KiB, "bytes"));
+        }
+
+        if (LimitIn(broker, "max_keepalive") is (var keepAlive, < ushort.MaxValue and var seconds))
+        {
+            notes.Remark(keepAlive, "The node applies this limit only to clients of MQTT 5.");
+            var allowed = Clamp(keepAlive, seconds, 1, 18 * 3600, "seconds");
+            yield return new("mqtt.keep-alive-max", Duration(allowed));
+        }
+    }
+
+    private IEnumerable<ImportedSetting> MapPayloads()
+    {
+        const string NodeLimit = "sizes.payload-bytes-max";
+        if (Lowest("message_size_limit", "max_packet_size") is not var (line, limit))
+        {
+            yield return new(NodeLimit, PayloadBytesMax,
+                "Mosquitto accepts larger messages than this, which is the most for a node.");
+            yield break;
+        }
+
+        if (line.Name is "max_packet_size")
+        {
+            notes.Remark(line, "The node applies this limit to the payload, not to the packet.");
+        }
+
+        // Session records must fit into the node's limit, so it is never lowered.
+        var bytes = Clamp(line, limit, 1, PayloadBytesMax, "bytes");
+        yield return new(bytes > 256 * KiB ? NodeLimit : "mqtt.payload-bytes-max", bytes);
+    }
+
+    private static string Duration(long seconds) =>
+        seconds % Day == 0 ? $"{seconds / Day} d" : $"{seconds} s";
+
+    private long Clamp(MosquittoLine line, long value, long min, long max, string unit)
+    {
+        var result = Math.Clamp(value, min, max);
+        if (result != value)
+        {
+            notes.Remark(line, $"The limit is {result} {unit}, the nearest that the node allows.");
+        }
+
+        return result;
+    }
+}

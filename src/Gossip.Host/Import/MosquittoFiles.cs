@@ -1,0 +1,57 @@
+using Gossip.Actors.Storage;
+using Gossip.Host.Output;
+
+namespace Gossip.Host.Import;
+
+/// <summary>Reads a mosquitto.conf and the files that it includes.</summary>
+internal static class MosquittoFiles
+{
+    private const string Extension = ".conf";
+
+    /// <exception cref="CommandException">usage: a file is unreadable or invalid.</exception>
+    public static MosquittoConfiguration Read(string path, string workingDirectory) =>
+        new(path, Parse(path), line => Include(line, workingDirectory));
+
+    private static IReadOnlyList<MosquittoLine> Parse(string path)
+    {
+        try
+        {
+            var text = SavedText.Decode(File.ReadAllBytes(path), isStrict: false);
+            return MosquittoParser.Parse(path, text);
+        }
+        catch (Exception e) when (
+            e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw CommandException.Usage(Directory.Exists(path)
+                ? $"'{path}' is a directory. Specify the file mosquitto.conf."
+                : $"The file '{path}' cannot be read: {e.Message}");
+        }
+    }
+
+    private static IReadOnlyList<MosquittoLine>[] Include(
+        MosquittoLine line, string workingDirectory)
+    {
+        try
+        {
+            return
+            [
+                .. Directory.GetFiles(line.ToPath(workingDirectory))
+                    .Where(IsIncluded)
+                    .OrderBy(SortKey, StringComparer.Ordinal)
+                    .Select(Parse),
+            ];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw line.Error($"The directory of include_dir cannot be read: {e.Message}");
+        }
+    }
+
+    private static bool IsIncluded(string path) =>
+        path.EndsWith(Extension, StringComparison.Ordinal) && Path.GetFileName(path) != Extension;
+
+    /// <summary>Mosquitto orders each character as A, a, B, b before it looks at the next.
+    /// </summary>
+    private static string SortKey(string path) => string.Concat(
+        path.Select(c => $"{(char.IsAsciiLetterLower(c) ? char.ToUpperInvariant(c) : c)}{c}"));
+}

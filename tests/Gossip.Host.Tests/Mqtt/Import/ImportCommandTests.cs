@@ -1,0 +1,126 @@
+using System.Text.Json;
+using Gossip.Tests;
+
+namespace Gossip.Host.Tests.Mqtt.Import;
+
+/// <summary>Runs <c>gossip mqtt import</c> on real files.</summary>
+[Row("G37")]
+public sealed class ImportCommandTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("gossip-import-").FullName;
+
+    [Fact]
+    public async Task The_layout_of_Debian_is_imported_in_the_order_of_Mosquitto()
+    {
+        var main = Write("mosquitto.conf", $"""
+            pid_file /run/mosquitto/mosquitto.pid
+            persistence true
+            include_dir {_folder}/conf.d
+            """);
+        Write("conf.d/b.conf", "listener 4 127.0.0.1\ninclude_dir /missing");
+        Write("conf.d/B.conf", "listener 3 127.0.0.1");
+        Write("conf.d/a.conf", "listener 2 127.0.0.1\nallow_anonymous true");
+        Write("conf.d/10.conf", "listener 1 127.0.0.1");
+        Write("conf.d/c.conf", "max_qos 1");
+        Write("conf.d/README", "This is no setting.");
+        var output = Path.Combine(_folder, "node.conf");
+
+        var (code, printed, notes) = await ImportAsync(main, "--output", output);
+
+        Assert.Equal((0, ""), (code, printed));
+        Assert.Equal(0, (await InProcess.RunAsync("check", output)).Code);
+        var text = await File.ReadAllTextAsync(output);
+        Assert.Equal([1, 2, 3, 4], ImportRun.Read(text).Mqtt.Listen.Select(a => a.EndPoint.Port));
+        string[] dropped =
+        [
+            "mosquitto.conf, line 1: pid_file: ", "b.conf, line 2: include_dir: ",
+            "c.conf, line 1: max_qos: It belongs to no",
+        ];
+        Assert.All(dropped, note => Assert.Contains(note, notes, StringComparison.Ordinal));
+        Assert.Contains($"# - {main}, line 1:", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_result_is_the_same_however_the_file_was_saved()
+    {
+        const string Text = "# Küche\n\n  listener\t1884  127.0.0.1 \nallow_anonymous true\n";
+        var path = Write("mosquitto.conf", Text);
+        var expected = await ImportAsync(path);
+
+        Assert.Contains("\"mqtt://127.0.0.1:1884\"", expected.Output, StringComparison.Ordinal);
+        foreach (var bytes in SavedForms.Of(Text))
+        {
+            await File.WriteAllBytesAsync(path, bytes);
+            Assert.Equal(expected, await ImportAsync(path));
+        }
+    }
+
+    [Fact]
+    public async Task An_existing_file_is_not_replaced()
+    {
+        var path = Write("mosquitto.conf", "persistence true");
+
+        var (code, _, error) = await ImportAsync(path, "--output", path);
+
+        Assert.Equal((1, "persistence true"), (code, await File.ReadAllTextAsync(path)));
+        Assert.Contains("already exists", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_listener_that_is_left_out_fails_the_command_also_with_JSON()
+    {
+        var path = Write("mosquitto.conf", "listener 1884 127.0.0.1\nplugin /security.so");
+
+        var text = await ImportAsync(path);
+        var json = await ImportAsync(path, "--json");
+
+        Assert.Equal((1, 1), (text.Code, json.Code));
+        Assert.Contains(
+            "line 2: plugin: The listener on port 1884 is left out.", text.Error,
+            StringComparison.Ordinal);
+        var result = JsonElement.Parse(json.Output);
+        var note = result.GetProperty("notes")[0];
+        Assert.False(result.GetProperty("complete").GetBoolean());
+        Assert.Equal(text.Output, result.GetProperty("configuration").GetString());
+        Assert.Equal(
+            ["left-out", path, "2", "plugin"],
+            "kind file line setting".Split(' ').Select(name => $"{note.GetProperty(name)}"));
+    }
+
+    [Fact]
+    public async Task A_missing_directory_is_reported_with_its_line()
+    {
+        var path = Write("mosquitto.conf", $"\ninclude_dir {_folder}/missing");
+
+        var (code, output, error) = await ImportAsync(path);
+
+        Assert.Equal((2, ""), (code, output));
+        Assert.StartsWith($"gossip: {path}, line 2: ", error, StringComparison.Ordinal);
+    }
+
+    [ShellFact("command -v chmod")]
+    public async Task A_key_that_others_can_read_is_reported_with_the_remedy()
+    {
+        var (certificate, key) = MqttRig.WriteCertificate(_folder);
+        var path = Write("mosquitto.conf", $"certfile {certificate}\nkeyfile {key}");
+        using var shell = new Shell();
+        await shell.RunAsync($"chmod 644 '{key}'");
+
+        var (_, _, error) = await ImportAsync(path);
+
+        Assert.Matches("line 2: keyfile: The node does not start .* chmod 6", error);
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private static Task<(int Code, string Output, string Error)> ImportAsync(
+        params string[] arguments) => InProcess.RunAsync(["mqtt", "import", .. arguments]);
+
+    private string Write(string name, string text)
+    {
+        var path = Path.Combine(_folder, name);
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        File.WriteAllText(path, text);
+        return path;
+    }
+}

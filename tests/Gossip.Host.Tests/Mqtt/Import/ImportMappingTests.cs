@@ -1,0 +1,202 @@
+using Gossip.Host.Contracts;
+using Gossip.Host.Import;
+using Gossip.Host.Output;
+using Gossip.Tests;
+
+namespace Gossip.Host.Tests.Mqtt.Import;
+
+/// <summary>Checks which settings a node gets for those of Mosquitto.</summary>
+[Row("G37")]
+public sealed class ImportMappingTests
+{
+    private const string Open = "allow_anonymous true;";
+    private const string Tls = "certfile /s.crt;keyfile /s.key;";
+
+    [Theory]
+    [InlineData("", "mqtt://127.0.0.1:1883 mqtt://[::1]:1883")]
+    [InlineData("listener 1884", "mqtt://[::]:1884")]
+    [InlineData("listener 1884 # plain", "mqtt://[::]:1884")]
+    [InlineData("listener 1884;socket_domain ipv4", "mqtt://0.0.0.0:1884")]
+    [InlineData("listener 1884 0.0.0.0;listener 1884 ::", "mqtt://[::]:1884")]
+    [InlineData("listener 1884 localhost;socket_domain ipv6", "mqtt://[::1]:1884")]
+    [InlineData("bind_address broker.example.org", "mqtt://192.0.2.7:1883")]
+    [InlineData("port 1;listener 2 ::1;protocol websockets", "mqtt://[::]:1 ws://[::1]:2")]
+    [InlineData("listener 2 ::1;port 1", "mqtt://[::]:1 mqtt://[::1]:2")]
+    [InlineData("listener 1 ::1;protocol websockets;" + Tls, "wss://[::1]:1")]
+    [InlineData(Tls + "listener 1 ::1", "mqtts://[::]:1883 mqtt://[::1]:1")]
+    [InlineData("max_connections -1;listener 1 ::1", "mqtt://[::1]:1")]
+    [InlineData("listener 1883;listener 9883;protocol http_api;http_dir /d", "mqtt://[::]:1883")]
+    public void The_node_listens_where_Mosquitto_does(string text, string addresses)
+    {
+        var imported = new ImportRun { HasIPv6 = true }.Import(Open + text);
+
+        Assert.Equal(addresses.Split(' '), ImportRun.AddressesOf(imported));
+        Assert.True(imported.IsComplete);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("password_file /p", false)]
+    [InlineData("password_file /p;allow_anonymous true", true)]
+    [InlineData("listener 1;password_file /p", false)]
+    [InlineData("listener 1;allow_anonymous 1", true)]
+    [InlineData("password_file /p;" + Open + "listener 1;allow_anonymous false", false)]
+    [InlineData("password_file /p;" + Open + "listener 1;listener_allow_anonymous false", false)]
+    [InlineData("password_file /p;" + Open + "listener 1;use_username_as_clientid true", false)]
+    public void Anonymous_clients_are_admitted_only_if_every_version_admits_them(
+        string text, bool areAdmitted)
+    {
+        var mqtt = ImportRun.Read(ImportWriter.Write(ImportRun.Of(text))).Mqtt;
+
+        Assert.Single(mqtt.Listen);
+        Assert.Equal(areAdmitted, mqtt.AllowAnonymous);
+    }
+
+    [Theory]
+    [InlineData("plugin /dynamic_security.so;plugin_opt_config_file /d.json", "plugin")]
+    [InlineData("auth_plugin /a.so", "auth_plugin")]
+    [InlineData("plugin_use dynsec", "plugin_use")]
+    [InlineData("psk_hint h;psk_file /k", "psk_hint")]
+    [InlineData("mount_point site/", "mount_point")]
+    [InlineData("bind_interface eth0", "bind_interface")]
+    [InlineData("websockets_origin https://example.org", "websockets_origin")]
+    [InlineData("enable_proxy_protocol 2", "enable_proxy_protocol")]
+    [InlineData("certfile /s.crt", "certfile")]
+    [InlineData("certfile /other.crt;keyfile /other.key", "certfile")]
+    [InlineData(Tls + "require_certificate true", "require_certificate")]
+    [InlineData(Tls + "cafile /ca;use_identity_as_username true", "use_identity_as_username")]
+    [InlineData(Tls + "require_certificate true;capath /mixed", "capath")]
+    [InlineData("password_file /p;acl_file /ids;use_username_as_clientid true",
+        "use_username_as_clientid")]
+    [InlineData("allow_anonymous false", "allow_anonymous")]
+    [InlineData("socket_domain ipv6", "listener")]
+    public void A_listener_that_would_be_more_open_is_left_out(string text, string setting)
+    {
+        var run = new ImportRun { HasIPv6 = true };
+        run.Files["/ids"] = "pattern write sensors/%c";
+        run.Files["/mixed/0123abcd.0"] = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END";
+        run.Files["/mixed/retired.pem"] = "-----BEGIN CERTIFICATE-----\nBBBB\n-----END";
+
+        var imported = run.Import(
+            $"per_listener_settings true;listener 1 ::1;{Open}{Tls}listener 2;{Open}{text}");
+
+        Assert.Equal(["mqtts://[::1]:1"], ImportRun.AddressesOf(imported));
+        Assert.Equal(setting, imported.Notes.Single(n => n.Kind == ImportNoteKind.LeftOut).Setting);
+        Assert.False(imported.IsComplete);
+    }
+
+    [Theory]
+    [InlineData(Open + "listener 1;listener 2;plugin /p.so", "4 plugin")]
+    [InlineData(Open + "listener 1;global_plugin /p.so", "3 global_plugin")]
+    [InlineData(Open + "clientid_prefixes secure-;listener 1", "2 clientid_prefixes")]
+    [InlineData(Open + "retain_available 0", "2 retain_available")]
+    [InlineData(Open + "listener 1;listener 2;pasword_file /p", "4 pasword_file")]
+    [InlineData(Open + "listener 0 /run/mosquitto.sock", "2 listener")]
+    [InlineData(Open + "listener 1 unknown.example.org", "2 listener")]
+    [InlineData(Open + "listener 1;port 2;max_connections 5", "4 max_connections")]
+    [InlineData("listener 1 127.0.0.1", "1 listener")]
+    [InlineData("allow_anonymous false", "1 allow_anonymous")]
+    [InlineData("per_listener_settings true;" + Open + "listener 1", "3 listener")]
+    public void Nothing_listens_if_no_listener_can_be_carried_over(string text, string cause)
+    {
+        var imported = ImportRun.Of(text);
+
+        Assert.Empty(ImportRun.AddressesOf(imported));
+        Assert.Equal([cause], ImportRun.NotesOf(imported, ImportNoteKind.LeftOut));
+    }
+
+    [Fact]
+    public void Settings_that_differ_between_listeners_are_in_their_addresses()
+    {
+        var imported = ImportRun.Of($"""
+            per_listener_settings true
+            listener 1;acl_file /acl;password_file a&b
+            listener 2;acl_file /acl;{Open}
+            listener 3;acl_file /acl;{Tls}tls_version tlsv1.3
+            cafile /ca;crlfile /crl;require_certificate true;use_subject_as_username true
+            """);
+        var settings = imported.Settings.ToDictionary(s => s.Key, s => s.Value);
+
+        Assert.Equal(
+            [
+                "mqtt://0.0.0.0:1?password-file=/work%20dir/a%26b",
+                "mqtt://0.0.0.0:2?allow-anonymous=true",
+                "mqtts://0.0.0.0:3",
+            ],
+            ImportRun.AddressesOf(imported));
+        Assert.Equal(
+            ["/acl", "subject", "/ca", "/crl", "1.3"],
+            "acl-file client-certificate client-authority client-revocations tls-version"
+                .Split(' ').Select(key => settings[$"mqtt.{key}"]));
+        Assert.DoesNotContain("mqtt.allow-anonymous", settings);
+        Assert.DoesNotContain("mqtt.password-file", settings);
+    }
+
+    [Theory]
+    [InlineData("", "mqtt.log-connections", "True")]
+    [InlineData("connection_messages false", "mqtt.log-connections", "False")]
+    [InlineData("", "mqtt.session-expiry-max", "3650 d")]
+    [InlineData("persistent_client_expiration 2m", "mqtt.session-expiry-max", "60 d")]
+    [InlineData("persistent_client_expiration 99y", "mqtt.session-expiry-max", "3650 d")]
+    [InlineData("message_size_limit 0", "sizes.payload-bytes-max", "921600")]
+    [InlineData("message_size_limit 500000", "sizes.payload-bytes-max", "500000")]
+    [InlineData("message_size_limit 5000;max_packet_size 900", "mqtt.payload-bytes-max", "900")]
+    [InlineData("max_keepalive 120", "mqtt.keep-alive-max", "120 s")]
+    [InlineData("max_keepalive 65535", "mqtt.keep-alive-max", null)]
+    [InlineData("max_queued_bytes 1000000", "mqtt.queue-bytes-max", "245760")]
+    [InlineData("listener 1;max_connections 5;listener 2", "mqtt.connections-max", null)]
+    [InlineData("port 1;max_connections 5;listener 2;max_connections 7", "mqtt.connections-max",
+        "12")]
+    [InlineData("max_connections 5;global_max_clients 3", "mqtt.connections-max", "3")]
+    public void Limits_are_carried_over(string text, string key, string? value) => Assert.Equal(
+        value, ImportRun.Of(Open + text).Settings.SingleOrDefault(s => s.Key == key)?.Value
+            .ToString());
+
+    [Fact]
+    public void Each_setting_that_is_not_carried_over_is_listed_without_its_value()
+    {
+        var imported = ImportRun.Of($"""
+            {Open}persistence true;pid_file /p;max_qos 1
+            listener 1;crlfile /crl;max_qos 2
+            connection cloud;remote_password hunter2;bridge_psk hunter2;auth_opt_pass hunter2
+            """);
+
+        Assert.Equal(
+            [
+                "3 pid_file", "4 max_qos", "6 crlfile", "8 connection", "9 remote_password",
+                "10 bridge_psk", "11 auth_opt_pass",
+            ],
+            ImportRun.NotesOf(imported, ImportNoteKind.Dropped));
+        Assert.DoesNotContain("hunter2", ImportWriter.Write(imported), StringComparison.Ordinal);
+        Assert.True(imported.IsComplete);
+    }
+
+    [Theory]
+    [InlineData("listener")]
+    [InlineData("listener 70000")]
+    [InlineData("port http")]
+    [InlineData("allow_anonymous yes")]
+    [InlineData("protocol ws")]
+    [InlineData("persistent_client_expiration 14")]
+    [InlineData("message_size_limit 1MB")]
+    [InlineData("per_listener_settings true")]
+    [InlineData("pump-7:$7$101$hunter2")]
+    public void An_invalid_line_is_reported_with_its_number(string line)
+    {
+        var error = Assert.Throws<CommandException>(() => ImportRun.Of($"{Open}# Note;;{line}"));
+
+        Assert.StartsWith("m.conf, line 4: ", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_path_stays_text_in_values_and_comments()
+    {
+        const string Name = "a\"\\ ${HOME} # \r\u001b[2J\u2028\té }";
+
+        var text = ImportWriter.Write(ImportRun.Of($"password_file {Name}"));
+
+        Assert.Equal($"/work dir/{Name}", ImportRun.Read(text).Mqtt.PasswordFile);
+        Assert.DoesNotContain(text, c => c is '\r' or '\u001b' or '\u2028');
+    }
+}
