@@ -78,7 +78,7 @@ internal sealed partial class AccessMapping(
                 "use_identity_as_username" => "name",
                 _ => "subject",
             },
-            ClientAuthority = Checked(listener["cafile"]) ?? PathOf(listener["capath"]),
+            ClientAuthority = Checked(listener["cafile"] ?? listener["capath"]),
             ClientRevocations = Checked(listener["crlfile"]),
         };
     }

@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using Gossip.Host.Output;
+using Gossip.Mqtt.Transport;
 
 namespace Gossip.Host.Import;
 
@@ -70,12 +72,11 @@ internal sealed class ConfigurationMapping
             from key in AccessKeys
             let value = key.ValueIn(listener.Access)
             where value is not null && CommonValueOf(key) is null
-            select $"{key.Name}={(value is string text ? Encode(text) : "true")}");
-        return $"{listener.Scheme}://{listener.EndPoint}{(query is "" ? "" : "?")}{query}";
+            select $"{key.Name}={Uri.EscapeDataString(value as string ?? "true")}");
+        var overrides = query is "" ? AddressQuery.Empty
+            : AddressQuery.TryParse(query) ?? throw new UnreachableException();
+        return $"{listener.Scheme}://{listener.EndPoint}{overrides}";
     }
-
-    private static string Encode(string path) =>
-        string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
 
     private IEnumerable<ImportedSetting> MapTls()
     {
@@ -164,9 +165,13 @@ internal sealed class ConfigurationMapping
     {
         foreach (var listener in _listeners.Where(listener => listener.Scheme is "ws" or "wss"))
         {
-            _notes.Remark(listener.Source["protocol"],
-                "Web pages that are not on loopback may need an entry in mqtt.origins, unless they "
-                + "send a password and anonymous clients are refused.");
+            if (listener.Access is not
+                { AllowAnonymous: false, ClientCertificate: null or "required" })
+            {
+                _notes.Remark(listener.Source["protocol"],
+                    "Web pages that are not on loopback need an entry in mqtt.origins, unless the "
+                    + "password file verifies them.");
+            }
         }
 
         if (_listeners.Exists(listener => !listener.Access.IsOpen))

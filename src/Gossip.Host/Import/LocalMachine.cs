@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Gossip.Actors.Storage;
+using Gossip.Mqtt.Access;
 
 namespace Gossip.Host.Import;
 
@@ -44,14 +45,28 @@ internal sealed class LocalMachine : IMachine
     {
         try
         {
-            _ = setting is "keyfile" ? PrivateFile.Read(path, KeyBytesMax) : File.ReadAllText(path);
+            Load(setting, path);
             return null;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (
+            e is IOException or UnauthorizedAccessException or AccessFileException)
         {
             return e.Message;
         }
     }
+
+    /// <summary>Reads a file with the code that a node uses for it.</summary>
+    private static void Load(string setting, string path) => _ = setting switch
+    {
+        "keyfile" => PrivateFile.Read(path, KeyBytesMax),
+        "password_file" => PasswordFile.Parse(Read(path)),
+        "acl_file" => AclFile.Parse(Read(path)),
+        "cafile" or "capath" =>
+            ClientTrust.Parse(path, ClientTrust.ListAuthorityFiles(path).Select(Read), null),
+        _ => (object)Read(path),
+    };
+
+    private static FileContent Read(string path) => new(path, File.ReadAllBytes(path));
 
     private static T? OrNull<T>(Func<T> read)
         where T : class

@@ -98,6 +98,19 @@ public sealed class ImportCommandTests : IDisposable
         Assert.StartsWith($"gossip: {path}, line 2: ", error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Invalid_lines_of_the_password_and_ACL_files_are_reported()
+    {
+        var passwords = Write("passwords", "# Devices\npump-7");
+        var acl = Write("acl", "user pump-7\n\ntopik a");
+        var path = Write("mosquitto.conf", $"password_file {passwords}\nacl_file {acl}");
+
+        var (_, _, error) = await ImportAsync(path);
+
+        Assert.Contains($"{passwords}, line 2: ", error, StringComparison.Ordinal);
+        Assert.Contains($"{acl}, line 3: ", error, StringComparison.Ordinal);
+    }
+
     [ShellFact("command -v chmod")]
     public async Task A_key_that_others_can_read_is_reported_with_the_remedy()
     {
