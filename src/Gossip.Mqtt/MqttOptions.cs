@@ -8,8 +8,8 @@ public sealed record MqttOptions
 {
     /// <summary>
     /// The addresses, each as <c>IP:PORT</c> with an optional scheme: <c>mqtt://</c>,
-    /// <c>mqtts://</c>, <c>ws://</c> or <c>wss://</c>. Port 0 chooses a free port. A query overrides
-    /// the options for access at one address, such as
+    /// <c>mqtts://</c>, <c>ws://</c> or <c>wss://</c>. Port 0 chooses a free port. A query
+    /// overrides the options for access at one address, such as
     /// <c>?client-certificate=name&amp;allow-anonymous=false</c>.
     /// </summary>
     public IReadOnlyList<string> Listen { get; init; } = ["127.0.0.1:1883"];
@@ -167,7 +167,16 @@ public sealed record MqttOptions
     /// </summary>
     public TimeSpan SharedAckTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>
+    /// Logs every connect, disconnect and refusal with its reason as information. By default, these
+    /// are debug messages, because clients could otherwise fill the log.
+    /// </summary>
+    public bool LogConnections { get; init; }
+
     internal TimeSpan HeartbeatInterval => NodeTimeout / 10;
+
+    /// <summary>How often subscribers get the values under $SYS that have changed.</summary>
+    internal TimeSpan FigureInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The pause between two looks at the files for access.</summary>
     internal TimeSpan ReloadInterval { get; init; } = TimeSpan.FromSeconds(1);

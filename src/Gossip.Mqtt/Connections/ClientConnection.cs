@@ -1,6 +1,8 @@
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
+using Gossip.Mqtt.Telemetry;
+using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
@@ -38,9 +40,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         try
         {
             var (terms, revoked) = await Handshake
-                .RunAsync(link, _reader, _admission, parts.Context, link.Dismissed)
+                .RunAsync(link, _reader, _admission, parts.Context.Options, NoteId)
                 .ConfigureAwait(false);
-            _control.Client = terms.Client;
+            NameInLog(terms.Client);
             using var revocation = revoked.Register(Revoke);
             await RunSessionAsync(terms).ConfigureAwait(false);
         }
@@ -58,6 +60,12 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         _abort.Dispose();
     }
 
+    /// <summary>The user name is left out, because a refused one may be a secret.</summary>
+    private void NoteId(string id) => NameInLog(new("", id));
+
+    private void NameInLog(ClientKey client) =>
+        _control.Client = new ClientLabel(client, link.RemoteEndPoint);
+
     private void Revoke()
     {
         _control.DiscardWill();
@@ -66,6 +74,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
 
     private async Task RunSessionAsync(ConnectionTerms terms)
     {
+        parts.Context.Reports.Input.Add(packets: 1, terms.ConnectBytes);
         var screen = new ConnectScreen(parts, _control, link.Input);
         var stored = await screen.AdmitAsync(terms, link.Dismissed).ConfigureAwait(false);
         _control.Closing.ThrowIfCancellationRequested();
@@ -92,7 +101,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private async Task OpenAsync(
         SessionLifecycle lifecycle, ConnectionTerms terms, ConnectScreen screen)
     {
-        var (_, options, time, _) = parts.Context;
+        var (_, options, time, reports) = parts.Context;
         using var late = new CancellationTokenSource(options.ConnectTimeout, time);
         using var stop =
             CancellationTokenSource.CreateLinkedTokenSource(_control.Closing, late.Token);
@@ -103,6 +112,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
             var packets =
                 await lifecycle.OpenAsync(terms, screen, stop.Token).ConfigureAwait(false);
             Array.ForEach(packets, Write);
+            reports.ReportConnect(_control.Client, lifecycle.HasResumed, terms.KeepAlive);
         }
         catch (OperationCanceledException) when (late.IsCancellationRequested)
         {
@@ -118,7 +128,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         var sender = new PacketSender(parts, session, link.Output);
         var recover = lifecycle.RecoverIfPausedAsync;
         var publishes = new PublishBatcher(parts, session, sender, recover, _abort.Token);
-        var input = new PacketInput(parts.Context.Time, _control, link.Input, _reader, recover);
+        var input = new PacketInput(parts.Context, _control, link.Input, _reader, recover);
         var receiver =
             new PacketReceiver(session, input, sender, publishes, new(parts, session, sender));
         _control.NoteActivity();
@@ -134,6 +144,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
             _control.Fail(e);
         }
 
+        parts.Context.Reports.ReportDisconnect(
+            _control.Client, _control.CloseReason!.Value, receiver.HasDisconnected);
         _abort.CancelAfter(CloseTimeout);
         await publishes.CloseAsync().ConfigureAwait(false);
         sender.Finish();
@@ -157,5 +169,9 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         await link.Input.CopyToAsync(Stream.Null, _abort.Token).ConfigureAwait(false);
     }
 
-    private void Write(MqttPacket packet) => Codec.Write(link.Output, packet, _reader.IsVersion5);
+    private void Write(MqttPacket packet)
+    {
+        var bytes = Codec.Write(link.Output, packet, _reader.IsVersion5);
+        parts.Context.Reports.Output.Add(packets: 1, bytes);
+    }
 }

@@ -2,7 +2,6 @@ using System.IO.Pipelines;
 using System.Security.Cryptography;
 using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Sessions;
-using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
@@ -14,29 +13,24 @@ internal static class Handshake
 {
     /// <exception cref="MqttRefusalException">The client is refused.</exception>
     public static async Task<(ConnectionTerms Terms, CancellationToken Revoked)> RunAsync(
-        ClientLink link, PacketReader reader, Admission admission, ListenerContext context,
-        CancellationToken stop)
+        ClientLink link, PacketReader reader, Admission admission, MqttOptions options,
+        Action<string> noteId)
     {
+        var stop = link.Dismissed;
         var packet = await ReadFirstAsync(link.Input, reader, stop).ConfigureAwait(false);
         var connect = (MqttConnectPacket)packet.Content;
         ConnectionTerms.Check(connect);
         var id = connect.ClientId.Length > 0
             ? connect.ClientId
             : RandomNumberGenerator.GetHexString(23, lowercase: true);
+        noteId(id);
         var credentials = new MqttCredentials(id, connect.Username, connect.Password)
         {
             RemoteEndPoint = link.RemoteEndPoint,
             Certificate = link.Certificate,
         };
         var access = await admission.AdmitAsync(credentials, stop).ConfigureAwait(false);
-        var terms = new ConnectionTerms(packet, reader.IsVersion5, id, access, context.Options);
-        if (connect.WillFlag && terms.Will is null)
-        {
-            context.Reports.ReportRefusal(
-                terms.Client, Reason.NotAuthorized, PublishRules.ForbiddenWill);
-        }
-
-        return (terms, access.Revoked);
+        return (new(packet, reader.IsVersion5, id, access, options), access.Revoked);
     }
 
     private static async Task<ClientPacket> ReadFirstAsync(

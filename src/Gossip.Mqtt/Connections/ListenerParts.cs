@@ -29,7 +29,7 @@ internal sealed class ListenerParts
         ListenerContext context, PeerWatch peers, ListenerTopic topic, ListenerTopic clientsTopic,
         Bookmark end, StartAt clientsEnd)
     {
-        var silence = new ListenerSilence(context.Time);
+        Silence = new(context.Time);
         _peers = peers;
         Context = context;
         Topic = topic;
@@ -39,6 +39,7 @@ internal sealed class ListenerParts
         };
         _retained = new(context, topic, () => Quota.HasAuthenticated);
         Writer = new(topic, _retained);
+        Figures = new(this, () => _retained.Count);
         Messages = new(context, topic);
         Records = new(context, clientsTopic);
         Clients = new(context.Options.MaxConnections);
@@ -55,8 +56,8 @@ internal sealed class ListenerParts
         _queueSaver = new(context, Messages, queues, Records);
         Queues = new(context, topic.Values.Topic, Messages, queues, _queueSaver);
         Shared = new(context, topic.Values.Topic, peers);
-        Directory = new(context, Records, Clients, Roster, Quota, silence, peers);
-        _settler = new(context, Records, Wills, Directory, Clients, silence, Gate, Pauses);
+        Directory = new(context, Records, Clients, Roster, Quota, Silence, peers);
+        _settler = new(context, Records, Wills, Directory, Clients, Silence, Gate, Pauses);
         _upkeep = new(Clients, Records, Live, Pauses);
         Restarts = new(context, Messages, clientsTopic, Records, Directory, peers);
         _stalled = new(Clients, context.Options.MaxStalledBytes);
@@ -71,6 +72,8 @@ internal sealed class ListenerParts
     public MessageStore Messages { get; }
 
     public MessageWriter Writer { get; }
+
+    public FigureSource Figures { get; }
 
     public WillPublisher Wills { get; }
 
@@ -101,6 +104,8 @@ internal sealed class ListenerParts
     public RecordQuota Quota { get; }
 
     public SessionDirectory Directory { get; }
+
+    public ListenerSilence Silence { get; }
 
     /// <summary>Opens both topics, and catches up with the node's peers.</summary>
     public static async Task<ListenerParts> OpenAsync(
@@ -159,6 +164,9 @@ internal sealed class ListenerParts
             Repeat("check connections", tick, _ => CheckConnections()),
             Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),
             Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
+            Repeat(
+                "save the details of clients", ConnectionUpkeep.DetailsInterval,
+                _upkeep.SaveDetailsAsync),
             Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
             Repeat(
                 "write its heartbeat", Context.Options.HeartbeatInterval,

@@ -2,6 +2,7 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Wire;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
@@ -45,6 +46,7 @@ internal sealed class PublishBatcher(
         if (write is not null && !isRepeat)
         {
             batch.Writes.Add(new(message!, write, answer));
+            sender.Bridge?.Add(batch.Writes[^1]);
         }
 
         if (answer is not null)
@@ -104,27 +106,27 @@ internal sealed class PublishBatcher(
 
         if (message is null)
         {
-            var qos = packet.QualityOfServiceLevel;
-            RefuseName(
-                needsAnswer: qos != MqttQualityOfServiceLevel.AtMostOnce && !rules.DropsForbidden);
+            RefuseName(packet);
             return (null, Reason.NotAuthorized);
         }
 
         return (message, Reason.Success);
     }
 
-    private void RefuseName(bool needsAnswer)
+    private void RefuseName(MqttPublishPacket packet)
     {
-        const string Detail = "It may not publish under this name.";
+        var detail = $"It may not publish under the name '{MqttLog.Printable(packet.Topic)}'.";
 
         // Version 3.1.1 has no negative answer, and a positive one would promise delivery.
+        var needsAnswer = packet.QualityOfServiceLevel != MqttQualityOfServiceLevel.AtMostOnce
+            && !session.Terms.Publishing.DropsIfForbidden(packet.Topic);
         MqttRefusalException.ThrowIf(
-            needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, Detail);
-        ReportRefusal(Reason.NotAuthorized, Detail);
+            needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, detail);
+        ReportRefusal(Reason.NotAuthorized, detail);
     }
 
     private void ReportRefusal(Reason reason, string detail) =>
-        parts.Context.Reports.ReportRefusal(session.Terms.Client, reason, detail);
+        parts.Context.Reports.ReportRefusal(session.Control.Client, reason, detail);
 
     /// <summary>Refuses a message for which there was no room.</summary>
     private void RefuseWrite(PendingWrite write)
@@ -195,7 +197,13 @@ internal sealed class PublishBatcher(
                     batch.Writes.ForEach(write => write.DateBack(since));
                 }
 
+                if (sender.Bridge is { } bridge)
+                {
+                    await bridge.DateBackOutdatedAsync(batch.Writes, abort).ConfigureAwait(false);
+                }
+
                 await parts.Writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
+                sender.Bridge?.NoteStored(batch.Writes);
                 var refused = batch.Writes.FindAll(write => write.Refusal is not null);
                 refused.ForEach(RefuseWrite);
                 parts.Context.Reports.Received.Add(batch.Writes.Count - refused.Count);

@@ -23,11 +23,14 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     /// <summary>The ids to release, until the packets for that have been returned.</summary>
     private ushort[] _toRelease = [];
 
+    public bool HasResumed => _resumed is not null;
+
     /// <summary>Sets the claim's session, and returns the first packets for the client.</summary>
     public async Task<MqttPacket[]> OpenAsync(
         ConnectionTerms terms, ConnectScreen screen, CancellationToken stop)
     {
         var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
+        parts.Context.Reports.IncompleteHandovers.Add(reach == Reach.Complete ? 0 : 1);
         var previous = await screen.CheckAsync(terms, stop).ConfigureAwait(false);
         MqttRefusalException.ThrowIf(
             !parts.Quota.Admits(terms, previous), Reason.QuotaExceeded, RecordQuota.Refusal);
@@ -142,6 +145,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             Expiry = terms.Expiry,
             Will = terms.Will,
             WillDelay = terms.WillDelay,
+            Details = new(_claim.Control.Address, terms.ProtocolLevel, terms.KeepAlive),
         };
         var kept =
             await parts.Messages.ResumeSubscriptionsAsync(resumed, stop).ConfigureAwait(false);
@@ -149,6 +153,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         {
             HasUsedQos2 = resumed?.HasUsedQos2 == true,
             IsPersistent = own.IsPersistent,
+            BridgeConnection = terms.IsBridge ? connection : null,
         };
         var (start, missed) = subscriptions.WantsStored
             ? await parts.Queues.FindStartAsync(resumed!, stop).ConfigureAwait(false)
@@ -170,7 +175,12 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         state.AddCorrections(
             await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
         _toRelease = state.Open(terms.ReceiveMaximum, unfinished);
-        var session = new ActiveSession(context, _claim.Control, terms, state, record);
+        var session = new ActiveSession(context, _claim.Control, terms, state, record)
+        {
+            Previous = terms.IsBridge && previous is not null
+                ? (previous.SeenAt, previous.DisconnectedAt)
+                : null,
+        };
         session.ReportMissed(missed);
         return session;
     }
@@ -193,12 +203,19 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             session.ReconnectIfItLacks(later);
         }
 
+        if (terms.HasIgnoredWill)
+        {
+            parts.Context.Reports.ReportRefusal(
+                session.Control.Client, Reason.NotAuthorized,
+                "Its will is ignored, because it may not publish under that name.");
+        }
+
         parts.Live.Attach(session);
         await Task.WhenAll(SharedFiltersOf(session).Where(terms.MaySubscribe)
             .Select(filter => parts.Shared.JoinAsync(session, filter))).ConfigureAwait(false);
         var releases = _toRelease.Select(id => new MqttPubRelPacket { PacketIdentifier = id });
         _toRelease = [];
-        return [terms.ToConnAck(isSessionPresent: _resumed is not null), .. releases];
+        return [terms.ToConnAck(isSessionPresent: HasResumed), .. releases];
     }
 
     private async Task CloseAsync(ActiveSession session, TimeSpan expiry, CancellationToken stop)
@@ -214,7 +231,14 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             return;
         }
 
+        // With QoS 0, a bridge acknowledges nothing, but it has got what preceded an orderly end.
         var control = _claim.Control;
+        if (session.Terms.IsBridge && !session.State.Subscriptions.WantsStored
+            && control.CloseReason is Reason.Success or Reason.ServerShuttingDown)
+        {
+            control.NoteActivity();
+        }
+
         var current = session.NextRecord(parts.Live.Place);
         var (record, isWillDue) = SessionRules.Close(
             current with { SeenAt = control.WaitingSince ?? current.SeenAt }, parts.Context.Now,

@@ -14,6 +14,9 @@ internal sealed class ClientRegistry(int connectionsMax)
 
     public int Count => _count;
 
+    /// <summary>The most clients that have been connected at the same time.</summary>
+    public int HighestCount { get; private set; }
+
     public ActiveSession[] ListSessions()
     {
         lock (_gate)
@@ -31,8 +34,9 @@ internal sealed class ClientRegistry(int connectionsMax)
     }
 
     /// <summary>Gives a client id to a connection, and ends the earlier one.</summary>
+    /// <remarks>An operator also gets the id if the listener is full.</remarks>
     /// <exception cref="MqttRefusalException">The listener is full or is stopping.</exception>
-    public Claim Add(ClientKey client, ConnectionControl control)
+    public Claim Add(ClientKey client, ConnectionControl control, bool isByOperator = false)
     {
         Claim claim;
         Claim? earlier;
@@ -41,14 +45,16 @@ internal sealed class ClientRegistry(int connectionsMax)
             MqttRefusalException.ThrowIf(
                 _isClosed, Reason.ServerShuttingDown, "The listener is stopping.");
             MqttRefusalException.ThrowIf(
-                !_claims.TryGetValue(client, out earlier) && _count >= connectionsMax,
+                !_claims.TryGetValue(client, out earlier) && _count >= connectionsMax
+                    && !isByOperator,
                 Reason.QuotaExceeded, "The listener has reached MaxConnections.");
             claim = new(client, control, earlier?.Released.Task ?? Task.CompletedTask);
             _claims[client] = claim;
             _count = _claims.Count;
+            HighestCount = Math.Max(HighestCount, _count);
         }
 
-        earlier?.Control.TakeOver();
+        earlier?.Control.TakeOver(isByOperator);
         return claim;
     }
 

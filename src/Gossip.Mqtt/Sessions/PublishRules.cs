@@ -16,8 +16,6 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
     /// <summary>Each alias keeps a name in memory while the client is connected.</summary>
     public const ushort AliasesMax = 16;
 
-    public const string ForbiddenWill = "The client may not publish under the name of its will.";
-
     private string?[]? _aliases;
 
     /// <summary>Messages without properties share their headers while the QoS stays.</summary>
@@ -27,8 +25,11 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         $"A payload is larger than {options.MaxPayloadBytes} bytes. The limit is "
         + "sizes.payload-bytes-max, or mqtt.payload-bytes-max if that is lower.";
 
-    /// <summary>Whether a forbidden message or will is dropped, and the client stays.</summary>
-    public bool DropsForbidden => rights.HasAcl;
+    /// <summary>
+    /// Whether a forbidden message or will is dropped while the client stays, as in Mosquitto. A
+    /// bridge announces itself in $SYS at every connect, so closing would lock it out.
+    /// </summary>
+    public bool DropsIfForbidden(string name) => rights.HasAcl || SystemNames.Includes(name);
 
     public bool IsTooLarge(MqttPublishPacket packet) =>
         packet.Payload.Length > options.MaxPayloadBytes;
@@ -48,7 +49,7 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         MqttRefusalException.ThrowIf(
             Encoding.UTF8.GetByteCount(packet.Topic) > options.MaxNameBytes,
             Reason.NameInvalid, "A topic name is longer than mqtt.name-bytes-max.");
-        return rights.Allows(packet.Topic)
+        return rights.Allows(packet.Topic) && !SystemNames.IsReadOnly(packet.Topic)
             ? ClientMessage.Of(packet, present, HeadersOf(packet, present))
             : null;
     }
@@ -73,7 +74,8 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         MqttRefusalException.ThrowIf(IsTooLarge(packet), Reason.PacketTooLarge, TooLarge);
         var will = Read(packet, present);
         MqttRefusalException.ThrowIf(
-            will is null && !DropsForbidden, Reason.NotAuthorized, ForbiddenWill);
+            will is null && !DropsIfForbidden(packet.Topic),
+            Reason.NotAuthorized, "The client may not publish under the name of its will.");
         return will;
     }
 

@@ -9,14 +9,16 @@ namespace Gossip.Mqtt.Transport;
 /// <summary>Turns a WebSocket request on any path into a <see cref="ClientLink"/>.</summary>
 internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvider time)
 {
-    private const string SubProtocol = "mqtt";
+    /// <summary>Clients of MQTT 3.1 ask for the second one.</summary>
+    private static readonly string[] SubProtocols = ["mqtt", "mqttv3.1"];
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
 
     public async Task HandleAsync(HttpContext http)
     {
         if (!http.WebSockets.IsWebSocketRequest
-            || !http.WebSockets.WebSocketRequestedProtocols.Contains(SubProtocol))
+            || Array.Find(SubProtocols, http.WebSockets.WebSocketRequestedProtocols.Contains)
+                is not { } subProtocol)
         {
             http.Response.StatusCode = StatusCodes.Status400BadRequest;
             await http.Response.WriteAsync("Open a WebSocket with the subprotocol mqtt.\n")
@@ -25,7 +27,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         }
 
         using var socket =
-            await http.WebSockets.AcceptWebSocketAsync(SubProtocol).ConfigureAwait(false);
+            await http.WebSockets.AcceptWebSocketAsync(subProtocol).ConfigureAwait(false);
         using var closing = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
 
         // Canceling a read would abort the WebSocket before DISCONNECT is sent, hence the pipe.
@@ -39,7 +41,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
             Certificate = client.ClientCertificate,
             Presented = http.Features.Get<PresentedCertificates>(),
             Address = http.Features.GetRequiredFeature<ListenAddress>(),
-            Origin = http.Request.Headers.Origin,
+            Origin = IsFromDevice(http) ? null : (string?)http.Request.Headers.Origin,
             Arrivals = http.Features.Get<IArrivals>(),
             Ticket = http.Features.Get<PendingConnections.Ticket>(),
         }).ConfigureAwait(false);
@@ -49,6 +51,16 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
         await Task.WhenAll(receiving, CloseAsync(socket, closing.Token))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
+
+    /// <summary>
+    /// Libraries such as Paho send the listener's own address as the origin. No web page has that
+    /// origin, because the listener serves none, and TLS keeps others from using its name.
+    /// </summary>
+    private static bool IsFromDevice(HttpContext http) =>
+        http.Features.Get<PresentedCertificates>() is not null
+        && string.Equals(
+            http.Request.Headers.Origin, $"https://{http.Request.Headers.Host}",
+            StringComparison.OrdinalIgnoreCase);
 
     private static async Task CloseAsync(WebSocket socket, CancellationToken stop) => await socket
         .CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, stop).ConfigureAwait(false);

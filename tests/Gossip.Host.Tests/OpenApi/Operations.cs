@@ -15,7 +15,7 @@ internal static class Operations
         {
             ("Messages", Messages), ("Topics", Topics), ("Subscriptions", Subscriptions),
             ("Groups", Groups), ("Entities", Entities), ("Policies", Policies), ("Peers", Peers),
-            ("Latest", Latest), ("Node", Node),
+            ("Latest", Latest), ("Mqtt", Mqtt), ("Node", Node),
         }
         from operation in tag.Operations
         select operation with { Tag = tag.Name };
@@ -134,6 +134,14 @@ internal static class Operations
         },
         new($"POST {Topic}/latest/snapshot", "snapshotLatest", "Writes a snapshot now."),
         new($"GET {Topic}/latest/values", "listLatest", "Lists a page of keys with their values."),
+        new($"POST {Topic}/latest/values", "writeLatest", "Writes or deletes several keys.")
+        {
+            Details = "The body is a batch as in a publish. Each line has the header gossip-key, "
+                + "and can have gossip-deleted and gossip-version.",
+            Accepts = ["application/x-ndjson"],
+            Answer = typeof(LatestReceiptsShape),
+            Failure = (504, typeof(AcksMissingShape), "Too few peers stored the writes in time."),
+        },
         new($"GET {Topic}/latest/values/{{key}}", "getLatest", "Reads the value of a key."),
         new($"PUT {Topic}/latest/values/{{key}}", "putLatest", "Writes the value of a key.")
         {
@@ -202,6 +210,16 @@ internal static class Operations
         new("GET /trust/{did}", "getTrust", "Explains the trust in an identity."),
         With<AttestShape>("POST /trust", "attest", "Attests trust in an identity."),
         new("DELETE /trust/{did}", "withdrawAttestation", "Withdraws this node's attestation."),
+    ];
+
+    private static Operation[] Mqtt =>
+    [
+        new("GET /mqtt/clients", "listMqttClients", "Lists a page of all nodes' MQTT clients."),
+        new("GET /mqtt/client", "getMqttClient", "Shows an MQTT client with its subscriptions."),
+        new("POST /mqtt/client/disconnect", "disconnectMqttClient",
+            "Closes the connection of an MQTT client, at any node."),
+        new("POST /mqtt/client/delete-session", "deleteMqttSession",
+            "Disconnects an MQTT client and deletes its session."),
     ];
 
     private static Operation[] Peers =>

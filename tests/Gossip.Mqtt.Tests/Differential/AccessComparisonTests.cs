@@ -74,7 +74,7 @@ public sealed class AccessComparisonTests
             + "O=Example, L=Town, S=State, DC=example, C=DE");
         var subject = CertificateNames.SubjectOf(client.SubjectName);
         await using var rig = new AccessRig();
-        using var mosquitto = await Mosquitto.StartAsync($"""
+        using var mosquitto = await Mosquitto.StartAsync(access: $"""
             cafile {rig.Write("root", root.ExportCertificatePem())}
             certfile {rig.Write("server", server.ExportCertificatePem())}
             keyfile {rig.Write("key", server.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem())}
@@ -98,7 +98,7 @@ public sealed class AccessComparisonTests
         var passwords = rig.Write(
             "passwords", LineOf("bob", "earlier") + string.Concat(users.Select(u => LineOf(u))));
         using var mosquitto = await Mosquitto.StartAsync(
-            $"allow_anonymous true\nacl_file {acl}\n"
+            access: $"allow_anonymous true\nacl_file {acl}\n"
             + (hasPasswords ? $"password_file {passwords}" : ""));
         await rig.StartAsync(Brokers.Defaults with
         {

@@ -71,9 +71,10 @@ public sealed class MosquittoGuideTests
         gossip() {
             local run=(dotnet '{{AppContext.BaseDirectory}}gossip.dll' "$@")
             case $1 in
-                seed) export GOSSIP_LISTEN=127.0.0.1:0 GOSSIP_MQTT_START_TIMEOUT='100 ms' ;;
-                member) export GOSSIP_API=127.0.0.1:0 GOSSIP_MQTT_START_TIMEOUT='2 m'
-                    run+=(--mqtt 127.0.0.1:$second) ;;
+                seed) export GOSSIP_LISTEN=127.0.0.1:0 GOSSIP_MQTT_START_TIMEOUT='100 ms'
+                    run+=(--api $GOSSIP_API) ;;
+                member) export GOSSIP_MQTT_START_TIMEOUT='2 m'
+                    run+=(--api 127.0.0.1:0 --mqtt 127.0.0.1:$second) ;;
                 *) "${run[@]}"; return ;;
             esac
             GOSSIP_TIMES_STOP_TIMEOUT='1 m' exec "${run[@]}"
@@ -83,9 +84,9 @@ public sealed class MosquittoGuideTests
         touch passwords
         echo PASSWORD > admin.password
         for user in admin bridge pump-7; do mosquitto_passwd -b passwords $user PASSWORD; done
-        printf '%s\n' 'user admin' 'topic #' 'user bridge' 'topic readwrite #' \
-            'pattern write sensors/%u' 'pattern read commands/%u' > acl
-        printf '%s\n' "user $(id -un)" 'include_dir conf.d' > mosquitto.conf
+        printf '%s\n' 'user admin' 'topic #' 'topic read $SYS/#' 'user bridge' \
+            'topic readwrite #' 'pattern write sensors/%u' 'pattern read commands/%u' > acl
+        printf '%s\n' "user $(id -un)" 'sys_interval 1' 'include_dir conf.d' > mosquitto.conf
         printf '%s\n' "listener $real 127.0.0.1" 'password_file passwords' 'acl_file acl' \
             > conf.d/local.conf
         systemctl start mosquitto

@@ -21,6 +21,7 @@ public sealed class SameClientsTests : IDisposable
 
         user admin
         topic #
+        topic read $SYS/#
 
         user alice
         topic readwrite plant/#
@@ -208,6 +209,7 @@ public sealed class SameClientsTests : IDisposable
         Write("mosquitto.conf", $"""
             user {Environment.UserName}
             set_tcp_nodelay true
+            sys_interval 1
             per_listener_settings true
             include_dir {_shell.Folder}/conf.d
             """);
