@@ -21,12 +21,12 @@ public sealed class MqttGuideTests
         shell.Enter($$"""
             seed=127.0.0.1:{{ports[0]}} port1={{ports[1]}} port2={{ports[2]}}
             gossip() {
-                export GOSSIP_API=127.0.0.1:0 GOSSIP_MQTT_START_TIMEOUT='2 m'
+                export GOSSIP_MQTT_START_TIMEOUT='2 m'
                 case $1 in
                     seed) export GOSSIP_LISTEN=$seed GOSSIP_MQTT_ACKS=always ;;
                     member) export GOSSIP_BOOTSTRAP=$seed ;;
                 esac
-                exec dotnet '{{AppContext.BaseDirectory}}gossip.dll' "$@"
+                exec dotnet '{{AppContext.BaseDirectory}}gossip.dll' "$@" --api 127.0.0.1:0
             }
             """);
         shell.Enter(blocks[1]);

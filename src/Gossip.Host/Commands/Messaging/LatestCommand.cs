@@ -81,7 +81,7 @@ internal static class LatestCommand
             {
                 await call.ShowAsync<LatestValueShape>(
                     new(HttpMethod.Get, path),
-                    value => call.Terminal.Print(TextOf(value, call.Terminal)));
+                    value => call.Terminal.Print(LatestText.Of(value, call.Terminal)));
                 return ExitCode.Done;
             }
             catch (CommandException e) when (e.Code == "latest-key-unknown")
@@ -137,7 +137,7 @@ internal static class LatestCommand
                 var shown = await call.ShowAsync<LatestPageShape>(
                     new(HttpMethod.Get, $"{path}&after-key={Uri.EscapeDataString(after)}"),
                     page => Array.ForEach(page.Values, value =>
-                        call.Terminal.PrintItem(LineOf(value, call.Terminal))));
+                        call.Terminal.PrintItem(LatestText.LineOf(value, call.Terminal))));
                 after = shown.Next;
             }
 
@@ -219,22 +219,6 @@ internal static class LatestCommand
 
     private static string LineOf(LatestChangeShape change, Terminal terminal) =>
         terminal.IsJson ? ApiJson.Text(change)
-        : change.Current is { } value ? $"put\t{LineOf(value, terminal)}"
-        : $"delete\t{EscapeTabs(change.Key)}";
-
-    public static string LineOf(LatestValueShape value, Terminal terminal) =>
-        $"{EscapeTabs(value.Key)}\t{TextOf(value, terminal)}";
-
-    private static string EscapeTabs(string key) =>
-        key.Replace("\t", @"\x09", StringComparison.Ordinal);
-
-    private static string TextOf(LatestValueShape value, Terminal terminal)
-    {
-        if (value.Data is null)
-        {
-            terminal.Warn("Values that are not UTF-8 are printed in Base64; --json marks them.");
-        }
-
-        return value.Data ?? value.Base64!;
-    }
+        : change.Current is { } value ? $"put\t{LatestText.LineOf(value, terminal)}"
+        : $"delete\t{LatestText.EscapeTabs(change.Key)}";
 }

@@ -52,7 +52,7 @@ internal static class RetainedCommand
             await foreach (var value in values)
             {
                 terminal.PrintItem(
-                    terminal.IsJson ? ApiJson.Text(value) : LatestCommand.LineOf(value, terminal));
+                    terminal.IsJson ? ApiJson.Text(value) : LatestText.LineOf(value, terminal));
             }
 
             return ExitCode.Done;
