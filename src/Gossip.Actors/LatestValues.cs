@@ -84,6 +84,17 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         return topic.View.FindWinner(key)?.Version;
     }
 
+    public async ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default)
+    {
+        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
+        return topic.View.FindWinner(key) is { } winner
+            ? new(
+                SlotText.Format(winner.Dot, winner.Index), winner.Version, winner.IsDeletion,
+                new LatestValue<ReadOnlyMemory<byte>>(winner, default).Headers)
+            : null;
+    }
+
     public async Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
         CancellationToken cancellationToken = default)

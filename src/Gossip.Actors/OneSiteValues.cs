@@ -40,6 +40,10 @@ internal sealed class OneSiteValues<T>(
         string key, CancellationToken cancellationToken = default) => new(
         CallAsync((values, stop) => values.GetVersionAsync(key, stop).AsTask(), cancellationToken));
 
+    public ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default) => new(CallAsync(
+        (values, stop) => values.GetWinningWriteAsync(key, stop).AsTask(), cancellationToken));
+
     public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
         CancellationToken cancellationToken = default) => CallAsync(

@@ -146,6 +146,10 @@ public sealed record MqttOptions
     /// <summary>How often subscribers get the values under $SYS that have changed.</summary>
     internal TimeSpan FigureInterval { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>The unit of time in which the listener waits for a bridge's retained messages.
+    /// </summary>
+    internal TimeSpan BridgeInterval { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>Null unless <see cref="MaxPayloadBytes"/> was set.</summary>
     internal int? OwnPayloadLimit { get; init; }
 

@@ -36,6 +36,10 @@ internal sealed class HostedLatestValues<T>(
         string key, CancellationToken cancellationToken = default) =>
         new(ReadAsync((open, stop) => open.GetVersionAsync(key, stop).AsTask(), cancellationToken));
 
+    public ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default) => new(ReadAsync(
+        (open, stop) => open.GetWinningWriteAsync(key, stop).AsTask(), cancellationToken));
+
     public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
         CancellationToken cancellationToken = default) =>

@@ -1,111 +1,256 @@
+using System.Collections.Immutable;
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
+using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 
 namespace Gossip.Mqtt.Connections;
 
 /// <summary>Makes both sides of a bridge that has connected end with the newer values.</summary>
 /// <remarks>
-/// A bridge subscribes, and then publishes all of its retained messages, whatever their age. If the
-/// listener sent its own at the same time, the two sides would swap the values that differ. So the
-/// bridge goes first. Its values lose to those that were written here while it was away, and it is
-/// then sent the retained messages that it has not replaced.
+/// A bridge subscribes, and then publishes all of its retained messages, whatever their age. Such a
+/// copy loses to a write that the bridge is not known to have received. If the copy wins, but has
+/// crossed an older value on its way to the bridge, it is sent back. The session's lock guards all
+/// state.
 /// </remarks>
-internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session)
+internal sealed class BridgeReturn(ListenerParts parts, ActiveSession session, BridgeReplay replay)
 {
-    /// <summary>A bridge that always has new values must not wait for its messages forever.
-    /// </summary>
-    private const int PausesMax = 5;
+    /// <summary>The headers of a value that is sent back, which No Local must not stop.</summary>
+    private static readonly ImmutableDictionary<string, string> WithoutPublisher =
+        ImmutableDictionary<string, string>.Empty.Add(MqttHeaders.Qos, "1");
 
-    /// <summary>No packet marks the end of the bridge's retained messages, but a pause does.
-    /// </summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private readonly long _start = parts.Context.Time.GetTimestamp();
+    private readonly BridgeProgress _progress = new(session.Terms.KeepAlive);
 
-    private readonly HashSet<PendingWrite> _unstored = [];
-    private bool _isOver;
-    private bool _hasNews;
+    /// <summary>The names of the values that were sent during the replay.</summary>
+    private readonly HashSet<string> _sent = [];
 
-    /// <summary>Whether the listener's retained messages must wait. It needs the session's lock.
-    /// </summary>
-    public bool HoldsRetained => !_isOver || _unstored.Count > 0;
+    /// <summary>The names whose value may differ, and whether a copy has lost to it.</summary>
+    private readonly Dictionary<string, bool> _doubted = [];
 
-    /// <summary>Waits for the end of the bridge's retained messages. It never fails.</summary>
+    /// <summary>The retained messages of the replay that are being stored.</summary>
+    private readonly List<PendingWrite> _storing = [];
+
+    private Task<ResolvedStart?>? _received;
+    private bool _isStoring;
+    private bool _isCorrecting;
+
+    private bool IsReplayStored => replay.IsOver && _storing.Count == 0;
+
+    private TimeSpan Now => parts.Context.Time.GetElapsedTime(_start);
+
+    /// <summary>Follows the time until the connection closes. It never fails.</summary>
     public async Task RunAsync()
     {
-        var pauses = 0;
-        do
+        var closing = session.Control.Closing;
+        while (true)
         {
-            await Task.Delay(Pause, parts.Context.Time, session.Control.Closing)
+            await Task.Delay(parts.Context.Options.BridgeInterval, parts.Context.Time, closing)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-        while (!TryEnd(isLastChance: ++pauses == PausesMax));
-
-        session.Wake();
-    }
-
-    /// <summary>Notes a message that has arrived. It needs the session's lock.</summary>
-    public void Add(PendingWrite write)
-    {
-        if (!_isOver && write.Message.IsRetained)
-        {
-            _unstored.Add(write);
-            _hasNews = true;
-        }
-    }
-
-    /// <summary>Lets each outdated value lose to the current one. Subscribers still get both.
-    /// </summary>
-    public async Task DateBackOutdatedAsync(List<PendingWrite> writes, CancellationToken stop)
-    {
-        foreach (var write in FindUnstored(writes))
-        {
-            if (await FindMissedVersionAsync(write.Message.Name, stop).ConfigureAwait(false)
-                is { } missed)
+            if (closing.IsCancellationRequested)
             {
-                write.LoseTo(missed);
+                return;
+            }
+
+            EndInterval();
+            AdvanceCursor();
+        }
+    }
+
+    public void NoteAnyPacket()
+    {
+        using var scope = session.Gate.EnterScope();
+        replay.NoteAnyPacket();
+    }
+
+    /// <summary>Keeps the copies in a batch from replacing values. Subscribers still get them.
+    /// </summary>
+    public async Task ProtectValuesAsync(List<PendingWrite> writes, CancellationToken stop)
+    {
+        foreach (var copy in BeginStoring(writes))
+        {
+            await ProtectValueAsync(copy, stop).ConfigureAwait(false);
+        }
+    }
+
+    public void NoteStored()
+    {
+        using var scope = session.Gate.EnterScope();
+        foreach (var write in _storing)
+        {
+            if (write.HasLost || _sent.Contains(write.Message.Name))
+            {
+                Doubt(write.Message.Name, write.HasLost);
             }
         }
+
+        _storing.Clear();
+        _isStoring = false;
     }
 
-    public void NoteStored(List<PendingWrite> writes)
+    /// <summary>Call it with the session's lock.</summary>
+    public void NoteSent(Outbound sent)
     {
-        using var scope = session.Gate.EnterScope();
-        _unstored.ExceptWith(writes);
-    }
-
-    private bool TryEnd(bool isLastChance)
-    {
-        using var scope = session.Gate.EnterScope();
-        var isQuiet = !_hasNews && _unstored.Count == 0
-            && session.Control.Reader == ConnectionControl.ReaderState.Idle;
-        _hasNews = false;
-        _isOver = isQuiet || isLastChance;
-        return _isOver;
-    }
-
-    private List<PendingWrite> FindUnstored(List<PendingWrite> writes)
-    {
-        using var scope = session.Gate.EnterScope();
-        return writes.FindAll(_unstored.Contains);
-    }
-
-    /// <summary>Returns the version of a name if it has changed here since the bridge left.
-    /// </summary>
-    private async Task<long?> FindMissedVersionAsync(string name, CancellationToken stop)
-    {
-        var values = parts.Topic.Values;
-        if (await values.GetAsync(name, stop).ConfigureAwait(false) is { } current)
+        var message = sent.Message;
+        if (!message.IsRetained)
         {
-            var isOwn = MqttHeaders.PublisherIn(current.Headers) == session.Terms.Client;
-            return isOwn ? null : IfAfter(current.Version, session.Previous?.SeenAt);
+            return;
         }
 
-        // A deletion does not tell its author, but the bridge has made none since its end.
-        var deletion = await values.GetVersionAsync(name, stop).ConfigureAwait(false);
-        return IfAfter(deletion, session.Previous?.DisconnectedAt);
+        if (sent.Fields.Qos == 0)
+        {
+            _progress.NoteSentWithQos0(Now);
+        }
 
-        static long? IfAfter(long? version, DateTimeOffset? time) =>
-            time is { } left && version > LatestWrite.VersionAt(left) ? version : null;
+        if (!IsReplayStored)
+        {
+            _sent.Add(message.Name);
+        }
+
+        if (replay.Includes(message.Name) && !ReferenceEquals(message.Headers, WithoutPublisher))
+        {
+            Doubt(message.Name, hasLost: false);
+        }
     }
+
+    /// <summary>
+    /// Queues the current values that the bridge may lack. Only the sender calls it, so that no
+    /// newer value is sent between the read and the queuing.
+    /// </summary>
+    public async Task QueueCorrectionsAsync(CancellationToken stop)
+    {
+        List<Publication> corrections = [];
+        foreach (var (name, hasLost) in BeginCorrecting())
+        {
+            if (await FindCorrectionAsync(name, hasLost, stop).ConfigureAwait(false) is { } value)
+            {
+                corrections.Add(value);
+            }
+        }
+
+        using var scope = session.Gate.EnterScope();
+        session.State.AddCorrections(corrections);
+        _isCorrecting = false;
+    }
+
+    /// <summary>Updates what the session's next record says that the bridge has received.</summary>
+    public void AdvanceCursor()
+    {
+        var live = parts.Live.Place;
+        using var scope = session.Gate.EnterScope();
+        var state = session.State;
+        if (state.IsClosed || session.Control.WaitingSince is not null)
+        {
+            return;
+        }
+
+        var owesValues = !replay.IsComplete || _storing.Count > 0 || _doubted.Count > 0
+            || _isCorrecting || state.OwesValues;
+        _progress.Advance(owesValues ? null : state.Progress(live), Now - session.Control.Silence);
+        session.BridgeCursor = _progress.Received?.Cursor ?? session.BridgeCursor;
+    }
+
+    private void EndInterval()
+    {
+        using var scope = session.Gate.EnterScope();
+        if (!replay.IsOver)
+        {
+            replay.EndInterval(
+                _isStoring || session.Control.Reader != ConnectionControl.ReaderState.Idle);
+            session.Wake();
+        }
+        else if (IsReplayStored)
+        {
+            _sent.Clear();
+        }
+    }
+
+    /// <summary>Returns the writes that may be copies.</summary>
+    private List<PendingWrite> BeginStoring(List<PendingWrite> writes)
+    {
+        using var scope = session.Gate.EnterScope();
+        _isStoring = true;
+        if (replay.IsOver)
+        {
+            return [];
+        }
+
+        replay.NoteSubscribeOrPublish();
+        List<PendingWrite> copies = [];
+        foreach (var write in writes.Where(write => write.Message.IsRetained))
+        {
+            _storing.Add(write);
+            if (replay.NoteRetained(write.Message))
+            {
+                copies.Add(write);
+            }
+        }
+
+        return copies;
+    }
+
+    private async Task ProtectValueAsync(PendingWrite copy, CancellationToken stop)
+    {
+        var (values, name) = (parts.Topic.Values, copy.Message.Name);
+        var winner = await values.GetWinningWriteAsync(name, stop).ConfigureAwait(false);
+        if (winner is null || IsOwn(winner.Headers))
+        {
+            return;
+        }
+
+        var current = await values.GetAsync(name, stop).ConfigureAwait(false);
+        if (current?.Value.Span.SequenceEqual(copy.Message.Payload.Span) == true)
+        {
+            // The copy lacks the value's properties and expiry, and can have a lower QoS.
+            copy.DropKey();
+            return;
+        }
+
+        // The bridge is never told of an expiry, so it still has the value.
+        var hasExpired = current is null && !winner.IsDeletion;
+        if (hasExpired || !await WasReceivedAsync(winner, stop).ConfigureAwait(false))
+        {
+            copy.LoseTo(winner.Version);
+        }
+    }
+
+    private async Task<bool> WasReceivedAsync(WinningWrite write, CancellationToken stop)
+    {
+        _received ??= parts.Exchanges.TryResolveAsync(session.Record.BridgeCursor, stop);
+        var received = await _received.ConfigureAwait(false);
+        return received?.Covers(new Message<byte[]>([]) { Slot = write.Slot }) == true;
+    }
+
+    private void Doubt(string name, bool hasLost) =>
+        _doubted[name] = hasLost || _doubted.GetValueOrDefault(name);
+
+    private KeyValuePair<string, bool>[] BeginCorrecting()
+    {
+        using var scope = session.Gate.EnterScope();
+        var doubted = _doubted.ToArray();
+        _doubted.Clear();
+        _isCorrecting = doubted.Length > 0;
+        return doubted;
+    }
+
+    /// <summary>Returns null if the bridge gets the value anyway, because it is another's.
+    /// </summary>
+    private async Task<Publication?> FindCorrectionAsync(
+        string name, bool hasLost, CancellationToken stop)
+    {
+        var winner =
+            await parts.Topic.Values.GetWinningWriteAsync(name, stop).ConfigureAwait(false);
+        var isOwn = winner is not null && IsOwn(winner.Headers);
+        if (!isOwn && !hasLost)
+        {
+            return null;
+        }
+
+        var value = (await parts.Messages.ReadCurrentAsync([name], stop).ConfigureAwait(false))[0];
+        return isOwn ? new(name, value.Payload, WithoutPublisher) { IsRetained = true } : value;
+    }
+
+    private bool IsOwn(IReadOnlyDictionary<string, string> headers) =>
+        MqttHeaders.PublisherIn(headers) == session.Terms.Client;
 }

@@ -141,6 +141,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
             _control.Client, _control.CloseReason!.Value, receiver.HasDisconnected);
         _abort.CancelAfter(CloseTimeout);
         await publishes.CloseAsync().ConfigureAwait(false);
+        sender.Bridge?.AdvanceCursor();
         sender.Finish();
         return receiver.Expiry;
     }

@@ -42,17 +42,20 @@ internal sealed class FigureSchedule(ListenerParts parts, ActiveSession session)
     public Publication[]? ReadIfDue() =>
         session.State.Subscriptions.HasSystemFilters && IsDue() ? parts.Figures.Read() : null;
 
-    /// <summary>Returns the messages to send now. Call it with the session's lock.</summary>
-    public List<Outbound> Take(Publication[] values)
+    /// <summary>
+    /// Returns the messages to send now, and begins the next interval if the last one has ended.
+    /// Call it with the session's lock.
+    /// </summary>
+    public List<Outbound> PrepareDue(Publication[] values)
     {
-        var messages = Feed.TakeRetained(values);
+        var messages = Feed.AnswerNewFilters(values);
         if (_interval is { IsCompleted: false })
         {
             return messages;
         }
 
         // A first subscription begins with the present values, also if it does not want them.
-        var changes = Feed.TakeChanges(values);
+        var changes = Feed.UpdateKnownValues(values);
         messages.AddRange(_interval is null ? [] : changes);
         _interval = session.WakeAfterAsync(parts.Context.Options.FigureInterval);
         return messages;

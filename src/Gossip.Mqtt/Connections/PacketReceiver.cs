@@ -62,6 +62,7 @@ internal sealed class PacketReceiver(
         if (hasPackets)
         {
             session.Control.NoteActivity();
+            sender.Bridge?.NoteAnyPacket();
         }
 
         publishes.Flush();

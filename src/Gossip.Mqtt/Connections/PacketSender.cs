@@ -28,11 +28,12 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     public FigureSchedule Figures { get; } = new(parts, session);
 
     /// <summary>Null unless the client is a bridge.</summary>
-    public BridgeReturn? Bridge { get; } = session.Terms.IsBridge ? new(parts, session) : null;
+    public BridgeReturn? Bridge { get; } =
+        session.Replay is { } replay ? new(parts, session, replay) : null;
 
     /// <summary>The retained messages to read now, or null. It needs the session's lock.</summary>
     public RetainedScan? PendingScan =>
-        Bridge is { HoldsRetained: true } ? null : session.State.PendingScan;
+        session.Replay is { HoldsRetained: true } ? null : session.State.PendingScan;
 
     /// <summary>Queues a packet, which is sent when the session is next woken.</summary>
     /// <exception cref="MqttRefusalException">The client has too many unread replies.</exception>
@@ -80,7 +81,8 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
         var (page, last) = await parts.Messages.ReadRetainedAsync(scan, stop).ConfigureAwait(false);
         lock (session.Gate)
         {
-            session.State.AddRetained(scan, page, last);
+            var lacking = page.Where(value => session.Replay?.Includes(value) != true);
+            session.State.AddRetained(scan, lacking, last);
         }
     }
 
@@ -88,6 +90,11 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
     private async ValueTask<bool> SendOrWaitAsync(CancellationToken abort)
     {
         var isLast = _isFinishing;
+        if (Bridge is not null)
+        {
+            await Bridge.QueueCorrectionsAsync(abort).ConfigureAwait(false);
+        }
+
         var (gap, scan) = Fill(Figures.ReadIfDue());
         if (gap is not null)
         {
@@ -132,6 +139,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
         while (output.UnflushedBytes < WriteBytesMax && state.Next(now) is { } next)
         {
             sent += TryWriteMessage(next, now) ? 1 : 0;
+            Bridge?.NoteSent(next);
         }
 
         if (state.HasWaitingCorrections && _alarm.IsCompleted)
@@ -159,7 +167,7 @@ internal sealed class PacketSender(ListenerParts parts, ActiveSession session, P
 
     /// <summary>Returns the number of messages that it has written.</summary>
     private int WriteFigures(Publication[] values, DateTimeOffset now) =>
-        Figures.Take(values).Count(figure => TryWriteMessage(figure, now));
+        Figures.PrepareDue(values).Count(figure => TryWriteMessage(figure, now));
 
     private bool TryWriteMessage(Outbound next, DateTimeOffset now)
     {

@@ -46,7 +46,6 @@ internal sealed class PublishBatcher(
         if (write is not null && !isRepeat)
         {
             batch.Writes.Add(new(message!, write, answer));
-            sender.Bridge?.Add(batch.Writes[^1]);
         }
 
         if (answer is not null)
@@ -205,11 +204,11 @@ internal sealed class PublishBatcher(
 
                 if (sender.Bridge is { } bridge)
                 {
-                    await bridge.DateBackOutdatedAsync(batch.Writes, abort).ConfigureAwait(false);
+                    await bridge.ProtectValuesAsync(batch.Writes, abort).ConfigureAwait(false);
                 }
 
                 await parts.Writer.WriteAsync(batch.Writes, abort).ConfigureAwait(false);
-                sender.Bridge?.NoteStored(batch.Writes);
+                sender.Bridge?.NoteStored();
                 var refused = batch.Writes.FindAll(write => write.Refusal is not null);
                 refused.ForEach(RefuseWrite);
                 parts.Context.Reports.Received.Add(batch.Writes.Count - refused.Count);

@@ -144,6 +144,9 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             Expiry = terms.Expiry,
             Will = terms.Will,
             WillDelay = terms.WillDelay,
+
+            // A bridge keeps its retained messages even if it begins a new session.
+            BridgeCursor = terms.IsBridge ? previous?.BridgeCursor : null,
         };
         var kept =
             await parts.Messages.ResumeSubscriptionsAsync(resumed, stop).ConfigureAwait(false);
@@ -173,12 +176,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         state.AddCorrections(
             await parts.Messages.ReadCurrentAsync(names, stop).ConfigureAwait(false));
         _toRelease = state.Open(terms.ReceiveMaximum, unfinished);
-        var session = new ActiveSession(context, _claim.Control, terms, state, record)
-        {
-            Previous = terms.IsBridge && previous is not null
-                ? (previous.SeenAt, previous.DisconnectedAt)
-                : null,
-        };
+        var session = new ActiveSession(context, _claim.Control, terms, state, record);
         session.ReportMissed(missed);
         return session;
     }
@@ -204,7 +202,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
         if (terms.HasIgnoredWill)
         {
             parts.Context.Reports.ReportRefusal(
-                terms.Client, Reason.NotAuthorized,
+                session.Control.Client, Reason.NotAuthorized,
                 "Its will is ignored, because it may not publish under that name in $SYS.");
         }
 
@@ -229,14 +227,7 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             return;
         }
 
-        // With QoS 0, a bridge acknowledges nothing, but it has got what preceded an orderly end.
         var control = _claim.Control;
-        if (session.Terms.IsBridge && !session.State.Subscriptions.WantsStored
-            && control.CloseReason is Reason.Success or Reason.ServerShuttingDown)
-        {
-            control.NoteActivity();
-        }
-
         var current = session.NextRecord(parts.Live.Place);
         var (record, isWillDue) = SessionRules.Close(
             current with { SeenAt = control.WaitingSince ?? current.SeenAt }, parts.Context.Now,

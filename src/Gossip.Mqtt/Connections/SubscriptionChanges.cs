@@ -36,6 +36,11 @@ internal sealed class SubscriptionChanges(
         var start =
             session.Record.IsPersistent ? new SubscriptionStart(cursor, end.Position) : null;
         SetPaused(true);
+        lock (session.Gate)
+        {
+            session.Replay?.NoteSubscribeOrPublish();
+        }
+
         var joins = new List<Task>();
         var newShared = packets.SelectMany(p => p.TopicFilters).Select(wish => wish.Topic)
             .Where(filter => TopicFilter.IsShared(filter) && Subscriptions.Find(filter) is null)

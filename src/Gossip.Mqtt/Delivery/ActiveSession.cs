@@ -35,8 +35,11 @@ internal sealed class ActiveSession(
     /// <summary>The parts of the record that are fixed for this connection.</summary>
     public SessionRecord Record => first;
 
-    /// <summary>For a bridge, when it was last heard and when its connection ended.</summary>
-    public (DateTimeOffset SeenAt, DateTimeOffset? DisconnectedAt)? Previous { get; init; }
+    /// <summary>Null unless the client is a bridge. <see cref="Gate"/> guards it.</summary>
+    public BridgeReplay? Replay { get; } = terms.IsBridge ? new() : null;
+
+    /// <inheritdoc cref="SessionRecord.BridgeCursor"/>
+    public string? BridgeCursor { get; set; } = first.BridgeCursor;
 
     /// <summary>Whether CONNACK is written. Until then, the client is rightly silent.</summary>
     public bool IsAccepted { get; set; }
@@ -124,6 +127,7 @@ internal sealed class ActiveSession(
                     }
                     : null,
                 Fork = first.IsPersistent ? _fork : null,
+                BridgeCursor = BridgeCursor,
             };
         }
     }

@@ -20,7 +20,7 @@ internal sealed class FigureFeed(SubscriptionList subscriptions, ClientRights ri
     public void Remove(string filter) => _newFilters.Remove(filter);
 
     /// <summary>Returns the retained messages of the new subscriptions.</summary>
-    public List<Outbound> TakeRetained(Publication[] values)
+    public List<Outbound> AnswerNewFilters(Publication[] values)
     {
         List<Outbound> messages =
         [
@@ -38,7 +38,7 @@ internal sealed class FigureFeed(SubscriptionList subscriptions, ClientRights ri
 
     /// <summary>Returns the subscribed values that differ from those that the client knows.
     /// </summary>
-    public List<Outbound> TakeChanges(Publication[] values)
+    public List<Outbound> UpdateKnownValues(Publication[] values)
     {
         List<Outbound> messages = [];
         foreach (var value in values.Where(IsChanged))

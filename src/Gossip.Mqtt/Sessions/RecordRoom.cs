@@ -82,5 +82,5 @@ internal sealed class RecordRoom(int payloadLimit, SessionRecord empty)
     }
 
     private static SessionRecord WithoutSections(SessionRecord record) =>
-        record with { Corrections = [], Exchanges = null, Fork = null };
+        record with { Corrections = [], Exchanges = null, Fork = null, BridgeCursor = null };
 }

@@ -22,6 +22,7 @@ internal sealed record RecordSection(
         SubscriptionSections.Times,
         HandoverSections.Exchanges,
         HandoverSections.Fork,
+        BridgeProgress.Section,
     ];
 
     public static void WriteAll(BinaryWriter writer, SessionRecord record)

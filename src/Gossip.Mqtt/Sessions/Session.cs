@@ -71,6 +71,10 @@ internal sealed class Session(SubscriptionList subscriptions, ClientRights right
             .Select(m => m.Message.Name).Union(_corrections.Names),
     ];
 
+    /// <summary>Whether the client may lack a value from before <see cref="Progress"/>.</summary>
+    public bool OwesValues => _retained.Current is not null || _corrections.Names.Any()
+        || _window.Messages.Any(sent => sent is { Source: null, Message.IsRetained: true });
+
     /// <summary>After the connection, the unfinished exchanges repeat these messages.</summary>
     private IEnumerable<Outbound> Unconfirmed => IsClosed ? [] : _window.Messages;
 

@@ -47,6 +47,10 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     /// <summary>Covers the messages that the client has acknowledged or does not want.</summary>
     public string Cursor { get; init; } = "";
 
+    /// <summary>For a bridge, covers the retained messages that it is known to have received.
+    /// </summary>
+    public string? BridgeCursor { get; init; }
+
     /// <summary>Null if the session is not persistent, or if release 0.3.0 wrote the record.
     /// </summary>
     public StoredExchanges? Exchanges { get; init; }

@@ -111,6 +111,21 @@ internal sealed class ExchangeStore(
             ? await first.Intersect(second).GetCursorAsync(stop).ConfigureAwait(false)
             : Bookmark.Beginning.Cursor;
 
+    /// <summary>Returns null for a cursor that is missing, empty or unusable.</summary>
+    public async Task<ResolvedStart?> TryResolveAsync(string? cursor, CancellationToken stop)
+    {
+        try
+        {
+            return string.IsNullOrEmpty(cursor)
+                ? null
+                : await messages.ResolveAsync(StartAt.After(cursor), stop).ConfigureAwait(false);
+        }
+        catch (GossipException e) when (MessageStore.IsUnusableCursor(e))
+        {
+            return null;
+        }
+    }
+
     private static ImmutableArray<StoredDelivery> ToDeliveries(OutboundWindow window)
     {
         var deliveries = ImmutableArray.CreateBuilder<StoredDelivery>();
@@ -176,20 +191,6 @@ internal sealed class ExchangeStore(
 
     private bool FitsPayload(SessionRecord record) =>
         SessionRecordFormat.Encode(record).Length <= context.Node.PayloadLimit;
-
-    private async Task<ResolvedStart?> TryResolveAsync(string? cursor, CancellationToken stop)
-    {
-        try
-        {
-            return string.IsNullOrEmpty(cursor)
-                ? null
-                : await messages.ResolveAsync(StartAt.After(cursor), stop).ConfigureAwait(false);
-        }
-        catch (GossipException e) when (MessageStore.IsUnusableCursor(e))
-        {
-            return null;
-        }
-    }
 
     private async Task<Publication?> FindMessageAsync(
         StoredDelivery delivery, Dictionary<EntryId, ImmutableArray<Payload>> entries,

@@ -17,12 +17,19 @@ internal sealed class PendingWrite(ClientMessage message, LatestWrite write, Mqt
     /// <summary>Says why the message is not stored. It is null unless there is no room.</summary>
     public string? Refusal { get; set; }
 
+    /// <summary>Whether <see cref="LoseTo"/> was called.</summary>
+    public bool HasLost { get; private set; }
+
     /// <summary>Lets a retained message lose to what was written after a time.</summary>
     public void DateBack(DateTimeOffset time) =>
         Write = Write.Key is null ? Write : Write with { Version = LatestWrite.VersionAt(time) };
 
     /// <summary>Lets a retained message lose to the value that has a version.</summary>
-    public void LoseTo(long version) => Write = Write with { Version = version - 1 };
+    public void LoseTo(long version)
+    {
+        Write = Write with { Version = version - 1 };
+        HasLost = true;
+    }
 
     /// <summary>Makes it a message that only subscribers get, and that therefore needs no room.
     /// </summary>

@@ -7,7 +7,7 @@ public sealed class BridgeRuleTests
     [Fact]
     public async Task A_bridge_gets_back_only_the_retained_messages_that_it_has_lost()
     {
-        await using var brokers = await Brokers.StartAsync(1);
+        await using var brokers = await Brokers.StartAsync(1, BridgeTime.Stopped);
         var first = await ConnectAsync(brokers);
         await first.PublishAsync("kept", "1", retain: true);
         await first.PublishAsync("lost", "1", retain: true);
@@ -16,6 +16,7 @@ public sealed class BridgeRuleTests
         var second = await ConnectAsync(brokers);
         await second.PublishAsync("kept", "2", retain: true);
         await second.SubscribeAsync("#");
+        brokers[0].EndReplay();
         await brokers.PublishAsync(0, "end", "end");
 
         Assert.Equal("lost", (await second.ReceiveAsync()).Topic);

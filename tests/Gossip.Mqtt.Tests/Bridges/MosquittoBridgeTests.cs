@@ -21,7 +21,7 @@ public sealed class MosquittoBridgeTests
 
     private static async Task RunAsync(int qos, string version)
     {
-        await using var brokers = await Brokers.StartAsync(2);
+        await using var brokers = await Brokers.StartAsync(2, BridgeTime.Stopped);
         using var cable = new Cable();
         using var mosquitto = await Mosquitto.StartAsync($"""
             connection site
@@ -58,21 +58,29 @@ public sealed class MosquittoBridgeTests
         }
 
         // Each side changes a value that the other one wrote, and the node deletes one.
+        await there.PublishAsync("v/e", "1", qos, retain: true);
+        await ExchangeMarksAsync();
         await CutAsync();
         await here.PublishAsync("v/a", "2", qos, retain: true);
         await there.PublishAsync("v/b", "2", qos, retain: true);
+        await there.PublishAsync("v/e", "2", qos, retain: true);
         await here.PublishAsync("v/c", "", qos, retain: true);
         await here.PublishAsync("down", "1", qos);
         await there.PublishAsync("up", "1", qos);
         await brokers.Cluster.WaitForConvergenceAsync();
         await PlugAsync(node: 1);
 
-        Assert.Equal(["v/a=2", "v/b=2", "v/d=1"], await here.ListRetainedAsync("v/#"));
-        Assert.Equal(["v/a=2", "v/b=2", "v/d=1"], await there.ListRetainedAsync("v/#"));
+        // With QoS 0, the listener cannot know so soon that the bridge has received v/b.
+        string[] values = ["v/a=2", qos == 0 ? "v/b=1" : "v/b=2", "v/d=1", "v/e=2"];
+        Assert.Equal(values, await here.ListRetainedAsync("v/#"));
+        Assert.Equal(values, await there.ListRetainedAsync("v/#"));
         Assert.Equal(Math.Min(qos, 1), there.TakeReceived().Count(line => line == "down:1"));
         Assert.Equal(Math.Min(qos, 1), here.TakeReceived().Count(line => line == "up:1"));
         await ExchangeMarksAsync();
-        Assert.Empty(here.TakeReceived().Concat(there.TakeReceived()));
+        Assert.Empty(here.TakeReceived());
+
+        // With QoS 2, the correction of a value that has lost follows after a pause.
+        Assert.Empty(there.TakeReceived().Except(qos == 2 ? ["v/a=2", "v/c="] : []));
         Assert.Empty(brokers[0].Status().Refusals.Concat(brokers[1].Status().Refusals));
 
         async Task PlugAsync(int node)
@@ -81,6 +89,10 @@ public sealed class MosquittoBridgeTests
 
             // Only a retained mark waits for the connection. It follows the bridge's SUBSCRIBE.
             await there.ReachAsync(here, ++marks, qos, retain: true);
+
+            // The second mark also follows the bridge's retained messages.
+            await there.ReachAsync(here, ++marks, qos);
+            brokers[node].EndReplay();
             await ExchangeMarksAsync();
         }
 
@@ -96,7 +108,7 @@ public sealed class MosquittoBridgeTests
             cable.Cut();
             await Brokers.UntilAsync(
                 async () => await here.ListRetainedAsync(State) is [$"{State}=0"]);
-            await Brokers.UntilAsync(() => brokers[0].Parts.Clients.Find(new("", "site")) is null);
+            await brokers[0].WaitUntilBridgeIsGoneAsync();
         }
     }
 }

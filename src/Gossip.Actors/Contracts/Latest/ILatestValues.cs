@@ -53,6 +53,14 @@ public interface ILatestValues<T>
     ValueTask<long?> GetVersionAsync(string key, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Describes the write whose version <see cref="GetVersionAsync"/> returns, or returns null.
+    /// </summary>
+    ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(GetWinningWriteAsync)}.");
+
+    /// <summary>
     /// Returns values in the ordinal order of their keys. Those that cannot be decoded are left
     /// out and logged.
     /// </summary>
