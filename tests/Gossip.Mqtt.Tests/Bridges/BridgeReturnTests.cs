@@ -43,6 +43,8 @@ public sealed class BridgeReturnTests
         if (isSilent)
         {
             bridge.Listener.EndReplay();
+            await brokers.PublishAsync(0, "mark", "mark");
+            await bridge.Client.ExpectTextsAsync("mark");
         }
 
         await bridge.CutAsync();
