@@ -17,6 +17,9 @@ internal static class MqttHeaders
     /// <summary>The publisher's connection, in retained messages and wills.</summary>
     public const string Connection = "mqtt-connection";
 
+    /// <summary>Marks a retained message that was copied from another broker.</summary>
+    public const string Copied = "mqtt-copied";
+
     public const string Will = "mqtt-will";
     public const string Utf8 = "mqtt-utf8";
     public const string ResponseTopic = "mqtt-response-topic";

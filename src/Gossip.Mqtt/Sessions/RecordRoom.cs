@@ -83,5 +83,12 @@ internal sealed class RecordRoom(int payloadLimit, SessionRecord empty)
     }
 
     private static SessionRecord WithoutSections(SessionRecord record) =>
-        record with { Corrections = [], Exchanges = null, Fork = null, Details = null };
+        record with
+        {
+            Corrections = [],
+            Exchanges = null,
+            Fork = null,
+            Details = null,
+            BridgeCursor = null,
+        };
 }

@@ -23,6 +23,7 @@ internal sealed record RecordSection(
         HandoverSections.Exchanges,
         HandoverSections.Fork,
         ClientDetails.Section,
+        BridgeProgress.Section,
     ];
 
     public static void WriteAll(BinaryWriter writer, SessionRecord record)

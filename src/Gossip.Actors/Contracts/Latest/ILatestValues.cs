@@ -53,6 +53,14 @@ public interface ILatestValues<T>
     ValueTask<long?> GetVersionAsync(string key, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Describes the write whose version <see cref="GetVersionAsync"/> returns, or returns null.
+    /// </summary>
+    ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException(
+            $"{GetType().Name} does not implement {nameof(GetWinningWriteAsync)}.");
+
+    /// <summary>
     /// Returns values in the ordinal order of their keys. Those that cannot be decoded are left
     /// out and logged.
     /// </summary>
@@ -120,7 +128,7 @@ public interface ILatestValues<T>
     /// Returns the write to which a reader's message loses, even if that write is a deletion or has
     /// expired. It is null if the message is current or has no key.
     /// </summary>
-    ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
+    ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull =>
         throw new NotSupportedException(
