@@ -40,9 +40,13 @@ internal sealed record ApiEndpoint(
         try
         {
             var token = PrivateFile.Read(path, BytesMax).Trim();
-            return Ascii.IsValid(token)
-                ? token
-                : throw new IOException("It contains characters that are not ASCII.");
+            return !Ascii.IsValid(token)
+                ? throw new IOException("It contains characters that are not ASCII.")
+                : token.Contains('\n', StringComparison.Ordinal)
+                ? throw new IOException(
+                    "It has several lines, as a node's list of tokens does. Use the file with the "
+                    + "token itself, from gossip token create --out.")
+                : token;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -89,7 +89,8 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
             throw new CommandException(
                 ExitCode.Unreachable, "broker-unreachable",
                 $"The broker at {broker.Address.OriginalString} cannot be read, and nothing was "
-                + $"copied. {cause}.",
+                + $"copied. {cause}. Check the port, which needs mqtts:// if it has TLS, and "
+                + "cannot be one for WebSocket.",
                 e);
         }
     }

@@ -1,3 +1,4 @@
+using Gossip.Actors.Configuration;
 using Gossip.AspNetCore.Contracts;
 
 namespace Gossip.Host.Output;
@@ -71,6 +72,6 @@ internal static class MqttClientText
     {
         null => Unknown,
         0 => "none",
-        _ => $"{seconds} s",
+        _ => Units.Show(TimeSpan.FromSeconds(seconds.Value)),
     };
 }

@@ -121,7 +121,8 @@ internal sealed class PublishBatcher(
             && !session.Terms.Publishing.DropsIfForbidden(packet.Topic);
         MqttRefusalException.ThrowIf(
             needsAnswer && !session.Terms.Format.IsVersion5, Reason.NotAuthorized, detail);
-        ReportRefusal(Reason.NotAuthorized, detail);
+        ReportRefusal(
+            Reason.NotAuthorized, $"{detail} The message is dropped, and it stays connected.");
     }
 
     private void ReportRefusal(Reason reason, string detail) =>

@@ -23,7 +23,7 @@ internal sealed record ClientLink(PipeReader Input, PipeWriter Output)
     /// <summary>Null for a connection without a socket.</summary>
     public IArrivals? Arrivals { get; init; }
 
-    public PendingConnections.Ticket? Ticket { private get; init; }
+    public PendingConnections.Ticket? Ticket { get; init; }
 
     /// <summary>Is canceled if the connection is closed for not authenticating in time.</summary>
     public CancellationToken Dismissed => Ticket?.Dismissed ?? default;

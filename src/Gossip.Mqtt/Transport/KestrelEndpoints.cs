@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -37,7 +38,7 @@ internal sealed class KestrelEndpoints(
             .AddSingleton<IConnectionListenerFactory>(new SocketAcceptor.Factory());
         _server = builder.Build();
         _server.UseWebSockets(new() { KeepAliveInterval = TimeSpan.Zero });
-        _server.Run(new WebSocketEndpoint(serve, time).HandleAsync);
+        _server.Run(new WebSocketEndpoint(ServeAsync, time).HandleAsync);
         try
         {
             await _server.StartAsync(stop).ConfigureAwait(false);
@@ -80,7 +81,7 @@ internal sealed class KestrelEndpoints(
         socket.Use(next => connection =>
         {
             connection.Features.Set(address);
-            return pending.GuardAsync(connection, next);
+            return pending.GuardAsync(connection, address.HasTls, next);
         });
         if (address.HasTls)
         {
@@ -90,11 +91,12 @@ internal sealed class KestrelEndpoints(
                 OnConnection = client => new(CreateTls(client.Connection, needsCertificate)),
                 HandshakeTimeout = options.ConnectTimeout,
             });
+            socket.Use(next => connection => RunOverTlsAsync(connection, next));
         }
 
         if (!address.IsWebSocket)
         {
-            socket.Run(client => serve(new(client.Transport.Input, client.Transport.Output)
+            socket.Run(client => ServeAsync(new(client.Transport.Input, client.Transport.Output)
             {
                 RemoteEndPoint = client.RemoteEndPoint,
                 Certificate = client.Features.Get<ITlsConnectionFeature>()?.ClientCertificate,
@@ -105,6 +107,28 @@ internal sealed class KestrelEndpoints(
             }));
         }
     }
+
+    private Task ServeAsync(ClientLink link)
+    {
+        link.Ticket?.IsServed = true;
+        return serve(link);
+    }
+
+    /// <summary>
+    /// Kestrel does not announce the end of TLS. Clients such as Mosquitto's take that for a fatal
+    /// error, and do not reconnect.
+    /// </summary>
+    private async Task RunOverTlsAsync(ConnectionContext connection, ConnectionDelegate next)
+    {
+        connection.Features.GetRequiredFeature<PendingConnections.Ticket>().LacksTls = false;
+        var tls = connection.Features.GetRequiredFeature<ISslStreamFeature>().SslStream;
+        await next(connection).ConfigureAwait(false);
+        await ShutDownAsync(tls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>It fails if the client has gone, or has stopped reading.</summary>
+    private async Task ShutDownAsync(SslStream tls) =>
+        await tls.ShutdownAsync().WaitAsync(StopTimeout, time).ConfigureAwait(false);
 
     private SslServerAuthenticationOptions CreateTls(
         ConnectionContext connection, bool needsCertificate)

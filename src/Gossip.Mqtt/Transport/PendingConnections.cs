@@ -18,9 +18,10 @@ internal sealed class PendingConnections(
     private readonly LinkedList<Ticket> _tickets = new();
 
     /// <summary>Runs before TLS and HTTP, so that their handshakes are limited too.</summary>
-    public async Task GuardAsync(ConnectionContext connection, ConnectionDelegate next)
+    public async Task GuardAsync(
+        ConnectionContext connection, bool hasTls, ConnectionDelegate next)
     {
-        var ticket = new Ticket(this, connection);
+        var ticket = new Ticket(this, connection) { LacksTls = hasTls };
         connection.Features.Set(ticket);
         Add(ticket);
         using var timer = time.CreateTimer(
@@ -29,6 +30,10 @@ internal sealed class PendingConnections(
         try
         {
             await next(connection).ConfigureAwait(false);
+            if (!ticket.IsServed && connection.Features.Get<IArrivals>() is { HasBegun: true })
+            {
+                ReportFailedHandshake(ticket);
+            }
         }
         finally
         {
@@ -40,6 +45,19 @@ internal sealed class PendingConnections(
         await Task.Delay(TimeSpan.FromSeconds(1), time, connection.ConnectionClosed).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         connection.Abort();
+    }
+
+    /// <summary>Kestrel ends such a connection itself, and does not pass its reason on.</summary>
+    private void ReportFailedHandshake(Ticket ticket)
+    {
+        if (Remove(ticket))
+        {
+            var detail = ticket.LacksTls
+                ? "Its TLS handshake has failed. It may not use TLS, lack TLS 1.2, or distrust the "
+                    + "listener's certificate."
+                : "It has not asked for a WebSocket with the subprotocol mqtt.";
+            reports.ReportRefusal(ticket.Connection.RemoteEndPoint, Reason.ProtocolError, detail);
+        }
     }
 
     private void Add(Ticket ticket)
@@ -89,6 +107,12 @@ internal sealed class PendingConnections(
         public ConnectionContext Connection => connection;
 
         public CancellationToken Dismissed => _dismissed.Token;
+
+        /// <summary>Whether the address has TLS, and its handshake has not finished.</summary>
+        public bool LacksTls { get; set; }
+
+        /// <summary>Whether TLS and WebSocket are established, so that MQTT can begin.</summary>
+        public bool IsServed { get; set; }
 
         public void Leave() => owner.Remove(this);
 

@@ -45,6 +45,8 @@ internal sealed class SocketConnection : DefaultConnectionContext, IArrivals
 
     public bool HasEnded => _closed.IsCancellationRequested;
 
+    public bool HasBegun { get; private set; }
+
     public bool HasUnread
     {
         get
@@ -110,6 +112,7 @@ internal sealed class SocketConnection : DefaultConnectionContext, IArrivals
                 var buffer = _input.Writer.GetMemory(ReceiveBytesMin);
                 var count = await _socket.ReceiveAsync(buffer).ConfigureAwait(false);
                 _input.Writer.Advance(count);
+                HasBegun |= count > 0;
                 isWanted = count > 0 && await _input.Writer.FlushAsync().ConfigureAwait(false)
                     is { IsCompleted: false, IsCanceled: false };
                 _isReceiving = false;

@@ -24,6 +24,9 @@ internal sealed class PacketReader(int maxPacketBytes)
 
     public bool IsVersion5 { get; private set; }
 
+    /// <summary>The start of TLS, which would otherwise pass for a very short CONNECT.</summary>
+    private static ReadOnlySpan<byte> TlsHandshake => [0x16, 0x03];
+
     /// <summary>Removes the next packet from a buffer; returns null if it is incomplete.</summary>
     /// <exception cref="MqttRefusalException">The packet is malformed or too large.</exception>
     public ClientPacket? TryRead(ref ReadOnlySequence<byte> buffer)
@@ -66,6 +69,10 @@ internal sealed class PacketReader(int maxPacketBytes)
 
         Span<byte> bytes = stackalloc byte[(int)Math.Min(buffer.Length, FixedHeaderBytesMax)];
         buffer.Slice(0, bytes.Length).CopyTo(bytes);
+
+        MqttRefusalException.ThrowIf(
+            !_hasConnected && bytes.StartsWith(TlsHandshake),
+            Reason.MalformedPacket, "It uses TLS at an address without TLS.");
 
         // The flags of the first CONNECT are checked when its version is known.
         var mayBeVersion31 = _hasConnected ? _isVersion31 : (bytes[0] & 0xF0) == ConnectHeader;

@@ -29,7 +29,7 @@ public sealed class MqttClientsTests : IDisposable
         Assert.Matches("ID +USER +STATE +NODE +ADDRESS +SINCE +SUBSCRIPTIONS +WAITING\n", listed);
         Assert.StartsWith(printed, listed.Split('\n')[1], StringComparison.Ordinal);
         Assert.Matches(@" - +connected +\S+ +127\.0\.0\.1:\d+ +\S+Z +1 +0\n$", listed);
-        Assert.Matches("(?s)MQTT 5\n.* 3600 s\n.* 600 s\n.*1  commands/#\n$", shown);
+        Assert.Matches("(?s)MQTT 5\n.* 1 h\n.* 10 m\n.*1  commands/#\n$", shown);
         Assert.Equal($"disconnected {printed}\n", disconnected);
         Assert.Equal("AdministrativeAction", await client.NextAsync());
         Assert.Equal($"{printed} is not connected\n", await RunAsync(rig.Api, 1, "disconnect", id));

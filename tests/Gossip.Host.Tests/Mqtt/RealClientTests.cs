@@ -44,6 +44,27 @@ public sealed class RealClientTests
         Assert.Equal(["0"], await shell.RunAsync("kill $node; wait $node; echo $?"));
     }
 
+    /// <summary>It exits if a connection ends without TLS's own notice.</summary>
+    [ShellFact("command -v mosquitto_sub")]
+    public async Task A_TLS_client_of_Mosquitto_reconnects_after_the_listener_has_closed_it()
+    {
+        using var shell = new Shell();
+        var port = new Uri((await StartNodeAsync(shell, "mqtts"))[0]).Port;
+        var options = $"-h 127.0.0.1 -p {port} -q 1 -u any -P $(cat token) --cafile mqtt.crt -t a";
+
+        // The second publisher takes the subscriber's id.
+        var lines = await shell.RunAsync($$"""
+            mosquitto_pub {{options}} -m first -r
+            mosquitto_sub {{options}} -i device -C 2 | {
+                head -n 1
+                mosquitto_pub {{options}} -i device -m second -r
+                cat
+            }
+            """);
+
+        Assert.Equal(2, lines.Count);
+    }
+
     [MqttJsFact]
     public async Task MQTT_js_works_over_TCP_TLS_and_WebSocket_with_each_version()
     {

@@ -76,6 +76,17 @@ public sealed class RetainedCommandTests : IAsyncLifetime
         Assert.Equal("a.b", (await values.GetAsync("a/b"))!.Subject);
     }
 
+    [Fact]
+    public async Task Deleting_a_name_without_a_message_warns()
+    {
+        await RunAsync("mqtt", "retained", "set", "a/b", "v");
+        string[] delete = ["mqtt", "retained", "delete", "a/b", "--api", _rig.Api.Server.Address];
+
+        Assert.Equal((ExitCode.Done, "", ""), await InProcess.RunAsync(delete));
+        var (_, _, warning) = await InProcess.RunAsync(delete);
+        Assert.Contains("no retained message for 'a/b'", warning, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("is not an MQTT name", "set", "a/#", "v")]
     [InlineData("cannot be set", "set", "$SYS/broker/uptime", "v")]

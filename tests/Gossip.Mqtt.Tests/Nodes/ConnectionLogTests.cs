@@ -1,6 +1,7 @@
-using System.Collections.Concurrent;
+using Gossip.Tests.Nodes;
 using Gossip.Tests;
 using Microsoft.Extensions.Logging;
+using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
@@ -16,7 +17,7 @@ public sealed class ConnectionLogTests
     [Fact]
     public async Task Every_connect_disconnect_and_refusal_is_logged_with_its_reason()
     {
-        using var log = new InformationLog();
+        using var log = new LoggedWarnings { Level = LogLevel.Information };
 
         await RunClientsAsync(Options with { LogConnections = true }, log);
 
@@ -32,21 +33,51 @@ public sealed class ConnectionLogTests
             $@"refused client bad-1{At}\(bad-credentials\)",
             $@"refused client bad-2{At}\(bad-credentials\)",
         ];
-        Assert.Equal(expected.Length, log.Lines.Count);
-        Assert.All(expected.Zip(log.Lines), pair => Assert.Matches(pair.First, pair.Second));
+        var lines = log.With(" at 127.0.0.1:");
+        Assert.Equal(expected.Length, lines.Length);
+        Assert.All(expected.Zip(lines), pair => Assert.Matches(pair.First, pair.Second));
     }
 
     [Fact]
     public async Task By_default_only_the_first_refusal_of_a_kind_is_logged()
     {
-        using var log = new InformationLog();
+        using var log = new LoggedWarnings { Level = LogLevel.Information };
 
         await RunClientsAsync(Options, log);
 
-        Assert.Contains("bad-1", Assert.Single(log.Lines), StringComparison.Ordinal);
+        var line = Assert.Single(log.With(" at 127.0.0.1:"));
+        Assert.Contains("bad-1", line, StringComparison.Ordinal);
     }
 
-    private static async Task RunClientsAsync(MqttOptions options, InformationLog log)
+    [Theory]
+    [InlineData("mqtts", "Its TLS handshake has failed")]
+    [InlineData("ws", "It has not asked for a WebSocket")]
+    [InlineData("mqtt", "It uses TLS at an address without TLS")]
+    public async Task A_client_at_the_wrong_port_is_logged(string scheme, string reason)
+    {
+        using var log = new LoggedWarnings();
+        using var certificate = TestAuthority.Issue(null, "CN=localhost");
+        var options = Options with
+        {
+            Listen = [$"{scheme}://127.0.0.1:0"],
+            Tls = () => new() { ServerCertificate = certificate },
+        };
+        await using var brokers = await Brokers.StartAsync(1, options, logs: log);
+        (await brokers.OpenAsync(0)).Dispose();
+
+        using (var client = await brokers.OpenAsync(0))
+        {
+            byte[] tlsHello = [0x16, 3, 1, 2, 0];
+            await (scheme == "mqtt"
+                ? client.SendBytesAsync(tlsHello)
+                : client.SendAsync(new MqttConnectPacket { ClientId = "a" }));
+        }
+
+        await Brokers.UntilAsync(() => log.With(reason).Length > 0);
+        Assert.Equal(1, brokers[0].Status().Refusals.Values.Sum());
+    }
+
+    private static async Task RunClientsAsync(MqttOptions options, LoggedWarnings log)
     {
         await using var brokers = await Brokers.StartAsync(1, options, logs: log);
         await (await brokers.ConnectAsync(0, "a\nb")).DisconnectAsync();
@@ -55,36 +86,5 @@ public sealed class ConnectionLogTests
         await Brokers.UntilAsync(() => brokers[0].Status().Connections == 0);
         await brokers.ConnectAsync(0, "bad-1");
         await brokers.ConnectAsync(0, "bad-2");
-    }
-
-    /// <summary>Keeps what is logged about clients at the default level.</summary>
-    private sealed class InformationLog : ILoggerFactory, ILogger
-    {
-        public ConcurrentQueue<string> Lines { get; } = new();
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception,
-            Func<TState, Exception?, string> formatter)
-        {
-            if (eventId.Name is "Connected" or "Disconnected" or "Refused"
-                && formatter(state, exception) is var line
-                && line.StartsWith("The MQTT", StringComparison.Ordinal))
-            {
-                Lines.Enqueue(line);
-            }
-        }
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-        public void Dispose()
-        {
-        }
     }
 }

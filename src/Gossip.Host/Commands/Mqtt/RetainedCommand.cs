@@ -101,8 +101,14 @@ internal static class RetainedCommand
         return command.Asks(async call =>
         {
             var result = call.Result;
-            var request = new RetainedMessages(call.Node, result.GetValue(topic)!)
-                .CreateWrite([message(result)], acks.Of(result));
+            var retained = new RetainedMessages(call.Node, result.GetValue(topic)!);
+            var write = message(result);
+            if (write.Payload.IsEmpty)
+            {
+                await WarnIfAbsentAsync(retained, write.Name, call);
+            }
+
+            var request = retained.CreateWrite([write], acks.Of(result));
             var answer = await call.ShowAsync<LatestReceiptsShape>(request, _ => { });
             return answer.Receipts[0].Superseded
                 ? throw CommandException.Failed(
@@ -110,6 +116,22 @@ internal static class RetainedCommand
                     "The retained message has not changed, because the name has a newer one.")
                 : ExitCode.Done;
         });
+    }
+
+    private static async Task WarnIfAbsentAsync(
+        RetainedMessages retained, string name, ClientCall call)
+    {
+        try
+        {
+            if (!await retained.ListAsync(name, call.Stop).AnyAsync(call.Stop))
+            {
+                call.Terminal.Warn($"This node has no retained message for '{name}'.");
+            }
+        }
+        catch (CommandException e) when (e.Code == "scope-missing")
+        {
+            // A token that may only publish can delete too.
+        }
     }
 
     private static ClientMessage CreateMessage(string name, string payload, int qos) => new(
