@@ -141,15 +141,13 @@ public sealed class MqttListener : IMqttClientAdministration, IAsyncDisposable
     /// <inheritdoc/>
     public async Task<MqttClientResult> DisconnectClientAsync(
         string id, string? user = null, CancellationToken cancellationToken = default) =>
-        await new ClientActions(_parts)
-            .DisconnectAsync(Clients.Find(id, user).Record, cancellationToken)
+        await new ClientActions(_parts, Clients).DisconnectAsync(id, user, cancellationToken)
             .ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async Task<MqttClientResult> DeleteSessionAsync(
         string id, string? user = null, CancellationToken cancellationToken = default) =>
-        await new ClientActions(_parts)
-            .DeleteSessionAsync(Clients.Find(id, user).Record, cancellationToken)
+        await new ClientActions(_parts, Clients).DeleteSessionAsync(id, user, cancellationToken)
             .ConfigureAwait(false);
 
     /// <summary>Disconnects all clients, saves their sessions and publishes their wills.</summary>

@@ -27,11 +27,13 @@ public interface IMqttClientAdministration
     MqttClientInfo GetClient(string id, string? user = null);
 
     /// <summary>
-    /// Closes a client's connection at any node, and waits until that node has done so. The will is
-    /// published, a persistent session remains, and the client can connect again.
+    /// Closes a client's connection at any node, and waits until that node has done so. A
+    /// persistent session remains, and the client can connect again. The will is published at once,
+    /// or after its delay unless the client has returned by then.
     /// </summary>
     /// <exception cref="GossipException">
-    /// mqtt-client-unknown, mqtt-client-ambiguous, mqtt-node-unreachable, store-…, stopped.
+    /// mqtt-client-unknown, mqtt-client-ambiguous, mqtt-node-unreachable, not-caught-up, store-…,
+    /// stopped.
     /// </exception>
     Task<MqttClientResult> DisconnectClientAsync(
         string id, string? user = null, CancellationToken cancellationToken = default);
@@ -40,7 +42,8 @@ public interface IMqttClientAdministration
     /// Disconnects a client, and deletes its session with its subscriptions and waiting messages.
     /// </summary>
     /// <exception cref="GossipException">
-    /// mqtt-client-unknown, mqtt-client-ambiguous, mqtt-node-unreachable, store-…, stopped.
+    /// mqtt-client-unknown, mqtt-client-ambiguous, mqtt-node-unreachable, not-caught-up, store-…,
+    /// stopped.
     /// </exception>
     Task<MqttClientResult> DeleteSessionAsync(
         string id, string? user = null, CancellationToken cancellationToken = default);

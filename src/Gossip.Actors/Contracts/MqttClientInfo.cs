@@ -42,7 +42,7 @@ public sealed record MqttClientInfo
 
     /// <summary>
     /// The messages that are queued for it or that it has not acknowledged. For a client of another
-    /// node, the number can be a few seconds old.
+    /// node, the number is approximate and at least a few seconds old.
     /// </summary>
     public int? Waiting { get; init; }
 

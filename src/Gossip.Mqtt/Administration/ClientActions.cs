@@ -4,6 +4,7 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Peers;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
+using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Wire;
 
@@ -14,24 +15,41 @@ namespace Gossip.Mqtt.Administration;
 /// An action takes the client id as a new connection does. The earlier connection has therefore
 /// stored everything before the action writes, and a client that reconnects waits for its end.
 /// </remarks>
-internal sealed class ClientActions(ListenerParts parts)
+internal sealed class ClientActions(ListenerParts parts, ClientList clients)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
-    public Task<MqttClientResult> DisconnectAsync(SessionRecord known, CancellationToken stop) =>
-        RunAsync(known, deletesSession: false, stop);
+    /// <summary>A listener that stops meanwhile may never recover from a pause.</summary>
+    private static readonly TimeSpan PauseTimeout = TimeSpan.FromMinutes(1);
 
-    public Task<MqttClientResult> DeleteSessionAsync(SessionRecord known, CancellationToken stop) =>
-        RunAsync(known, deletesSession: true, stop);
+    public Task<MqttClientResult> DisconnectAsync(
+        string id, string? user, CancellationToken stop) =>
+        RunAsync(id, user, deletesSession: false, stop);
 
-    /// <summary>Whether a record shows that the listener of a connection has ended it.</summary>
-    private static bool IsClosedByItsListener(SessionRecord before, SessionRecord after) =>
-        after.DisconnectedAt is not null
-        && !(after.IsSettled && before.DisconnectedAt is null && after.IsOfSameConnection(before));
+    public Task<MqttClientResult> DeleteSessionAsync(
+        string id, string? user, CancellationToken stop) =>
+        RunAsync(id, user, deletesSession: true, stop);
+
+    /// <summary>Whether the listener of a connection has ended it.</summary>
+    /// <remarks>
+    /// Any node can settle a record, also while the connection is alive. A settled record therefore
+    /// counts only together with the answer of that listener.
+    /// </remarks>
+    private static bool IsClosedByItsListener(
+        SessionRecord before, SessionRecord after, HandoverAttempt attempt)
+    {
+        var isOnlySettled =
+            after.IsSettled && before.DisconnectedAt is null && after.IsOfSameConnection(before);
+        var hasAnswered = before.Listener == attempt.Request.From
+            || attempt.Answers.Any(answer => answer.From == before.Listener);
+        return after.DisconnectedAt is not null && (hasAnswered || !isOnlySettled);
+    }
 
     private async Task<MqttClientResult> RunAsync(
-        SessionRecord known, bool deletesSession, CancellationToken stop)
+        string id, string? user, bool deletesSession, CancellationToken stop)
     {
+        await WaitUntilCaughtUpAsync(stop).ConfigureAwait(false);
+        var known = clients.Find(id, user).Record;
         var client = known.Client;
         var before = await FindNewestAsync(known, stop).ConfigureAwait(false);
         ThrowIfUnreachable(before, known.Author);
@@ -41,13 +59,15 @@ internal sealed class ClientActions(ListenerParts parts)
         try
         {
             var reach = await parts.Handover.WaitAsync(ticket, stop).ConfigureAwait(false);
+            await WaitUntilCaughtUpAsync(stop).ConfigureAwait(false);
             after = await FindNewestAsync(before, stop).ConfigureAwait(false);
-            if (!IsClosedByItsListener(before, after))
+            if (!IsClosedByItsListener(before, after, ticket.Attempt))
             {
                 throw new GossipException(
                     GossipErrorCodes.MqttNodeUnreachable,
                     $"The node of the MQTT client '{client.Id}' has not confirmed that it closed "
-                    + "the connection. Try again.");
+                    + "the connection. Try again. If it keeps failing, check the clocks of both "
+                    + "nodes, because a node ignores a request that looks outdated.");
             }
 
             var wasConnected = before.DisconnectedAt is null || !after.IsOfSameConnection(before)
@@ -56,6 +76,11 @@ internal sealed class ClientActions(ListenerParts parts)
             if (deletesSession)
             {
                 after = await DeleteAsync(after, reach, stop).ConfigureAwait(false);
+                parts.Context.Reports.Logger.DeletedByOperator(client);
+            }
+            else if (wasConnected)
+            {
+                parts.Context.Reports.Logger.DisconnectedByOperator(client);
             }
         }
         finally
@@ -65,6 +90,29 @@ internal sealed class ClientActions(ListenerParts parts)
 
         await WaitUntilListedAsync(client, after.Version, stop).ConfigureAwait(false);
         return result;
+    }
+
+    /// <summary>With outdated records, an action would undo what clients have done since.</summary>
+    private async Task WaitUntilCaughtUpAsync(CancellationToken stop)
+    {
+        var (_, options, time, _) = parts.Context;
+        try
+        {
+            await parts.Gate.Opened.WaitAsync(options.HandoverTimeout, time, stop)
+                .ConfigureAwait(false);
+            if (parts.Pauses.Check() is { } pause)
+            {
+                await pause.WaitAsync(stop).WaitAsync(PauseTimeout, time, stop)
+                    .ConfigureAwait(false);
+            }
+        }
+        catch (TimeoutException e)
+        {
+            throw new GossipException(
+                GossipErrorCodes.NotCaughtUp,
+                "This node is new, restored or was paused, and has not caught up with the MQTT "
+                + "sessions of its peers. Try again later, or use another node.", e);
+        }
     }
 
     private async Task<SessionRecord> FindNewestAsync(SessionRecord known, CancellationToken stop)

@@ -165,8 +165,7 @@ internal sealed class ListenerParts
             Repeat("check stalled clients", StalledClients.Interval, _ => CheckStalled()),
             Repeat("save sessions", tick, _upkeep.SaveProgressAsync),
             Repeat(
-                "save the details of clients", ConnectionUpkeep.DetailsInterval,
-                _upkeep.SaveDetailsAsync),
+                "save the details of clients", ConnectionUpkeep.DetailsInterval, SaveDetailsAsync),
             Repeat("end abandoned sessions", tick, _settler.SettleDueAsync),
             Repeat(
                 "write its heartbeat", Context.Options.HeartbeatInterval,
@@ -184,6 +183,10 @@ internal sealed class ListenerParts
         Task Repeat(string name, TimeSpan pause, Func<CancellationToken, Task> work) =>
             Context.RepeatAsync(name, pause, work, stop);
     }
+
+    /// <summary>Only other listeners read the details of this one's connected clients.</summary>
+    public Task SaveDetailsAsync(CancellationToken stop) =>
+        Roster.Serving is [] ? Task.CompletedTask : _upkeep.SaveDetailsAsync(stop);
 
     /// <summary>Tells the other listeners that this one has ended.</summary>
     public async Task WithdrawAsync()

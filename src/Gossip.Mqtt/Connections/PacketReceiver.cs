@@ -16,9 +16,12 @@ internal sealed class PacketReceiver(
     /// <summary>The expiry of the session, which a DISCONNECT can change.</summary>
     public TimeSpan Expiry { get; private set; } = session.Terms.Expiry;
 
-    /// <summary>A takeover does not discard packets that have already been read.</summary>
-    private bool IsOpen =>
-        !HasDisconnected && session.Control.CloseReason is null or Reason.SessionTakenOver;
+    /// <summary>
+    /// A takeover, also by an operator, does not discard packets that have already been read.
+    /// </summary>
+    private bool IsOpen => !HasDisconnected && session.Control
+        is { CloseReason: null or Reason.SessionTakenOver }
+        or { CloseReason: Reason.AdministrativeAction, IsTakenOver: true };
 
     public async Task RunAsync()
     {

@@ -226,9 +226,15 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             parts.Shared.Leave(session, filter);
         }
 
-        if (await IsSupersededAsync(session, stop).ConfigureAwait(false))
+        if (await FindSupersedingAsync(session, stop).ConfigureAwait(false) is { } later)
         {
-            return;
+            if (!later.IsDeletion)
+            {
+                return;
+            }
+
+            // No later connection stands for the client, so its will is due with the session's end.
+            expiry = TimeSpan.Zero;
         }
 
         // With QoS 0, a bridge acknowledges nothing, but it has got what preceded an orderly end.
@@ -263,6 +269,10 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     }
 
     private async Task<bool> IsSupersededAsync(ActiveSession session, CancellationToken stop) =>
+        await FindSupersedingAsync(session, stop).ConfigureAwait(false) is not null;
+
+    private async Task<SessionRecord?> FindSupersedingAsync(
+        ActiveSession session, CancellationToken stop) =>
         await parts.Records.FindAsync(_claim.Client, stop).ConfigureAwait(false) is { } stored
-        && stored.Supersedes(session.Record);
+        && stored.Supersedes(session.Record) ? stored : null;
 }

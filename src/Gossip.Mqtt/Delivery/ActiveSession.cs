@@ -18,15 +18,15 @@ internal sealed class ActiveSession(
     private static readonly TimeSpan IdleSaveInterval = TimeSpan.FromMinutes(10);
 
     private readonly Channel<bool> _wakeups = Channel.CreateBounded<bool>(1);
+    private readonly ReportedBacklog _backlog = new();
     private long _writes;
     private long _savedAcknowledged;
     private bool _isOvertaken;
     private SessionFork? _fork = first.Fork;
-    private bool _hadWaiting;
 
-    /// <summary>What the last record says for operators. Null if it must be written again.
+    /// <summary>The subscriptions that the last record shows. Null if it must be written again.
     /// </summary>
-    private (WaitingCount Waiting, object Subscriptions)? _reported;
+    private object? _reportedRevision;
 
     /// <summary>Guards <see cref="State"/>. Take no other lock while holding it.</summary>
     public Lock Gate { get; } = new();
@@ -82,24 +82,31 @@ internal sealed class ActiveSession(
         lock (Gate)
         {
             _savedAcknowledged = -1;
-            _reported = first.IsPersistent ? _reported : null;
+            _reportedRevision = null;
         }
     }
 
     /// <summary>
-    /// Returns whether other nodes show outdated details of this client. Messages that did not wait
-    /// at the previous call too are merely under way, and are not worth a write.
+    /// Returns whether other nodes show outdated details of this client. Call it once for each
+    /// interval.
     /// </summary>
     public bool CheckForNewDetails()
     {
         lock (Gate)
         {
-            var waiting = state.Waiting;
-            var isBrief = waiting != default && !_hadWaiting;
-            _hadWaiting = waiting != default;
-            return _reported is not { } reported
-                || (reported.Waiting != waiting && !isBrief)
-                || (!first.IsPersistent && reported.Subscriptions != state.Subscriptions.Revision);
+            _backlog.Sample(state.Waiting, Sent + state.Acknowledged);
+            return _backlog.IsOutdated
+                || (!first.IsPersistent && _reportedRevision != state.Subscriptions.Revision);
+        }
+    }
+
+    /// <summary>Notes that the present details need no further write.</summary>
+    public void NoteDetailsReported()
+    {
+        lock (Gate)
+        {
+            _backlog.NoteReported();
+            _reportedRevision = state.Subscriptions.Revision;
         }
     }
 
@@ -132,11 +139,22 @@ internal sealed class ActiveSession(
             _fork = state.HasSentValues && _fork is not null
                 ? _fork with { HasSentValues = true }
                 : _fork;
-            var (waiting, subscriptions) = (state.Waiting, state.Subscriptions);
-            _reported = (waiting, subscriptions.Revision);
+            NoteDetailsReported();
+            var record = PeekRecord(live);
+            _writes++;
+            return record;
+        }
+    }
+
+    /// <summary>Returns the present record without counting it as saved.</summary>
+    public SessionRecord PeekRecord(Bookmark live)
+    {
+        lock (Gate)
+        {
+            var subscriptions = state.Subscriptions;
             return first with
             {
-                Writes = _writes++,
+                Writes = _writes,
                 SeenAt = context.Now - control.Silence,
                 Subscriptions = first.IsPersistent ? state.SubscriptionsToStore(live) : [],
                 Corrections = first.IsPersistent ? state.CorrectionsToStore : [],
@@ -151,7 +169,7 @@ internal sealed class ActiveSession(
                 Fork = first.IsPersistent ? _fork : null,
                 Details = first.Details is not { } details ? null : details with
                 {
-                    Waiting = waiting,
+                    Waiting = _backlog.Current,
                     SubscriptionCount = subscriptions.Count,
                     Excerpt = first.IsPersistent ? [] : ClientDetails.ExcerptOf(subscriptions.All),
                 },

@@ -2,6 +2,7 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
 using Gossip.Mqtt.Storage;
+using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Peers;
@@ -158,8 +159,14 @@ internal sealed class SessionHandover(
 
     private void Answer(HandoverRequest request)
     {
-        if (request.OperatorDeadline < context.ExpiredBy)
+        if (context.ExpiredBy - request.OperatorDeadline is { Ticks: > 0 } lateness)
         {
+            if (request is { Client: { } client } && request.To.Contains(context.Id))
+            {
+                context.Reports.Logger.OperatorRequestIgnored(
+                    client, (long)Math.Ceiling(lateness.TotalSeconds));
+            }
+
             return;
         }
 

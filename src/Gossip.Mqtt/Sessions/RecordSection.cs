@@ -23,6 +23,7 @@ internal sealed record RecordSection(
         HandoverSections.Exchanges,
         HandoverSections.Fork,
         ClientDetails.Section,
+        new(21, WriteDeletion, (_, record) => record with { IsDeletion = true }),
     ];
 
     public static void WriteAll(BinaryWriter writer, SessionRecord record)
@@ -56,5 +57,13 @@ internal sealed record RecordSection(
         }
 
         return record;
+    }
+
+    private static void WriteDeletion(BinaryWriter writer, SessionRecord record)
+    {
+        if (record.IsDeletion)
+        {
+            writer.Write(true);
+        }
     }
 }

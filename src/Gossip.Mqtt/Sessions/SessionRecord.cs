@@ -20,6 +20,10 @@ internal sealed record SessionRecord(ClientKey Client, long Listener, long Conne
     /// <summary>Whether this record was written on the connection's behalf, to end it.</summary>
     public bool IsSettled { get; init; }
 
+    /// <summary>Whether an operator has deleted the session, so no connection continues it.
+    /// </summary>
+    public bool IsDeletion { get; init; }
+
     /// <summary>
     /// A later connection wins over all writes of an earlier one. The odd steps are for settling,
     /// so a node that settles an outdated record never overwrites a newer one.

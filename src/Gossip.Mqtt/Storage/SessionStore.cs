@@ -106,6 +106,13 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     public Task SaveSalvagedAsync(IEnumerable<SessionRecord> records, CancellationToken stop) =>
         SaveFittingAsync(records, EncodeSalvaged, SalvageWriteOf, stop);
 
+    /// <summary>Returns the size of a whole record, and whether it can be saved as it is.</summary>
+    public (int Bytes, bool Fits) Measure(SessionRecord record)
+    {
+        var bytes = SessionRecordFormat.Encode(record).Length;
+        return (bytes, bytes <= context.Node.PayloadLimit);
+    }
+
     /// <summary>Returns the records that are too large, after it has saved all others.</summary>
     public Task<List<SessionRecord>> SaveFittingAsync(
         IEnumerable<SessionRecord> records, CancellationToken stop) =>
@@ -123,7 +130,8 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
     /// </remarks>
     /// <param name="stored">The client's newest record.</param>
     /// <param name="isEverywhere">
-    /// If false, an unreachable node can bring the session back for as long as that would last.
+    /// If false, an unreachable node can bring the session back. The client may be connected there,
+    /// so its own expiry is no limit.
     /// </param>
     /// <param name="stop">Ends the wait.</param>
     public async Task<SessionRecord> DeleteSessionAsync(
@@ -134,8 +142,10 @@ internal sealed class SessionStore(ListenerContext context, ListenerTopic topic)
         {
             SeenAt = now,
             DisconnectedAt = now,
+            IsDeletion = true,
         };
-        var lifetime = isEverywhere ? Afterlife : stored.Expiry + Afterlife;
+        var longest = Math.Max(stored.Expiry.Ticks, context.Options.MaxSessionExpiry.Ticks);
+        var lifetime = isEverywhere ? Afterlife : TimeSpan.FromTicks(longest) + Afterlife;
         List<LatestWrite> writes = [WriteOf(ended, Encode(ended), lifetime)];
 
         // A full topic has no room for the deletion of a key that it lacks.

@@ -34,6 +34,21 @@ internal static partial class MqttLog
     public static partial void Disconnected(
         this ILogger logger, LogLevel level, object? client, string reason);
 
+    [LoggerMessage(1085, LogLevel.Information,
+        "An operator has disconnected the MQTT client {client}.")]
+    public static partial void DisconnectedByOperator(this ILogger logger, ClientKey client);
+
+    [LoggerMessage(1086, LogLevel.Information,
+        "An operator has deleted the session of the MQTT client {client}.")]
+    public static partial void DeletedByOperator(this ILogger logger, ClientKey client);
+
+    [LoggerMessage(1087, LogLevel.Warning,
+        "An operator's request to disconnect the MQTT client {client} is ignored, because its "
+        + "deadline passed {seconds} s ago. Either the request was delayed, or the clocks of the "
+        + "nodes differ.")]
+    public static partial void OperatorRequestIgnored(
+        this ILogger logger, ClientKey client, long seconds);
+
     [LoggerMessage(1022, LogLevel.Warning,
         "Retention deleted {entries} entries before the MQTT session {client} had passed them, so "
         + "the client may have lost messages. To keep more, raise mqtt.keep or mqtt.keep-bytes.")]

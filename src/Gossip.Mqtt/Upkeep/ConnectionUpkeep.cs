@@ -14,8 +14,14 @@ internal sealed class ConnectionUpkeep(
 
     public static readonly TimeSpan DetailsInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>At most 2,000 records a second leave the disk to the messages.</summary>
+    /// <summary>
+    /// The most records in one round, which leaves the disk to the messages. That is 2,000 a second
+    /// for progress, and 500 for details.
+    /// </summary>
     private const int SavesMax = 1000;
+
+    /// <summary>A round of details ends with the record that reaches this many bytes.</summary>
+    private const int DetailsBytesMax = 256 * 1024;
 
     public void CloseSilent()
     {
@@ -32,19 +38,53 @@ internal sealed class ConnectionUpkeep(
     }
 
     public Task SaveProgressAsync(CancellationToken stop) =>
-        SaveAsync(session => session.IsSaveDue, stop);
+        SaveAsync([.. FindDue(session => session.IsSaveDue)], stop);
 
     /// <summary>Lets operators see the subscriptions and waiting messages at other nodes.</summary>
-    public Task SaveDetailsAsync(CancellationToken stop) =>
-        SaveAsync(session => session.IsAccepted && session.CheckForNewDetails(), stop);
-
-    private async Task SaveAsync(Func<ActiveSession, bool> isDue, CancellationToken stop)
+    public Task SaveDetailsAsync(CancellationToken stop)
     {
-        var records = clients.ListSessions().Where(isDue)
-            .OrderBy(session => session.SavedAt).Take(SavesMax)
+        List<ActiveSession> chosen = [];
+        var room = DetailsBytesMax;
+        var outdated = FindDue(session => session.IsAccepted && session.CheckForNewDetails());
+        foreach (var session in outdated.TakeWhile(_ => room > 0))
+        {
+            var (bytes, fits) = store.Measure(session.PeekRecord(live.Place));
+            room -= bytes;
+            if (fits)
+            {
+                chosen.Add(session);
+            }
+            else
+            {
+                // The record would be stored without its details.
+                session.NoteDetailsReported();
+            }
+        }
+
+        return SaveAsync(chosen, stop);
+    }
+
+    private IEnumerable<ActiveSession> FindDue(Func<ActiveSession, bool> isDue) =>
+        clients.ListSessions().Where(isDue).OrderBy(session => session.SavedAt).Take(SavesMax);
+
+    private async Task SaveAsync(List<ActiveSession> sessions, CancellationToken stop)
+    {
+        var records = sessions
             .Select(session => session.NextRecordIfOpen(live.Place)).OfType<SessionRecord>()
             .ToList();
-        foreach (var record in await store.SaveFittingAsync(records, stop).ConfigureAwait(false))
+        List<SessionRecord> tooLarge;
+        try
+        {
+            tooLarge = await store.SaveFittingAsync(records, stop).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            // The sessions already count these records as saved.
+            sessions.ForEach(session => session.RequestSave());
+            throw;
+        }
+
+        foreach (var record in tooLarge)
         {
             if (clients.Find(record.Client)?.Session is { } session
                 && session.Record.IsOfSameConnection(record))

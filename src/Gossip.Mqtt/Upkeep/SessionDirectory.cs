@@ -110,7 +110,7 @@ internal sealed class SessionDirectory(
     {
         if (stored.Supersedes(session.Record))
         {
-            session.Control.TakeOver();
+            session.Control.TakeOver(isByOperator: stored.IsDeletion);
         }
         else if (stored.IsSettled && stored.IsOfSameConnection(session.Record))
         {

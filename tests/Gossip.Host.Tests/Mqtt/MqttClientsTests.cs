@@ -1,6 +1,8 @@
 using Gossip.Host.Configuration;
 using Gossip.Host.Tests.Api;
 using Gossip.Mqtt;
+using Gossip.Mqtt.Sessions;
+using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Mqtt;
 
@@ -37,6 +39,28 @@ public sealed class MqttClientsTests : IDisposable
         Assert.Matches("\"total\":0", await RunAsync(rig.Api, 0, "list", "--search=z", "--json"));
         await RunAsync(rig.Api, 0, "delete-session", id);
         Assert.Matches("mqtt-client-unknown", await RunAsync(rig.Api, 4, "show", id, "--json"));
+    }
+
+    [Fact]
+    public async Task The_list_has_every_client_of_several_pages_once()
+    {
+        await using var api = await ApiRig.StartAsync(new());
+        await using var listener = await MqttListener.StartAsync(
+            api.Node, new() { Listen = ["127.0.0.1:0"], StartTimeout = TimeSpan.Zero });
+        string[] ids = [.. Enumerable.Range(0, 1002).Select(i => $"{i:d4}")];
+        var absent = ids.Select(id => new SessionRecord(new("", id), 1, 1)
+        {
+            DisconnectedAt = listener.Parts.Context.Now,
+            Expiry = TimeSpan.FromHours(1),
+        });
+        await listener.Parts.Records.SaveAsync(absent, default);
+        await Cluster.UntilAsync(
+            () => Task.FromResult(listener.ListClients().Total == ids.Length),
+            () => "The sessions are not listed.");
+
+        var lines = (await RunAsync(api, 0)).TrimEnd().Split('\n');
+
+        Assert.Equal(ids, lines.Skip(1).Select(line => line.Split(' ')[0]));
     }
 
     [Fact]

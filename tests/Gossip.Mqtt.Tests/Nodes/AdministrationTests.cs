@@ -3,6 +3,8 @@ using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
 using Gossip.Mqtt.Storage;
+using Gossip.Tests.Nodes;
+using Microsoft.Extensions.Logging;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 using static Gossip.Actors.MqttClientState;
@@ -13,6 +15,7 @@ namespace Gossip.Mqtt.Tests;
 public sealed class AdministrationTests
 {
     private const int AdministrativeAction = 0x98;
+    private const long MuteListener = 0x2a;
 
     private static readonly MqttOptions WithUsers = Brokers.Defaults with
     {
@@ -37,7 +40,7 @@ public sealed class AdministrationTests
         foreach (var listener in new[] { brokers[0], brokers[1] })
         {
             await Brokers.UntilAsync(() => listener.ListClients().Clients
-                .Select(c => (c.Id, c.State, c.SubscriptionCount, c.Waiting, c.MayHaveMoreWaiting))
+                .Select(c => (c.Id, c.State, c.SubscriptionCount, Round(c), c.MayHaveMoreWaiting))
                 .SequenceEqual(
                 [
                     ("asleep", Absent, 1, 5, false), ("old", Connected, 0, 0, false),
@@ -53,15 +56,20 @@ public sealed class AdministrationTests
             Assert.Equal("3.1.1", listener.GetClient("old").ProtocolVersion);
         }
 
+        Assert.Equal(5, brokers[1].GetClient("stalled").Waiting);
         await stalled.ExpectTextsAsync("1", "2", "3", "4", "5");
         await Brokers.UntilAsync(() => brokers[0].GetClient("stalled").Waiting == 0);
+
+        // Another node's number can be off by less than a factor of two.
+        static int? Round(MqttClientInfo client) =>
+            client is { State: Connected, Waiting: 3 or 4 } ? 5 : client.Waiting;
     }
 
     [Fact]
     public async Task Pages_and_searches_tell_the_users_of_one_id_apart()
     {
         await using var brokers = await Brokers.StartAsync(1, WithUsers);
-        (string Id, string User)[] all = [("..", "%2F"), ("a/b", ""), ("a/b", "x/y"), ("c", "X")];
+        (string Id, string User)[] all = [("..", "%2F"), ("a/b", ""), ("a/b", "x/y"), ("b", "X")];
         foreach (var (id, user) in all)
         {
             await brokers.ConnectAsync(0, id, c => c.Username = user.Length > 0 ? user : null);
@@ -84,11 +92,11 @@ public sealed class AdministrationTests
         var ambiguous =
             await ExpectAsync("mqtt-client-ambiguous", () => listener.DeleteSessionAsync("a/b"));
         Assert.Contains("'' (anonymous), 'x/y'", ambiguous, StringComparison.Ordinal);
-        await ExpectAsync("mqtt-client-unknown", () => listener.DisconnectClientAsync("c", "x"));
+        await ExpectAsync("mqtt-client-unknown", () => listener.DisconnectClientAsync("b", "x"));
         await listener.DeleteSessionAsync("a/b", "");
         Assert.Equal("x/y", listener.GetClient("a/b").User);
         await listener.DisposeAsync();
-        await ExpectAsync("stopped", () => listener.DisconnectClientAsync("c"));
+        await ExpectAsync("stopped", () => listener.DisconnectClientAsync("b"));
     }
 
     [Theory]
@@ -176,7 +184,7 @@ public sealed class AdministrationTests
         var values = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
         SessionRecord[] records =
         [
-            new(new("", "mute"), 0x2a, 1),
+            new(new("", "mute"), MuteListener, 1),
             new(new("", "old"), 7, 1) { Expiry = TimeSpan.FromHours(1) },
         ];
         foreach (var record in records)
@@ -186,10 +194,12 @@ public sealed class AdministrationTests
             await UntilListedAsync(brokers[0], record.Client.Id);
         }
 
-        await ExpectAsync("mqtt-node-unreachable", () => brokers[0].DeleteSessionAsync("mute"));
+        var mute =
+            await ExpectAsync("mqtt-node-unreachable", () => brokers[0].DeleteSessionAsync("mute"));
         var old =
             await ExpectAsync("mqtt-node-unreachable", () => brokers[0].DeleteSessionAsync("old"));
 
+        Assert.Matches("has not confirmed.* clocks", mute);
         Assert.Contains("release 0.3.0", old, StringComparison.Ordinal);
         Assert.True(brokers[0].GetClient("mute") is
         {
@@ -198,9 +208,96 @@ public sealed class AdministrationTests
     }
 
     [Fact]
+    public async Task A_deletion_ends_a_connection_at_a_returning_node_with_its_will()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        var watcher = await brokers.SubscriberAsync(0, "watcher", "status");
+        await (await brokers.SubscriberAsync(1, "pump", "a")).DisconnectAsync();
+        await Brokers.UntilAsync(() => brokers[0].ListClients(new() { State = Absent }).Total == 1);
+        await brokers.PartitionAsync();
+        var pump = await brokers.ConnectAsync(1, "pump", connect =>
+        {
+            AddWill(connect);
+            connect.WillDelayInterval = 3000;
+        });
+
+        await brokers[0].DeleteSessionAsync("pump");
+        await brokers.HealAsync();
+
+        await pump.ExpectDisconnectAsync(AdministrativeAction);
+        await watcher.ExpectTextsAsync("offline");
+        var values = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
+        var deletion = await values.GetAsync(SessionStore.KeyOf(new("", "pump")));
+        var lifetime = deletion!.Expires - brokers[0].Parts.Context.Now;
+        Assert.True(lifetime > Brokers.Defaults.MaxSessionExpiry, $"{lifetime}");
+        Assert.False((await brokers.ConnectAsync(1, "pump")).ConnAck.IsSessionPresent);
+    }
+
+    [Fact]
+    public async Task A_will_that_is_settled_while_a_third_node_hangs_causes_no_error()
+    {
+        await using var brokers = await Brokers.StartAsync(3);
+        await brokers[2].DisposeAsync();
+        await brokers.ConnectAsync(1, "pump", connect =>
+        {
+            AddWill(connect);
+            connect.WillDelayInterval = 1;
+        });
+        await UntilListedAsync(brokers[0], "pump");
+        await AnnounceMuteListenerAsync(brokers, 2);
+
+        var disconnect = brokers[0].DisconnectClientAsync("pump");
+        await Brokers.UntilAsync(
+            () => brokers[0].Parts.Directory.Find(new("", "pump"))!.IsSettled);
+        await brokers.AnnounceMuteListenerAsync(2, isServing: false);
+
+        Assert.Equal(new("pump", "", WasConnected: true, ReachedAllNodes: false), await disconnect);
+    }
+
+    [Fact]
+    public async Task A_settled_record_without_an_answer_is_no_confirmation()
+    {
+        await using var brokers = await Brokers.StartAsync(2);
+        await brokers[1].DisposeAsync();
+        await AnnounceMuteListenerAsync(brokers, 1);
+        var parts = brokers[0].Parts;
+        var record = new SessionRecord(new("", "mute"), MuteListener, 1);
+        await parts.Records.SaveAsync([record], default);
+        await UntilListedAsync(brokers[0], "mute");
+
+        var disconnect = brokers[0].DisconnectClientAsync("mute");
+        await Brokers.UntilAsync(() => parts.Clients.Find(record.Client) is not null);
+        await parts.Records.SaveAsync([record.Settle(parts.Context.Now)], default);
+        await brokers.AnnounceMuteListenerAsync(1, isServing: false);
+
+        var error = await ExpectAsync("mqtt-node-unreachable", () => disconnect);
+        Assert.Contains("has not confirmed", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_client_of_version_3_1_is_shown_and_the_actions_on_it_are_logged()
+    {
+        var logs = new LoggedWarnings { Level = LogLevel.Information };
+        await using var brokers = await Brokers.StartAsync(1, logs: logs);
+        var client = await brokers.OpenAsync(0, isVersion5: false);
+        await client.SendBytesAsync(Convert.FromHexString("100F00064D514973647003000000000161"));
+        await client.ExpectAsync<MqttConnAckPacket>();
+        await UntilListedAsync(brokers[0], "a");
+
+        Assert.Equal("3.1", brokers[0].GetClient("a").ProtocolVersion);
+        await brokers[0].DisconnectClientAsync("a");
+        await brokers[0].DisconnectClientAsync("a");
+        await brokers[0].DeleteSessionAsync("a");
+
+        Assert.Single(logs.With("An operator has disconnected"));
+        Assert.Single(logs.With("An operator has deleted"));
+    }
+
+    [Fact]
     public async Task A_request_that_arrives_after_its_deadline_is_ignored()
     {
-        await using var brokers = await Brokers.StartAsync(1);
+        var logs = new LoggedWarnings();
+        await using var brokers = await Brokers.StartAsync(1, logs: logs);
         var spared = await brokers.SubscriberAsync(0, "spared", "a");
         var closed = await brokers.ConnectAsync(0, "closed");
         var values = await brokers.Cluster[0].Node.OpenLatestAsync("mqtt.clients");
@@ -211,6 +308,7 @@ public sealed class AdministrationTests
         await closed.ExpectDisconnectAsync(AdministrativeAction);
         await brokers.PublishAsync(0, "a", "still connected");
         await spared.ExpectTextsAsync("still connected");
+        Assert.Matches("spared.* clocks", Assert.Single(logs.With("operator's request")));
 
         LatestWrite Request(string id, int hours)
         {
@@ -235,6 +333,12 @@ public sealed class AdministrationTests
 
         Assert.Equal(expected, RecordRoom.EncodeReduced(record, expected.Length + 1));
         Assert.InRange(ClientDetails.ExcerptOf([.. many]).Length, 100, 200);
+    }
+
+    private static async Task AnnounceMuteListenerAsync(Brokers brokers, int node)
+    {
+        await brokers.AnnounceMuteListenerAsync(node);
+        await Brokers.UntilAsync(() => brokers[0].Parts.Roster.Serving.Contains(MuteListener));
     }
 
     private static Task UntilListedAsync(MqttListener listener, string id) =>

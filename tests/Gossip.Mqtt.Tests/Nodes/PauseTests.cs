@@ -61,6 +61,42 @@ public sealed class PauseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_operator_waits_until_the_node_has_caught_up()
+    {
+        await (await _brokers.SubscriberAsync(1, "device", "a")).DisconnectAsync();
+        await Brokers.UntilAsync(() => _brokers[0].Status().Sessions == 1);
+        Task deletion = Task.CompletedTask;
+
+        await WakeAsync(() =>
+        {
+            deletion = _brokers[0].DeleteSessionAsync("device");
+            Assert.Equal(1, _brokers[0].Parts.Pauses.Check()!.Waiters);
+            return Task.CompletedTask;
+        });
+
+        await deletion;
+    }
+
+    [Fact]
+    public async Task The_close_by_an_operator_keeps_the_packets_that_were_read()
+    {
+        var watcher = await _brokers.SubscriberAsync(1, "watcher", "a");
+        var device = await _brokers.ConnectAsync(0, "device");
+        var parts = _brokers[0].Parts;
+        var control = parts.Clients.Find(new("", "device"))!.Control;
+
+        await WakeAsync(async () =>
+        {
+            await device.SendAsync(RawClient.Publish("a", "last"));
+            await Brokers.UntilAsync(() => parts.Pauses.Check()!.Waiters > 0);
+            control.TakeOver(isByOperator: true);
+            await Brokers.UntilAsync(() => control.CloseReason is not null);
+        });
+
+        await watcher.ExpectTextsAsync("last");
+    }
+
+    [Fact]
     public async Task A_retained_message_and_a_will_that_have_waited_lose_to_later_values()
     {
         var gone = await _brokers.ConnectAsync(0, "gone", connect =>

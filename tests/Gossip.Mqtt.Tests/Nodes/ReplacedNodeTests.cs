@@ -56,6 +56,18 @@ public sealed class ReplacedNodeTests : IDisposable
     }
 
     [Fact]
+    public async Task An_empty_node_refuses_an_operator_while_it_waits_for_its_peer()
+    {
+        var hasty = Brokers.Defaults with { HandoverTimeout = TimeSpan.FromMilliseconds(200) };
+        await using var empty = await StartAsync("member", hasty);
+
+        var error =
+            await Assert.ThrowsAsync<GossipException>(() => empty.Listener.DeleteSessionAsync("s"));
+
+        Assert.Equal("not-caught-up", error.Code);
+    }
+
+    [Fact]
     public async Task A_listener_whose_node_was_removed_no_longer_counts()
     {
         await using var seed = await StartAsync("seed");

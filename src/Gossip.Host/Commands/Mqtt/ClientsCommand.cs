@@ -74,8 +74,8 @@ internal static class ClientsCommand
     {
         var command = new Command("disconnect", CommandHelp.Of(
             "Closes the connection of an MQTT client, at whichever node it is.",
-            "The client's will is published. It keeps a persistent session, and can connect "
-            + "again. Exits with 1 if the client is not connected.",
+            "The client's will is published, after its delay if it has one. The client keeps a "
+            + "persistent session, and can connect again. Exits with 1 if it is not connected.",
             "gossip mqtt clients disconnect pump-7"));
         var query = AddClientInputs(command);
         return command.Asks(async call =>

@@ -9,7 +9,8 @@ const actions = {
   disconnect: {
     button: 'Disconnect',
     question: (id) => `Disconnect ${id}?`,
-    effect: 'Its will is published. It keeps a persistent session, and can connect again.',
+    effect: 'Its will is published, after its delay if it has one. '
+      + 'It keeps a persistent session, and can connect again.',
     outcome: ({ wasConnected }) =>
       (wasConnected ? 'The client was disconnected.' : 'The client was not connected.'),
   },
