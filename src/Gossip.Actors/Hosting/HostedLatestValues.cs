@@ -36,6 +36,10 @@ internal sealed class HostedLatestValues<T>(
         string key, CancellationToken cancellationToken = default) =>
         new(ReadAsync((open, stop) => open.GetVersionAsync(key, stop).AsTask(), cancellationToken));
 
+    public ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default) => new(ReadAsync(
+        (open, stop) => open.GetWinningWriteAsync(key, stop).AsTask(), cancellationToken));
+
     public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
         CancellationToken cancellationToken = default) =>
@@ -64,7 +68,7 @@ internal sealed class HostedLatestValues<T>(
         where TMessage : notnull => new(ReadAsync(
         (open, stop) => open.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
 
-    public ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
+    public ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull => new(ReadAsync(
         (open, stop) => open.GetSupersedingAsync(message, stop).AsTask(),

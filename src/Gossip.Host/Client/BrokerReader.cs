@@ -203,6 +203,7 @@ internal sealed class BrokerReader(BrokerEndpoint broker, TimeProvider time) : I
 
             _uptimes += message.Topic == UptimeName ? 1 : 0;
             var headers = ClientMessage.HeadersOf(MqttPublishPacketFactory.Create(message));
+            headers[MqttHeaders.Copied] = "true";
             var expiry = message.MessageExpiryInterval;
             _received[message.Topic] = new(
                 message.Topic, message.Payload.ToArray(), headers, IsRetained: true,

@@ -24,6 +24,7 @@ internal sealed record RecordSection(
         HandoverSections.Fork,
         ClientDetails.Section,
         new(21, WriteDeletion, (_, record) => record with { IsDeletion = true }),
+        BridgeProgress.Section,
     ];
 
     public static void WriteAll(BinaryWriter writer, SessionRecord record)

@@ -182,19 +182,18 @@ internal sealed class MessageStore(ListenerContext context, ListenerTopic topic)
             return placed with { SkippedValue = current };
         }
 
-        return await FindLaterWriteAsync(message, content.Name, stop).ConfigureAwait(false)
-            is { } write
+        return await FindLaterWriteAsync(message, stop).ConfigureAwait(false) is { } write
             ? placed with { LaterValue = (current, write) }
             : placed;
     }
 
     /// <summary>A copy from another node can be newer than all writes that this node has.</summary>
     private async ValueTask<Message<byte[]>?> FindLaterWriteAsync(
-        Message<byte[]> message, string name, CancellationToken stop)
+        Message<byte[]> message, CancellationToken stop)
     {
         var winner = await topic.Values.GetSupersedingAsync(message, stop).ConfigureAwait(false);
-        var newest = await topic.Values.GetVersionAsync(name, stop).ConfigureAwait(false);
-        var isNewer = MqttHeaders.NumberIn(message.Headers, LatestHeaders.Version) > newest;
+        var isNewer = MqttHeaders.NumberIn(message.Headers, LatestHeaders.Version)
+            > winner?.Version;
         return winner is null || isNewer ? null : new([]) { Slot = winner.Slot };
     }
 

@@ -78,6 +78,8 @@ public sealed class RetainedCopyTests : IAsyncLifetime, IDisposable
             (true, "image/png", "back", MqttQualityOfServiceLevel.ExactlyOnce),
             (image.Retain, image.ContentType, image.ResponseTopic, image.QualityOfServiceLevel));
         Assert.InRange(image.MessageExpiryInterval, 1u, 3600u);
+        var values = await _rig.Api.Node.OpenLatestAsync("mqtt");
+        Assert.Equal("true", (await values.GetAsync("n/1"))!.Headers["mqtt-copied"]);
         using var watcher = await RecordingClient.SubscribeAsync(_rig.Address, "n/7");
         Assert.Equal("n/7=newer (retained)", await watcher.NextTextAsync());
 
