@@ -224,9 +224,15 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
             parts.Shared.Leave(session, filter);
         }
 
-        if (await IsSupersededAsync(session, stop).ConfigureAwait(false))
+        if (await FindSupersedingAsync(session, stop).ConfigureAwait(false) is { } later)
         {
-            return;
+            if (!later.IsDeletion)
+            {
+                return;
+            }
+
+            // No later connection stands for the client, so its will is due with the session's end.
+            expiry = TimeSpan.Zero;
         }
 
         var control = _claim.Control;
@@ -254,6 +260,10 @@ internal sealed class SessionLifecycle(ListenerParts parts, SessionHandover.Tick
     }
 
     private async Task<bool> IsSupersededAsync(ActiveSession session, CancellationToken stop) =>
+        await FindSupersedingAsync(session, stop).ConfigureAwait(false) is not null;
+
+    private async Task<SessionRecord?> FindSupersedingAsync(
+        ActiveSession session, CancellationToken stop) =>
         await parts.Records.FindAsync(_claim.Client, stop).ConfigureAwait(false) is { } stored
-        && stored.Supersedes(session.Record);
+        && stored.Supersedes(session.Record) ? stored : null;
 }

@@ -23,6 +23,7 @@ internal sealed record RecordSection(
         HandoverSections.Exchanges,
         HandoverSections.Fork,
         ClientDetails.Section,
+        new(21, WriteDeletion, (_, record) => record with { IsDeletion = true }),
         BridgeProgress.Section,
     ];
 
@@ -57,5 +58,13 @@ internal sealed record RecordSection(
         }
 
         return record;
+    }
+
+    private static void WriteDeletion(BinaryWriter writer, SessionRecord record)
+    {
+        if (record.IsDeletion)
+        {
+            writer.Write(true);
+        }
     }
 }
