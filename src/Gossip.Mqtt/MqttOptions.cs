@@ -47,7 +47,8 @@ public sealed record MqttOptions
 
     /// <summary>
     /// The path of a PEM file with the authorities that issue client certificates, or of a
-    /// directory of such files. It is reloaded when it changes.
+    /// directory of such files. In a directory, the links of <c>openssl rehash</c> count, or else
+    /// the files that end in .pem, .crt or .cer. It is reloaded when it changes.
     /// </summary>
     public string? ClientAuthority { get; init; }
 

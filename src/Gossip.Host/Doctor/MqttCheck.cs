@@ -69,8 +69,12 @@ internal static class MqttCheck
         try
         {
             var files = new AccessFiles(mqtt.ToOptions());
+            Finding[] unused = files.HasUnusedAuthority
+                ? [new(Name, FindingLevel.Warning, AccessLog.AuthorityUnusedText)]
+                : [];
             return
             [
+                .. unused,
                 .. from file in files.All.OfType<WatchedFiles<PasswordFile>>()
                    let count = file.Current.Count
                    select new Finding(Name, count > 0 ? FindingLevel.Ok : FindingLevel.Warning,

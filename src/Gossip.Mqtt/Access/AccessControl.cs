@@ -28,6 +28,11 @@ internal sealed class AccessControl
         {
             WarnOfRisks(address, rules.Options);
         }
+
+        if (_files.HasUnusedAuthority)
+        {
+            _logger.AuthorityUnused();
+        }
     }
 
     public MqttOptions Options { get; }
@@ -66,9 +71,7 @@ internal sealed class AccessControl
 
     private void WarnOfRisks(ListenAddress address, AddressAccess access)
     {
-        var needsPasswords = access.PasswordFile is not null
-            || (Options.Authenticate is not null && access.AllowsAnonymous != true);
-        if (needsPasswords && !address.HasTls && !address.IsLoopback)
+        if (!address.HasTls && !address.IsLoopback)
         {
             _logger.PasswordsUnencrypted(address.Location);
         }

@@ -31,6 +31,10 @@ internal sealed class AccessFiles
 
     public IReadOnlyDictionary<ListenAddress, AddressRules> Addresses => _addresses;
 
+    /// <summary>Whether an authority is set although no address asks for certificates.</summary>
+    public bool HasUnusedAuthority => _addresses.Values.All(rules => rules.Trust is null)
+        && _addresses.Values.Any(rules => rules.Options.Authority is not null);
+
     /// <summary>Describes the files that are not in use, and the lists that have expired.</summary>
     public IEnumerable<NodeProblem> FindProblems(DateTimeOffset now) =>
     [

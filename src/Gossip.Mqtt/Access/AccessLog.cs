@@ -5,6 +5,10 @@ namespace Gossip.Mqtt.Access;
 /// <summary>The log messages about a listener's options and files for access.</summary>
 internal static partial class AccessLog
 {
+    public const string AuthorityUnusedText =
+        "No client certificate is checked, although mqtt.client-authority is set. To require "
+        + "certificates, set mqtt.client-certificate and use mqtts:// or wss://.";
+
     [LoggerMessage(1070, LogLevel.Information, "The MQTT listener has reloaded {path}.")]
     public static partial void Reloaded(this ILogger logger, string path);
 
@@ -17,4 +21,7 @@ internal static partial class AccessLog
         "Nothing verifies user names at {address}, so a client gets the rights of any user in the "
         + "ACL file by sending that name. To prevent this, set mqtt.password-file.")]
     public static partial void UserNamesUnverified(this ILogger logger, string address);
+
+    [LoggerMessage(1073, LogLevel.Warning, AuthorityUnusedText)]
+    public static partial void AuthorityUnused(this ILogger logger);
 }

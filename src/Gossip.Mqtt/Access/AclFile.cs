@@ -8,8 +8,17 @@ internal sealed class AclFile
     /// <summary>No user has this name, so it holds the lines before the first user.</summary>
     private const string Anonymous = "";
 
-    private readonly Dictionary<string, List<Line>> _topics = new(StringComparer.Ordinal);
-    private readonly List<Line> _patterns = [];
+    private static readonly Own WithoutLines = ToOwn([]);
+
+    private readonly Dictionary<string, Own> _users;
+    private readonly List<Line> _patterns;
+
+    private AclFile(Dictionary<string, List<Line>> topics, List<Line> patterns)
+    {
+        _users = topics.ToDictionary(
+            user => user.Key, user => ToOwn(user.Value), StringComparer.Ordinal);
+        _patterns = patterns;
+    }
 
     [Flags]
     private enum Permission
@@ -22,13 +31,14 @@ internal sealed class AclFile
     /// <exception cref="AccessFileException">A line is invalid.</exception>
     public static AclFile Parse(FileContent file)
     {
-        var result = new AclFile();
+        var topics = new Dictionary<string, List<Line>>(StringComparer.Ordinal);
+        List<Line> patterns = [];
         var user = Anonymous;
         foreach (var (number, line) in file.ReadLines())
         {
             try
             {
-                user = result.Add(line, user);
+                user = Add(line, user, topics, patterns);
             }
             catch (FormatException e)
             {
@@ -36,7 +46,7 @@ internal sealed class AclFile
             }
         }
 
-        return result;
+        return new(topics, patterns);
     }
 
     /// <summary>
@@ -47,26 +57,28 @@ internal sealed class AclFile
     public ClientAcl RightsOf(string? user, string clientId)
     {
         // A wildcard in a name would widen a pattern, so no pattern applies to such a client.
-        var patterns = $"{user}{clientId}".AsSpan().ContainsAny('+', '#')
+        Line[] patterns = $"{user}{clientId}".AsSpan().ContainsAny('+', '#')
             ? []
-            : _patterns.Where(line => user is not null || !HasUser(line.Filter))
-                .Select(line => line with { Filter = Fill(line.Filter, user, clientId) });
-        var own = _topics.GetValueOrDefault(user ?? Anonymous) ?? [];
-        Line[] lines = [.. PutDenialsFirst(own), .. PutDenialsFirst(patterns)];
+            : [.. _patterns.Where(line => user is not null || !HasUser(line.Filter))
+                .Select(line => line with { Filter = Fill(line.Filter, user, clientId) })];
+        var own = _users.GetValueOrDefault(user ?? Anonymous, WithoutLines);
         return new(
-            Select([new("$share/#", Permission.Deny), .. lines], Permission.Write),
-            Select(lines, Permission.Read));
+            new(own.Publish, Select(patterns, Permission.Write)),
+            new(own.Subscribe, Select(patterns, Permission.Read)));
     }
 
-    private static IEnumerable<Line> PutDenialsFirst(IEnumerable<Line> lines) =>
-        lines.OrderBy(line => line.Permission != Permission.Deny);
+    private static Own ToOwn(List<Line> lines) => new(
+        new(Select([new("$share/#", Permission.Deny), .. lines], Permission.Write)),
+        new(Select(lines, Permission.Read)));
 
-    private static AclRights Select(Line[] lines, Permission wanted) => new(
+    private static AclRule[] Select(IEnumerable<Line> lines, Permission wanted) =>
     [
         .. from line in lines
            where line.Permission == Permission.Deny || line.Permission.HasFlag(wanted)
-           select (line.Filter, line.Permission != Permission.Deny),
-    ]);
+           let isAllowed = line.Permission != Permission.Deny
+           orderby isAllowed
+           select new AclRule(line.Filter, isAllowed),
+    ];
 
     private static bool HasUser(string pattern) => pattern.Contains("%u", StringComparison.Ordinal);
 
@@ -101,7 +113,8 @@ internal sealed class AclFile
     }
 
     /// <summary>Returns the user to whom the next line belongs.</summary>
-    private string Add(string text, string user)
+    private static string Add(
+        string text, string user, Dictionary<string, List<Line>> topics, List<Line> patterns)
     {
         switch (SplitWord(text))
         {
@@ -110,11 +123,11 @@ internal sealed class AclFile
             case ("user", var name):
                 return name;
             case ("topic", var rule):
-                _topics.TryAdd(user, []);
-                _topics[user].Add(ReadRule(rule));
+                topics.TryAdd(user, []);
+                topics[user].Add(ReadRule(rule));
                 return user;
             case ("pattern", var rule):
-                _patterns.Add(ReadRule(rule));
+                patterns.Add(ReadRule(rule));
                 return user;
             default:
                 throw new FormatException(
@@ -123,4 +136,6 @@ internal sealed class AclFile
     }
 
     private sealed record Line(string Filter, Permission Permission);
+
+    private sealed record Own(UserRules Publish, UserRules Subscribe);
 }

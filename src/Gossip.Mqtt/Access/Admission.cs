@@ -171,7 +171,7 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
     {
         if (passwords.Decoy is { } decoy && !client.Password.IsEmpty)
         {
-            await control.Hashes.RunAsync(client.RemoteEndPoint, () => decoy.Verify([0xFF]), stop)
+            await control.Hashes.RunAsync(client, () => decoy.Verify([0xFF]), stop)
                 .ConfigureAwait(false);
         }
     }
@@ -181,9 +181,8 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
     {
         // Mosquitto ignores what follows a zero byte, and some devices send their C string's end.
         var password = client.Password.ToArray().TakeWhile(value => value != 0).ToArray();
-        return hash.HasAccepted(password) || await control.Hashes
-            .RunAsync(client.RemoteEndPoint, () => hash.Verify(password), stop)
-            .ConfigureAwait(false);
+        return hash.TryAcceptAtOnce(password) || await control.Hashes
+            .RunAsync(client, () => hash.Verify(password), stop).ConfigureAwait(false);
     }
 
     private async Task<MqttAccess?> AskCallbackAsync(MqttCredentials client, CancellationToken stop)

@@ -28,10 +28,21 @@ internal sealed class ClientTrust
         _lists = lists;
     }
 
-    /// <summary>Returns a file, or the files in a directory.</summary>
-    public static IEnumerable<string> ListAuthorityFiles(string path) => Directory.Exists(path)
-        ? Directory.EnumerateFiles(path).Where(HasTarget).Order(StringComparer.Ordinal)
-        : [path];
+    /// <summary>
+    /// Returns a file, or the authorities' files in a directory. If openssl rehash has linked
+    /// certificates there, only the links count, as in Mosquitto.
+    /// </summary>
+    public static IEnumerable<string> ListAuthorityFiles(string path)
+    {
+        if (!Directory.Exists(path))
+        {
+            return [path];
+        }
+
+        var files = Directory.GetFiles(path);
+        Func<string, bool> counts = files.Any(HasHashedName) ? HasHashedName : HasPemExtension;
+        return files.Where(counts).Where(HasTarget).Order(StringComparer.Ordinal);
+    }
 
     /// <exception cref="AccessFileException">A file is invalid.</exception>
     public static ClientTrust Parse(
@@ -46,7 +57,8 @@ internal sealed class ClientTrust
         {
             throw new AccessFileException(
                 $"{path} has no root certificate in PEM format. Add the self-signed certificate "
-                + "of the authority that issues the clients' certificates.");
+                + "of the authority that issues the clients' certificates. In a directory, only "
+                + "the links of openssl rehash count, or else *.pem, *.crt and *.cer.");
         }
 
         return new(authorities, revocations is null ? null : ReadLists(revocations, authorities));
@@ -80,6 +92,13 @@ internal sealed class ClientTrust
         _ when path.Links.Any(IsRevoked) => "An issuer of its certificate is revoked.",
         _ => null,
     };
+
+    private static bool HasHashedName(string path) =>
+        Path.GetFileName(path).Split('.') is [{ Length: 8 } hash, { Length: > 0 } number]
+        && hash.All(char.IsAsciiHexDigitLower) && number.All(char.IsAsciiDigit);
+
+    private static bool HasPemExtension(string path) =>
+        Path.GetExtension(path).ToUpperInvariant() is ".PEM" or ".CRT" or ".CER";
 
     /// <summary>A directory for OpenSSL keeps the link to a certificate that was deleted.</summary>
     private static bool HasTarget(string path) =>
@@ -142,9 +161,10 @@ internal sealed class ClientTrust
         {
             var flags = chain.ChainStatus.Aggregate(
                 X509ChainStatusFlags.NoError, (all, status) => all | status.Status);
-            return isValid
+            var refusal = isValid ? CertificateStrength.FindWeakness(elements) : Describe(flags);
+            return refusal is null
                 ? ToPath(elements)
-                : throw new MqttRefusalException(Reason.NotAuthorized, Describe(flags));
+                : throw new MqttRefusalException(Reason.NotAuthorized, refusal);
         }
         finally
         {

@@ -6,15 +6,13 @@ namespace Gossip.Mqtt.Access;
 
 /// <summary>
 /// Checks passwords on a few threads of its own, so that hashing cannot occupy the thread pool.
-/// The clients' addresses take turns, so that one of them cannot keep the others waiting.
-/// Thread-safe.
+/// The clients' addresses take turns, and so do the users of one address, so that none of them can
+/// keep the others waiting. Thread-safe.
 /// </summary>
 internal sealed class HashQueue(int threadsMax, int waitingMax)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<IPAddress, LinkedList<Check>> _waiting = [];
-    private readonly Queue<IPAddress> _turns = new();
-    private int _count;
+    private readonly FairQueue<Check> _waiting = new();
     private int _threads;
 
     /// <summary>
@@ -29,10 +27,10 @@ internal sealed class HashQueue(int threadsMax, int waitingMax)
     }
 
     /// <exception cref="MqttRefusalException">Too many checks are waiting.</exception>
-    public Task<bool> RunAsync(EndPoint? client, Func<bool> verify, CancellationToken stop)
+    public Task<bool> RunAsync(MqttCredentials client, Func<bool> verify, CancellationToken stop)
     {
         var check = new Check(verify, stop);
-        if (Add(SourceOf(client), check))
+        if (Add(check, [SourceOf(client.RemoteEndPoint), client.UserName ?? ""]))
         {
             _ = Task.Factory.StartNew(
                 RunAll, CancellationToken.None, TaskCreationOptions.LongRunning,
@@ -53,31 +51,20 @@ internal sealed class HashQueue(int threadsMax, int waitingMax)
     };
 
     /// <summary>Returns whether the caller must start a thread.</summary>
-    private bool Add(IPAddress source, Check check)
+    private bool Add(Check check, ReadOnlySpan<object> groups)
     {
         using var scope = _gate.EnterScope();
-        if (_count >= waitingMax)
+        if (_waiting.Count >= waitingMax)
         {
-            var longest = _waiting.Values.MaxBy(checks => checks.Count)!;
-            var own = _waiting.GetValueOrDefault(source)?.Count ?? 0;
-            if (longest.Count <= own + 1)
+            var refused = _waiting.RemoveInFavorOf(groups) ?? check;
+            refused.Refuse();
+            if (refused == check)
             {
-                check.Refuse();
                 return false;
             }
-
-            longest.Last!.Value.Refuse();
-            longest.RemoveLast();
-            _count--;
         }
 
-        if (_waiting.TryAdd(source, []))
-        {
-            _turns.Enqueue(source);
-        }
-
-        _waiting[source].AddLast(check);
-        _count++;
+        _waiting.Add(check, groups);
         var needsThread = _threads < threadsMax;
         _threads += needsThread ? 1 : 0;
         return needsThread;
@@ -85,36 +72,23 @@ internal sealed class HashQueue(int threadsMax, int waitingMax)
 
     private void RunAll()
     {
-        while (TakeNext() is { } check)
+        while (DequeueOrRetireThread() is { } check)
         {
             check.Run();
         }
     }
 
     /// <summary>If it returns null, the calling thread must end.</summary>
-    private Check? TakeNext()
+    private Check? DequeueOrRetireThread()
     {
         using var scope = _gate.EnterScope();
-        if (!_turns.TryDequeue(out var source))
+        if (_waiting.Count > 0)
         {
-            _threads--;
-            return null;
+            return _waiting.Dequeue();
         }
 
-        var checks = _waiting[source];
-        var next = checks.First!.Value;
-        checks.RemoveFirst();
-        _count--;
-        if (checks.Count > 0)
-        {
-            _turns.Enqueue(source);
-        }
-        else
-        {
-            _waiting.Remove(source);
-        }
-
-        return next;
+        _threads--;
+        return null;
     }
 
     private sealed class Check(Func<bool> verify, CancellationToken stop)

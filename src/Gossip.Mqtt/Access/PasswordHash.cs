@@ -27,7 +27,10 @@ internal sealed class PasswordHash
     /// <summary>A keyed digest of the right password, once a client has sent it.</summary>
     private volatile byte[]? _accepted;
 
-    private PasswordHash(string text, byte[] expected, Func<byte[], byte[]> compute)
+    /// <summary>Whether a password was not recognized since the last verification.</summary>
+    private volatile bool _hasMissed;
+
+    public PasswordHash(string text, byte[] expected, Func<byte[], byte[]> compute)
     {
         Text = text;
         _expected = expected;
@@ -50,20 +53,34 @@ internal sealed class PasswordHash
             + "that has only plain passwords, use mosquitto_passwd -U."),
     };
 
-    /// <summary>Recognizes a password that has matched before, so that a reconnect is cheap.
+    /// <summary>
+    /// Recognizes a password that has matched before, so that a reconnect need not wait. After a
+    /// miss, it recognizes none until <see cref="Verify"/> has run. Otherwise, a client could try
+    /// passwords without ever waiting for a hash.
     /// </summary>
-    public bool HasAccepted(byte[] password) => _accepted is { } accepted
-        && CryptographicOperations.FixedTimeEquals(accepted, DigestOf(password));
+    public bool TryAcceptAtOnce(byte[] password)
+    {
+        if (HasAccepted(password))
+        {
+            return !_hasMissed;
+        }
+
+        _hasMissed = true;
+        return false;
+    }
 
     /// <summary>It can take long. <see cref="HashQueue"/> calls it.</summary>
     public bool Verify(byte[] password)
     {
-        var isRight = CryptographicOperations.FixedTimeEquals(_compute(password), _expected);
+        // Another device of the same user can have sent the password while this one was waiting.
+        var isRight = HasAccepted(password)
+            || CryptographicOperations.FixedTimeEquals(_compute(password), _expected);
         if (isRight)
         {
             _accepted = DigestOf(password);
         }
 
+        _hasMissed = false;
         return isRight;
     }
 
@@ -121,6 +138,9 @@ internal sealed class PasswordHash
 
     private static FormatException Damaged() =>
         new("The hash is incomplete or damaged. Set the password again with mosquitto_passwd.");
+
+    private bool HasAccepted(byte[] password) => _accepted is { } accepted
+        && CryptographicOperations.FixedTimeEquals(accepted, DigestOf(password));
 
     private byte[] DigestOf(byte[] password) =>
         HMACSHA512.HashData(ProcessKey, (byte[])[.. _expected, .. password]);

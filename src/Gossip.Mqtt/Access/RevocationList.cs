@@ -1,4 +1,3 @@
-using Org.BouncyCastle.Security;
 using Org.BouncyCastle.X509;
 using BigInteger = Org.BouncyCastle.Math.BigInteger;
 
@@ -37,10 +36,9 @@ internal sealed class RevocationList
             return Names(authority)
                 && _list.IsSignatureValid(new X509Certificate(authority).GetPublicKey());
         }
-        catch (Exception e) when (e is GeneralSecurityException or SecurityUtilityException
-            or InvalidCastException or ArgumentException)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // The key is of another kind than the signature.
+            // The key is of another kind than the signature, or the parser rejects the certificate.
             return false;
         }
     }

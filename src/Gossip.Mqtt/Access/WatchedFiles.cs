@@ -165,6 +165,17 @@ internal sealed class WatchedFiles<T> : WatchedFiles
 
     public T Current => _current!;
 
-    protected override void Replace(IReadOnlyList<FileContent> files) =>
-        _current = _parse(files, _current);
+    protected override void Replace(IReadOnlyList<FileContent> files)
+    {
+        try
+        {
+            _current = _parse(files, _current);
+        }
+        catch (Exception e) when (e is not AccessFileException)
+        {
+            // The parsers do not document their exceptions, whose messages can quote the content.
+            throw new AccessFileException(
+                $"{Name} has content that cannot be parsed ({e.GetType().Name}).", e);
+        }
+    }
 }

@@ -57,7 +57,7 @@ internal sealed class WebSocketEndpoint(Func<ClientLink, Task> serve, TimeProvid
     /// origin, because the listener serves none, and TLS keeps others from using its name.
     /// </summary>
     private static bool IsFromDevice(HttpContext http) =>
-        http.Features.Get<PresentedCertificates>() is not null
+        http.Features.GetRequiredFeature<ListenAddress>().HasTls
         && string.Equals(
             http.Request.Headers.Origin, $"https://{http.Request.Headers.Host}",
             StringComparison.OrdinalIgnoreCase);

@@ -44,6 +44,25 @@ public sealed class MqttFileAccessTests : IDisposable
         Assert.Equal("Success", await holder.PublishAsync("other"));
     }
 
+    [Theory]
+    [InlineData("on", "Success")]
+    [InlineData("off", Refused)]
+    public async Task A_password_that_does_not_look_like_a_token_counts_as_none(
+        string allowsAnonymous, string result)
+    {
+        var tokens = Path.Combine(_folder, "tokens");
+        var reader =
+            await InProcess.RunAsync("token", "create", "--tokens", tokens, "--scope", "read");
+        await using var rig = await MqttRig.StartAsync(Load($"""
+            http.tokens = {JsonSerializer.Serialize(tokens)}
+            mqtt.allow-anonymous = {allowsAnonymous}
+            """));
+
+        Assert.Equal(result, (await rig.ConnectAsync("factory default")).Result);
+        Assert.Equal(Refused, (await rig.ConnectAsync(reader.Output.Trim())).Result);
+        Assert.Equal(Refused, (await rig.ConnectAsync(reader.Output.Trim()[..^1])).Result);
+    }
+
     [Fact]
     public async Task An_ACL_file_neither_admits_anonymous_clients_nor_widens_their_rights()
     {
@@ -93,6 +112,7 @@ public sealed class MqttFileAccessTests : IDisposable
     [InlineData("password-file", "\nann:secret", "^Failure .*file, line 2: ")]
     [InlineData("acl-file", "", "^Warning No MQTT client can connect")]
     [InlineData("allow-anonymous = on, acl-file", "", "^Warning Nothing verifies user names")]
+    [InlineData("client-authority", "", "^Warning No client certificate is checked")]
     public void The_doctor_reads_the_files(string setting, string text, string finding)
     {
         var settings =

@@ -29,10 +29,10 @@ public sealed class AccessRuleTests
         var hash = file.Find("Jörg M")!;
 
         Assert.False(hash.Verify(wrong));
-        Assert.False(hash.HasAccepted(right) || hash.HasAccepted(wrong));
+        Assert.False(hash.TryAcceptAtOnce(right) || hash.TryAcceptAtOnce(wrong));
         Assert.True(hash.Verify(right));
-        Assert.True(hash.HasAccepted(right));
-        Assert.False(hash.HasAccepted(wrong));
+        Assert.True(hash.TryAcceptAtOnce(right));
+        Assert.False(hash.TryAcceptAtOnce(wrong));
     }
 
     [Theory]
@@ -77,15 +77,21 @@ public sealed class AccessRuleTests
         }
 
         var random = new Random(1);
-        for (var round = 0; round < 2000; round++)
+        for (var round = 0; round < 4000; round++)
         {
-            var (before, after) = (Draw(), Draw());
+            var common = Draw();
+            var (before, after) = (RightsOf(common + Draw()), RightsOf(Draw() + common));
             Assert.Equal(
                 names.Where(before.Allows).All(after.Allows), after.Includes(before));
         }
 
-        AclRights Draw() => new(
-            [.. random.GetItems(filters, random.Next(5)).Select(f => (f, random.Next(3) > 0))]);
+        string Draw() => string.Concat(
+            from filter in random.GetItems(filters, random.Next(4))
+            let kind = random.Next(2) == 0 ? "topic" : "pattern"
+            select $"{kind} {(random.Next(3) == 0 ? "deny" : "read")} {filter}\n");
+
+        static AclRights RightsOf(string text) =>
+            AclFile.Parse(Content(text)).RightsOf(null, "id").Subscribe;
     }
 
     [Theory]
@@ -107,7 +113,7 @@ public sealed class AccessRuleTests
         using var release = new SemaphoreSlim(0);
         var isOnPool = new TaskCompletionSource<bool>(
             TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = queue.RunAsync(flooder, Block, default);
+        _ = queue.RunAsync(At(flooder), Block, default);
         Assert.False(await isOnPool.Task);
         List<string> order = [];
 
@@ -126,12 +132,15 @@ public sealed class AccessRuleTests
             return release.Wait(Brokers.Patience);
         }
 
-        Task<bool> RunAsync(IPEndPoint client, string name) => queue.RunAsync(client, () =>
+        Task<bool> RunAsync(IPEndPoint client, string name) => queue.RunAsync(At(client), () =>
         {
             order.Add(name);
             return true;
         }, default);
     }
+
+    private static MqttCredentials At(IPEndPoint address) =>
+        new("id", "ann", default) { RemoteEndPoint = address };
 
     private static FileContent Content(string text) => new("file", Encoding.UTF8.GetBytes(text));
 }

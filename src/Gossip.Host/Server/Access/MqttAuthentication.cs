@@ -46,8 +46,9 @@ internal sealed class MqttAuthentication : IDisposable
         Authenticate(password.Span) is { Name.Length: > 0 };
 
     /// <summary>
-    /// Returns null to refuse the client. A wrong token never counts as none. The listener refuses
-    /// an anonymous client at the addresses that admit none.
+    /// Returns null to refuse the client. A wrong token never counts as none, but a password that
+    /// does not look like a token does, because Mosquitto ignores it too. The listener refuses an
+    /// anonymous client at the addresses that admit none.
     /// </summary>
     public MqttAccess? Authenticate(ReadOnlySpan<byte> password)
     {
@@ -56,10 +57,17 @@ internal sealed class MqttAuthentication : IDisposable
             return _anonymous;
         }
 
-        var key = TokenRegistry.KeyOf(Encoding.UTF8.GetString(password).Trim());
+        var text = Encoding.UTF8.GetString(password).Trim();
+        var key = TokenRegistry.KeyOf(text);
         lock (_gate)
         {
-            if (!Refresh(_registry).TryGetValue(key, out var token) || !Admits(token, _settings))
+            if (!Refresh(_registry).TryGetValue(key, out var token))
+            {
+                var isToken = text.StartsWith(AccessToken.Prefix, StringComparison.Ordinal);
+                return isToken ? null : _anonymous;
+            }
+
+            if (!Admits(token, _settings))
             {
                 return null;
             }

@@ -1,0 +1,108 @@
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+using Gossip.Mqtt.Access;
+using static Gossip.Mqtt.Tests.AccessRig;
+
+namespace Gossip.Mqtt.Tests;
+
+/// <summary>How the files for access combine with queues, origins and each other.</summary>
+public sealed class AccessEdgeTests
+{
+    private readonly X509Certificate2 _server = TestAuthority.Issue(null, "CN=localhost");
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(20, false)]
+    [InlineData(1, true)]
+    public async Task The_rights_at_delivery_decide_what_a_client_gets_from_its_offline_queue(
+        int forbidden, bool gainsRight)
+    {
+        await using var rig = new AccessRig();
+        await rig.StartAsync(Brokers.Defaults with
+        {
+            AllowAnonymous = true,
+            AclFile = rig.Write("acl", "topic write #\ntopic read own"),
+            MaxQueueBytes = 1024,
+        });
+        await (await rig.Brokers.SubscriberAsync(0, "away", "#")).DisconnectAsync();
+        var publisher = await rig.Brokers.ConnectAsync(0, "publisher");
+        await publisher.PublishAsync("own", "first");
+        await publisher.PublishAllAsync("other", Enumerable.Repeat("secret", forbidden));
+        await publisher.PublishAsync("own", "last");
+        await Brokers.UntilAsync(async () =>
+        {
+            var record = await rig.Listener.Parts.Records.FindAsync(new("", "away"), default);
+            var (start, _) = await rig.Listener.Parts.Queues.FindStartAsync(record!, default);
+            return start.Shortcut?.RemoveCopies()?.Count >= 2;
+        });
+        if (gainsRight)
+        {
+            rig.Write("acl", "topic #");
+            rig.Reload();
+        }
+
+        var back = await rig.Brokers.ConnectAsync(0, "away");
+
+        await back.ExpectTextsAsync(gainsRight ? ["first", "secret", "last"] : ["first", "last"]);
+    }
+
+    [Fact]
+    public async Task Over_TLS_an_anonymous_device_can_send_the_listener_as_its_origin()
+    {
+        await using var rig = new AccessRig();
+        await rig.StartAsync(Brokers.Defaults with
+        {
+            Listen = ["wss://127.0.0.1:0"],
+            Tls = () => new SslServerAuthenticationOptions { ServerCertificate = _server },
+        });
+        using TlsDevice device = new(_server), page = new(_server) { Origin = "https://a.example" };
+
+        Assert.Equal(0, await device.ConnectAsync(rig.Listener.Addresses[0]));
+        Assert.Equal(0x87, await page.ConnectAsync(rig.Listener.Addresses[0]));
+    }
+
+    [Fact]
+    public async Task A_parser_that_fails_causes_a_problem_and_does_not_hold_up_other_files()
+    {
+        var root = TestAuthority.CreateRoot("CN=Root");
+        var odd = root.Issue("CN=Odd", extension: new("2.5.29.15", [5, 0], critical: false));
+        await using var rig = new AccessRig();
+        await rig.StartAsync(Brokers.Defaults with
+        {
+            Listen = ["127.0.0.1:0", "mqtts://127.0.0.1:0"],
+            Tls = () => new SslServerAuthenticationOptions { ServerCertificate = _server },
+            PasswordFile = rig.Write("passwords", LineOf("ann")),
+            ClientCertificate = MqttClientCertificate.Name,
+            ClientAuthority = rig.Write("authority", root.ExportCertificatePem()),
+            ClientRevocations = rig.Write("lists", root.Revoke()),
+        });
+        var ann = await rig.UserAsync("ann");
+
+        rig.Write("passwords", LineOf("bob"));
+        rig.Write("authority", $"{odd.ExportCertificatePem()}\n{root.ExportCertificatePem()}");
+        rig.Reload(looks: 3);
+
+        await ann.ExpectDisconnectAsync(0x87);
+        Assert.Matches("cannot be parsed", Assert.Single(rig.Listener.Status().Problems));
+        Assert.Empty(rig.Logs.With("No client certificate is checked"));
+    }
+
+    [Fact]
+    public async Task An_unused_authority_and_plaintext_beside_anonymous_clients_cause_warnings()
+    {
+        await using var rig = new AccessRig();
+        var options = new MqttOptions
+        {
+            Listen = ["0.0.0.0:1883"],
+            AllowPlaintext = true,
+            AllowAnonymous = true,
+            Authenticate = (_, _) => new(new MqttAccess("")),
+            ClientAuthority = "unused.pem",
+        };
+
+        _ = new AccessControl(options, TimeProvider.System, rig.Logs);
+
+        Assert.Single(rig.Logs.With("travel unencrypted"));
+        Assert.Single(rig.Logs.With("No client certificate is checked"));
+    }
+}
