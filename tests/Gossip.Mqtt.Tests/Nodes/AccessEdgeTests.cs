@@ -65,7 +65,7 @@ public sealed class AccessEdgeTests
     public async Task A_parser_that_fails_causes_a_problem_and_does_not_hold_up_other_files()
     {
         var root = TestAuthority.CreateRoot("CN=Root");
-        var odd = root.Issue("CN=Odd", extension: new("2.5.29.15", [5, 0], critical: false));
+        var odd = root.Issue("CN=Odd", extension: new("2.5.29.19", [5, 0], critical: false));
         await using var rig = new AccessRig();
         await rig.StartAsync(Brokers.Defaults with
         {

@@ -163,13 +163,14 @@ public sealed class ClientCertificateTests
     private MqttOptions OptionsOf(AccessRig rig, string lists)
     {
         var pem = _root.ExportCertificatePem().ReplaceLineEndings("\r\n");
+        var root = rig.Write("authorities/root.pem", $"\uFEFF{pem}");
         var tls = new SslServerAuthenticationOptions { ServerCertificate = _server };
         return Brokers.Defaults with
         {
             Listen = ["mqtts://127.0.0.1:0", "wss://127.0.0.1:0"],
             Tls = () => tls,
             ClientCertificate = MqttClientCertificate.Name,
-            ClientAuthority = Path.GetDirectoryName(rig.Write("authorities/root", $"\uFEFF{pem}")),
+            ClientAuthority = Path.GetDirectoryName(root),
             ClientRevocations = rig.Write("lists", lists),
             AclFile = rig.Write("acl", "pattern %u/#"),
         };
