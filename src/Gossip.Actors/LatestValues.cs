@@ -84,6 +84,13 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
         return topic.View.FindWinner(key)?.Version;
     }
 
+    public async ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default)
+    {
+        await PrepareReadAsync(cancellationToken).ConfigureAwait(false);
+        return Describe(topic.View.FindWinner(key));
+    }
+
     public async Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
         CancellationToken cancellationToken = default)
@@ -157,14 +164,10 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
             ? winner.Index < message.Position.Index
             : message.Origin.Mark.Follows(winner.Dot, winner.Index));
 
-    public async ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
+    public async ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull =>
-        await FindSupersedingAsync(message, cancellationToken).ConfigureAwait(false) is { } winner
-            ? new(
-                SlotText.Format(winner.Dot, winner.Index),
-                new LatestValue<ReadOnlyMemory<byte>>(winner, default).Headers)
-            : null;
+        Describe(await FindSupersedingAsync(message, cancellationToken).ConfigureAwait(false));
 
     public async Task<bool> WaitForCatchUpAsync(CancellationToken cancellationToken = default)
     {
@@ -190,6 +193,10 @@ internal sealed class LatestValues<T>(GossipNode node, LatestTopic topic, bool w
     public Task SnapshotAsync(
         bool acceptGap = false, CancellationToken cancellationToken = default) =>
         topic.SnapshotAsync(acceptGap, cancellationToken);
+
+    private static WinningWrite? Describe(KeyedWrite? write) => write is null ? null : new(
+        SlotText.Format(write.Dot, write.Index), write.Version, write.IsDeletion,
+        new LatestValue<ReadOnlyMemory<byte>>(write, default).Headers);
 
     private async Task<IReadOnlyList<LatestValue<T>>> FillPageAsync(
         Func<string?, int, KeyedWrite[]> list, string? after, int limit, CancellationToken stop)

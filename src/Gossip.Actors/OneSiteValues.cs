@@ -40,6 +40,10 @@ internal sealed class OneSiteValues<T>(
         string key, CancellationToken cancellationToken = default) => new(
         CallAsync((values, stop) => values.GetVersionAsync(key, stop).AsTask(), cancellationToken));
 
+    public ValueTask<WinningWrite?> GetWinningWriteAsync(
+        string key, CancellationToken cancellationToken = default) => new(CallAsync(
+        (values, stop) => values.GetWinningWriteAsync(key, stop).AsTask(), cancellationToken));
+
     public Task<IReadOnlyList<LatestValue<T>>> ListAsync(
         string prefix = "", string? after = null, int limit = int.MaxValue,
         CancellationToken cancellationToken = default) => CallAsync(
@@ -68,7 +72,7 @@ internal sealed class OneSiteValues<T>(
         where TMessage : notnull => new(CallAsync(
         (values, stop) => values.FollowsCurrentAsync(message, stop).AsTask(), cancellationToken));
 
-    public ValueTask<SupersedingWrite?> GetSupersedingAsync<TBody>(
+    public ValueTask<WinningWrite?> GetSupersedingAsync<TBody>(
         Message<TBody> message, CancellationToken cancellationToken = default)
         where TBody : notnull => new(CallAsync(
         (values, stop) => values.GetSupersedingAsync(message, stop).AsTask(),

@@ -179,6 +179,10 @@ public sealed record MqttOptions
     /// <summary>How often subscribers get the values under $SYS that have changed.</summary>
     internal TimeSpan FigureInterval { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>The unit of time in which the listener waits for a bridge's retained messages.
+    /// </summary>
+    internal TimeSpan BridgeInterval { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>The pause between two looks at the files for access.</summary>
     internal TimeSpan ReloadInterval { get; init; } = TimeSpan.FromSeconds(1);
 

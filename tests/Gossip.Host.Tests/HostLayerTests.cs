@@ -20,7 +20,7 @@ public sealed partial class HostLayerTests
         "Commands/Messaging Commands/Topics Commands/Operating Commands/Diagnosing Commands/Local"
             + " Commands/Mqtt",
         "Commands/Common",
-        "Demo Doctor Node",
+        "Demo Doctor Import Node",
         "Server Client",
         "Server/Listening Server/Access",
         "Server/Reloading",
