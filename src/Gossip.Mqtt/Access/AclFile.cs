@@ -68,8 +68,8 @@ internal sealed class AclFile
     }
 
     private static Own ToOwn(List<Line> lines) => new(
-        new(Select([new("$share/#", Permission.Deny), .. lines], Permission.Write)),
-        new(Select(lines, Permission.Read)));
+        Select([new("$share/#", Permission.Deny), .. lines], Permission.Write),
+        Select(lines, Permission.Read));
 
     private static AclRule[] Select(IEnumerable<Line> lines, Permission wanted) =>
     [
@@ -137,5 +137,5 @@ internal sealed class AclFile
 
     private sealed record Line(string Filter, Permission Permission);
 
-    private sealed record Own(UserRules Publish, UserRules Subscribe);
+    private sealed record Own(AclRule[] Publish, AclRule[] Subscribe);
 }

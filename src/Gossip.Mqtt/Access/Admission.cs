@@ -1,6 +1,7 @@
 using System.Formats.Asn1;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gossip.Mqtt.Telemetry;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
@@ -31,6 +32,8 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
     private (string User, PasswordHash Hash)? _password;
     private (string? User, string ClientId, AclFile File)? _aclSource;
     private volatile ClientAcl? _acl;
+    private ClientAcl? _reviewedAcl;
+    private Func<RightsInUse>? _findUse;
     private volatile string? _loss;
 
     /// <summary>What a reload has taken from the client, or null.</summary>
@@ -56,11 +59,23 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
         return access with { Revoked = _revoked.Token };
     }
 
+    /// <summary>From now on, the loss of a right that the client uses revokes its access.</summary>
+    public void FollowUse(Func<RightsInUse> findUse)
+    {
+        lock (_gate)
+        {
+            _findUse = findUse;
+        }
+
+        Review();
+    }
+
     /// <summary>Applies the present files. Any thread can call it.</summary>
     public void Review()
     {
         using var scope = _gate.EnterScope();
-        _loss ??= FindCertificateLoss() ?? FindPasswordLoss() ?? UpdateAcl();
+        UpdateAcl();
+        _loss ??= FindCertificateLoss() ?? FindPasswordLoss() ?? FindAclLoss();
         if (_loss is not null)
         {
             // The connection closes on another thread, outside the lock.
@@ -138,7 +153,9 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
             MqttRefusalException.ThrowIf(
                 client.Password.IsEmpty, Reason.BadCredentials, "It has sent no password.");
             var isRight = await VerifyAsync(hash, client, stop).ConfigureAwait(false);
-            MqttRefusalException.ThrowIf(!isRight, Reason.BadCredentials, "Its password is wrong.");
+            MqttRefusalException.ThrowIf(
+                !isRight, Reason.BadCredentials,
+                $"Its password is wrong for the user '{MqttLog.Printable(user!)}'.");
             _password = (user!, hash);
             return ApplyAcl(new(user!), user, client);
         }
@@ -211,7 +228,7 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
             user?.Length > UserNameLengthMax, Reason.BadCredentials,
             $"Its user name has more than {UserNameLengthMax} characters.");
         _aclSource = (user, client.ClientId, file);
-        _acl = file.RightsOf(user, client.ClientId);
+        _reviewedAcl = _acl = file.RightsOf(user, client.ClientId);
         return access with { Acl = () => _acl };
     }
 
@@ -224,18 +241,27 @@ internal sealed class Admission(AccessControl control, AddressRules rules, Clien
         : present.Text != hash.Text ? "Its password was changed."
         : null;
 
-    /// <summary>Returns the loss, unless the client keeps all of its rights.</summary>
-    private string? UpdateAcl()
+    private string? FindAclLoss()
     {
-        var file = rules.Acl?.Current;
-        if (_aclSource is not var (user, clientId, applied) || file == applied)
+        if (_findUse is null || ReferenceEquals(_acl, _reviewedAcl))
         {
             return null;
         }
 
-        var before = _acl!;
+        var loss = _acl!.FindLossSince(_reviewedAcl!, _findUse());
+        _reviewedAcl = _acl;
+        return loss is null ? null : $"In the ACL file, it has lost {MqttLog.Printable(loss)}.";
+    }
+
+    private void UpdateAcl()
+    {
+        var file = rules.Acl?.Current;
+        if (_aclSource is not var (user, clientId, applied) || file == applied)
+        {
+            return;
+        }
+
         _aclSource = (user, clientId, file!);
         _acl = file!.RightsOf(user, clientId);
-        return _acl.Includes(before) ? null : "It has lost a right in the ACL file.";
     }
 }

@@ -35,6 +35,8 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     /// <summary>Null until the client has been accepted.</summary>
     private Task? _sending;
 
+    private volatile ClientRegistry.Claim? _claim;
+
     public async Task RunAsync()
     {
         try
@@ -44,6 +46,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
                 .ConfigureAwait(false);
             NameInLog(terms.Client);
             using var revocation = revoked.Register(Revoke);
+            _admission.FollowUse(() => FindRightsInUse(terms));
             await RunSessionAsync(terms).ConfigureAwait(false);
         }
         catch (Exception e)
@@ -66,6 +69,12 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
     private void NameInLog(ClientKey client) =>
         _control.Client = new ClientLabel(client, link.RemoteEndPoint);
 
+    private RightsInUse FindRightsInUse(ConnectionTerms terms)
+    {
+        string?[] names = [terms.Will?.Name, terms.Publishing.LastName];
+        return new([.. names.OfType<string>()], _claim?.Session?.ListFilters() ?? []);
+    }
+
     private void Revoke()
     {
         _control.DiscardWill();
@@ -79,6 +88,7 @@ internal sealed class ClientConnection(ListenerParts parts, ClientLink link) : I
         var stored = await screen.AdmitAsync(terms, link.Dismissed).ConfigureAwait(false);
         _control.Closing.ThrowIfCancellationRequested();
         var ticket = parts.Handover.Begin(terms.Client, _control, stored);
+        _claim = ticket.Claim;
         var lifecycle = new SessionLifecycle(parts, ticket);
         var expiry = terms.Expiry;
         try

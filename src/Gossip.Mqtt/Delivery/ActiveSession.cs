@@ -3,6 +3,7 @@ using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
 using Gossip.Mqtt.Telemetry;
+using Gossip.Mqtt.Topics;
 
 namespace Gossip.Mqtt.Delivery;
 
@@ -65,6 +66,13 @@ internal sealed class ActiveSession(
                     >= (hasNews ? BusySaveInterval : IdleSaveInterval);
             }
         }
+    }
+
+    /// <summary>Returns the filters of all subscriptions, without <c>$share/NAME/</c>.</summary>
+    public string[] ListFilters()
+    {
+        using var scope = Gate.EnterScope();
+        return [.. state.Subscriptions.All.Select(s => TopicFilter.WithoutShare(s.Filter))];
     }
 
     /// <summary>Tells the connection's sender to look for work.</summary>

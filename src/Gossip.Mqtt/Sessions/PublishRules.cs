@@ -21,6 +21,9 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
     /// <summary>Messages without properties share their headers while the QoS stays.</summary>
     private (MqttQualityOfServiceLevel Qos, Dictionary<string, string>? Headers) _plain;
 
+    /// <summary>The name of the last message that was allowed.</summary>
+    public string? LastName { get; private set; }
+
     public string TooLarge =>
         $"A payload is larger than {options.MaxPayloadBytes} bytes. The limit is "
         + "sizes.payload-bytes-max, or mqtt.payload-bytes-max if that is lower.";
@@ -49,9 +52,13 @@ internal sealed class PublishRules(ClientKey client, ClientRights rights, MqttOp
         MqttRefusalException.ThrowIf(
             Encoding.UTF8.GetByteCount(packet.Topic) > options.MaxNameBytes,
             Reason.NameInvalid, "A topic name is longer than mqtt.name-bytes-max.");
-        return rights.Allows(packet.Topic) && !SystemNames.IsReadOnly(packet.Topic)
-            ? ClientMessage.Of(packet, present, HeadersOf(packet, present))
-            : null;
+        if (!rights.Allows(packet.Topic) || SystemNames.IsReadOnly(packet.Topic))
+        {
+            return null;
+        }
+
+        LastName = packet.Topic;
+        return ClientMessage.Of(packet, present, HeadersOf(packet, present));
     }
 
     /// <summary>Returns null if the will is dropped.</summary>

@@ -54,21 +54,28 @@ public sealed class AccessFileTests
         });
         RawClient gone = await rig.UserAsync("gone"), changed = await rig.UserAsync("pump-1"),
             limited = await rig.UserAsync("pump-2"), kept = await rig.UserAsync("pump-19999");
+        var publisher = await rig.UserAsync("pump-3");
         Assert.Equal(1, await kept.SubscribeAsync("news"));
+        Assert.Equal(1, await limited.SubscribeAsync("pump-2/valve"));
+        Assert.Equal(0, await publisher.PublishAsync("pump-3/valve", "open"));
 
         rig.Write("passwords", passwords + LineOf("pump-1", "other") + LineOf("new"));
-        rig.Write("acl", $"{acl}topic deny other\npattern news\nuser pump-2\ntopic deny +/valve");
+        const string Denial = "topic deny +/valve\n";
+        rig.Write("acl", $"{acl}{Denial}pattern news\nuser pump-2\n{Denial}user pump-3\n{Denial}");
         rig.Reload();
 
         await gone.ExpectDisconnectAsync(0x87);
         await changed.ExpectDisconnectAsync(0x87);
         await limited.ExpectDisconnectAsync(0x87);
+        await publisher.ExpectDisconnectAsync(0x87);
         Assert.Equal(0, await (await rig.UserAsync("new")).PublishAsync("news", "gained"));
         await kept.ExpectTextsAsync("gained");
+        Assert.Equal(0x87, await kept.PublishAsync("pump-19999/valve", "lost, but not in use"));
         Assert.Equal(0x86, await rig.TryAsync("pump-1", "pump-1"));
         Assert.Single(rig.Logs.With("was removed from the password file"));
         Assert.Single(rig.Logs.With("Its password was changed"));
-        Assert.Single(rig.Logs.With("has lost a right"));
+        Assert.Single(rig.Logs.With("lost the right to its subscription 'pump-2/valve'"));
+        Assert.Single(rig.Logs.With("lost the right to publish under 'pump-3/valve'"));
     }
 
     [Fact]

@@ -64,34 +64,20 @@ public sealed class AccessRuleTests
         Assert.Throws<AccessFileException>(
             () => AclFile.Parse(Content($"\uFEFFtopic a\r\n# Rights\r\n{line}\r\n"))).Message);
 
-    [Fact]
-    public void Rights_include_others_exactly_if_no_name_is_lost()
+    [Theory]
+    [InlineData("topic in/#\ntopic out/#", null)]
+    [InlineData("topic read in/a\npattern write out/%c", null)]
+    [InlineData("topic in/#\ntopic read out/#", "the right to publish under 'out/id'")]
+    [InlineData("topic #\ntopic deny in/#", "the right to its subscription 'in/+'")]
+    public void Only_the_loss_of_a_right_in_use_counts(string after, string? loss)
     {
-        string[] filters =
-            ["#", "+", "a", "a/#", "a/+", "+/b", "a/b", "+/+/#", "+/#", "$s/#", "a/b/+", "a/"];
-        string[] levels = ["a", "b", "$s", "", "other"];
-        List<string> names = [.. levels];
-        for (var i = 0; names[i].Count(c => c == '/') < 3; i++)
-        {
-            names.AddRange([.. levels.Select(level => $"{names[i]}/{level}")]);
-        }
+        var used = new RightsInUse(["out/id", "never"], ["in/+", "never/#"]);
+        var before = RightsOf("topic in/#\ntopic out/#\ntopic unused");
 
-        var random = new Random(1);
-        for (var round = 0; round < 4000; round++)
-        {
-            var common = Draw();
-            var (before, after) = (RightsOf(common + Draw()), RightsOf(Draw() + common));
-            Assert.Equal(
-                names.Where(before.Allows).All(after.Allows), after.Includes(before));
-        }
+        Assert.Equal(loss, RightsOf(after).FindLossSince(before, used));
+        Assert.Equal("all of its rights", RightsOf("").FindLossSince(before, new([], [])));
 
-        string Draw() => string.Concat(
-            from filter in random.GetItems(filters, random.Next(4))
-            let kind = random.Next(2) == 0 ? "topic" : "pattern"
-            select $"{kind} {(random.Next(3) == 0 ? "deny" : "read")} {filter}\n");
-
-        static AclRights RightsOf(string text) =>
-            AclFile.Parse(Content(text)).RightsOf(null, "id").Subscribe;
+        static ClientAcl RightsOf(string text) => AclFile.Parse(Content(text)).RightsOf(null, "id");
     }
 
     [Theory]

@@ -68,22 +68,15 @@ public sealed class FleetAccessTests
     }
 
     [Fact]
-    public void The_connections_of_a_user_share_its_rules_and_their_comparison()
+    public void The_connections_of_a_user_share_its_rules()
     {
         var text = "pattern %c/#\nuser fleet\n"
             + string.Concat(Enumerable.Range(0, 2000).Select(line => $"topic line/{line}\n"));
-        AclFile before = Parse(text), after = Parse($"{text}topic deny line/7");
-        var earlier = before.RightsOf("fleet", "a").Subscribe;
-        var (a, b) = (after.RightsOf("fleet", "a"), after.RightsOf("fleet", "b"));
+        var file = AclFile.Parse(new("", Encoding.UTF8.GetBytes(text)));
 
-        var affected = a.Subscribe.User.FindRulesAffectedSince(earlier.User);
+        var (a, b) = (file.RightsOf("fleet", "a"), file.RightsOf("fleet", "b"));
 
         Assert.Same(a.Publish.User, b.Publish.User);
-        Assert.Same(affected.After, b.Subscribe.User.FindRulesAffectedSince(earlier.User).After);
-        Assert.Equal("line/7", Assert.Single(affected.Before).Filter);
-        Assert.False(a.Subscribe.Includes(earlier));
-        Assert.True(a.Subscribe.Includes(a.Subscribe));
-
-        static AclFile Parse(string text) => AclFile.Parse(new("", Encoding.UTF8.GetBytes(text)));
+        Assert.Same(a.Subscribe.User, b.Subscribe.User);
     }
 }
