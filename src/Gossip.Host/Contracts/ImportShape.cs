@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Gossip.Host.Contracts;
 
 /// <summary>JSON output of <c>gossip mqtt import</c>.</summary>
-/// <param name="Complete">Whether every MQTT listener was carried over.</param>
+/// <param name="Complete">Whether no listener is left out and all files are usable.</param>
 /// <param name="Output">The file that was written, or null.</param>
 /// <param name="Configuration">The HOCON text.</param>
 /// <param name="Notes">What was not carried over, and what differs.</param>
@@ -20,6 +20,10 @@ internal enum ImportNoteKind
     /// <summary>A listener is not in the result.</summary>
     [JsonStringEnumMemberName("left-out")]
     LeftOut,
+
+    /// <summary>A file keeps the node from starting.</summary>
+    [JsonStringEnumMemberName("unusable-file")]
+    UnusableFile,
 
     /// <summary>A setting is not in the result.</summary>
     [JsonStringEnumMemberName("dropped")]

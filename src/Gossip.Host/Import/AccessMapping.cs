@@ -6,6 +6,10 @@ namespace Gossip.Host.Import;
 internal sealed partial class AccessMapping(
     MosquittoConfiguration source, MosquittoSection listener, IMachine machine, ImportNotes notes)
 {
+    private const string OwnChain =
+        "The node sends only the certificates in certfile. If clients need intermediate "
+        + "certificates from here, append them to that file.";
+
     private readonly MosquittoSection _security = source.SecurityOf(listener);
 
     public bool HasTls => (listener["certfile"] ?? listener["keyfile"]) is not null;
@@ -29,6 +33,8 @@ internal sealed partial class AccessMapping(
         && (Anonymous?.ToSwitch()
             ?? (source.IsLocalOnly
                 && (_security["password_file"] ?? _security["psk_file"]) is null));
+
+    private MosquittoLine? Authority => listener["cafile"] ?? listener["capath"];
 
     /// <summary>Returns the reasons why the node cannot admit just the same clients.</summary>
     public IEnumerable<(MosquittoLine? Line, string Reason)> FindObstacles()
@@ -78,8 +84,8 @@ internal sealed partial class AccessMapping(
                 "use_identity_as_username" => "name",
                 _ => "subject",
             },
-            ClientAuthority = Checked(listener["cafile"] ?? listener["capath"]),
-            ClientRevocations = Checked(listener["crlfile"]),
+            ClientAuthority = Checked(Authority),
+            ClientRevocations = Checked(listener["crlfile"], PathOf(Authority)),
         };
     }
 
@@ -145,10 +151,14 @@ internal sealed partial class AccessMapping(
             {
                 DropIfUnused(line);
             }
+
+            return;
         }
-        else if (listener["cafile"] is not null && listener["capath"] is { } line)
+
+        notes.Remark(Authority, OwnChain);
+        if (listener["cafile"] is not null && listener["capath"] is { } more)
         {
-            notes.Drop(line, "The node trusts only cafile. Append these authorities to that file.");
+            notes.Drop(more, "The node trusts only cafile. Append these authorities to that file.");
         }
     }
 
@@ -156,9 +166,7 @@ internal sealed partial class AccessMapping(
     {
         if (HasTls && line.Name is "cafile" or "capath")
         {
-            notes.Drop(line,
-                "The node sends only the certificates in certfile. If clients need intermediate "
-                + "certificates from here, append them to that file.");
+            notes.Drop(line, OwnChain);
         }
         else if (line.Name is "cafile" or "capath" or "crlfile"
             || (line.Name is "tls_version" && !HasTls)
@@ -173,7 +181,8 @@ internal sealed partial class AccessMapping(
 
     private string? PathOf(MosquittoLine? line) => line?.ToPath(machine.WorkingDirectory);
 
-    private string? Checked(MosquittoLine? line) => ImportedFile.PathOf(line, machine, notes);
+    private string? Checked(MosquittoLine? line, string? partner = null) =>
+        ImportedFile.PathOf(line, machine, notes, partner);
 
     [GeneratedRegex(@"^[0-9a-f]{8}\.[0-9]+$")]
     private static partial Regex HashedName();

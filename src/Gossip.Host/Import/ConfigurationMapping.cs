@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gossip.Host.Output;
+using Gossip.Host.Server;
 using Gossip.Mqtt.Transport;
 
 namespace Gossip.Host.Import;
@@ -13,9 +14,9 @@ internal sealed class ConfigurationMapping
         new("allow-anonymous", access => access.AllowAnonymous ? true : null),
         new("password-file", access => access.PasswordFile),
         new("acl-file", access => access.AclFile),
-        new("client-certificate", access => access.ClientCertificate, NeedsTls: true),
-        new("client-authority", access => access.ClientAuthority, NeedsTls: true),
-        new("client-revocations", access => access.ClientRevocations, NeedsTls: true),
+        new("client-certificate", access => access.ClientCertificate),
+        new("client-authority", access => access.ClientAuthority),
+        new("client-revocations", access => access.ClientRevocations),
     ];
 
     private readonly MosquittoConfiguration _source;
@@ -31,6 +32,17 @@ internal sealed class ConfigurationMapping
         _listeners = new ListenerMapping(source, machine, _notes).Map();
     }
 
+    private bool RestrictsAccess =>
+        _listeners.Count == 0 || _listeners.Exists(listener => !listener.Access.IsOpen);
+
+    /// <summary>
+    /// An address without a query, such as that of --mqtt, gets only the global settings. They must
+    /// not admit a client without the file or the certificate that restricts it at a listener.
+    /// </summary>
+    private bool CanShareAccess => _listeners
+        .Select(listener => listener.Access with { AllowAnonymous = false })
+        .Distinct().ToArray() is [{ ClientCertificate: null }];
+
     /// <exception cref="CommandException">usage: a value is invalid.</exception>
     public static ImportedConfiguration Map(MosquittoConfiguration source, IMachine machine) =>
         new ConfigurationMapping(source, machine).Map();
@@ -44,6 +56,7 @@ internal sealed class ConfigurationMapping
                 "Only nodes with this secret can replicate the messages. The first node creates "
                 + "the file; copy it to the others."),
             new("member-secret-file", "./gossip-data/members.secret"),
+            .. MapTokens(),
             new("mqtt.listen", _listeners.Select(AddressOf).ToArray()),
             .. from key in AccessKeys
                let value = CommonValueOf(key)
@@ -55,16 +68,24 @@ internal sealed class ConfigurationMapping
         ];
         NoteDroppedSettings();
         NoteDefaults();
-        NoteAccess();
-        return new(_source.File, settings, _notes.ToArray());
+        NoteOrigins();
+        return new(_source.File, settings, _notes.ToArray(), RestrictsAccess);
     }
 
-    /// <summary>Returns null unless all addresses to which the key applies have one value.
-    /// </summary>
-    private object? CommonValueOf(AccessKey key) => _listeners
-        .Where(listener => listener.HasTls || !key.NeedsTls)
-        .Select(listener => key.ValueIn(listener.Access))
-        .Distinct().ToArray() is [var value] ? value : null;
+    private IEnumerable<ImportedSetting> MapTokens()
+    {
+        if (RestrictsAccess)
+        {
+            yield return new("http.tokens", TokenFile.DefaultPath,
+                "Without tokens, every user of this machine could read and publish all messages "
+                + "through the HTTP API. To create the file, run gossip token create.");
+        }
+    }
+
+    /// <summary>Returns null unless the key can be set for all addresses.</summary>
+    private object? CommonValueOf(AccessKey key) => CanShareAccess
+        && _listeners.Select(listener => key.ValueIn(listener.Access)).Distinct().ToArray()
+            is [var value] ? value : null;
 
     private string AddressOf(ImportedListener listener)
     {
@@ -92,10 +113,10 @@ internal sealed class ConfigurationMapping
             yield break;
         }
 
+        var key = ImportedFile.PathOf(first["keyfile"], _machine, _notes)!;
         yield return new(
-            "mqtt.certificate", ImportedFile.PathOf(first["certfile"], _machine, _notes)!);
-        yield return new(
-            "mqtt.certificate-key", ImportedFile.PathOf(first["keyfile"], _machine, _notes)!);
+            "mqtt.certificate", ImportedFile.PathOf(first["certfile"], _machine, _notes, key)!);
+        yield return new("mqtt.certificate-key", key);
 
         var versions = sections.Select(section => section["tls_version"]).OfType<MosquittoLine>()
             .ToLookup(line => line.ToChoice("tlsv1.3", "tlsv1.2", "tlsv1.1", "tlsv1"));
@@ -161,7 +182,7 @@ internal sealed class ConfigurationMapping
         }
     }
 
-    private void NoteAccess()
+    private void NoteOrigins()
     {
         foreach (var listener in _listeners.Where(listener => listener.Scheme is "ws" or "wss"))
         {
@@ -173,15 +194,7 @@ internal sealed class ConfigurationMapping
                     + "password file verifies them.");
             }
         }
-
-        if (_listeners.Exists(listener => !listener.Access.IsOpen))
-        {
-            _notes.Remark(null,
-                "Every user of this machine can read and publish all messages through the node's "
-                + "HTTP API. To prevent that, run gossip token create and set http.tokens.");
-        }
     }
 
-    private sealed record AccessKey(
-        string Name, Func<ImportedAccess, object?> ValueIn, bool NeedsTls = false);
+    private sealed record AccessKey(string Name, Func<ImportedAccess, object?> ValueIn);
 }

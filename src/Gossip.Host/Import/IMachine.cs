@@ -21,5 +21,6 @@ internal interface IMachine
     /// <summary>Says why a node could not use a file, or returns null if it could.</summary>
     /// <param name="setting">The name of Mosquitto's setting for the file.</param>
     /// <param name="path">The path of the file.</param>
-    string? FindProblem(string setting, string path);
+    /// <param name="partner">The key of a certfile, or the authorities of a crlfile.</param>
+    string? FindProblem(string setting, string path, string? partner);
 }

@@ -12,6 +12,10 @@ internal sealed class ImportNotes(MosquittoConfiguration source)
     public void LeaveOut(MosquittoLine? line, string reason) =>
         _notes.Add((line, ImportNoteKind.LeftOut, reason));
 
+    /// <summary>Notes why the node cannot start with the file that a line names.</summary>
+    public void RejectFile(MosquittoLine line, string reason) =>
+        _notes.Add((line, ImportNoteKind.UnusableFile, reason));
+
     /// <summary>Notes a setting that is not in the result.</summary>
     public void Drop(MosquittoLine line, string reason) =>
         _notes.Add((line, ImportNoteKind.Dropped, reason));

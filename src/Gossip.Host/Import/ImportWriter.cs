@@ -23,6 +23,7 @@ internal static class ImportWriter
     public static string HeadingOf(ImportNoteKind kind) => kind switch
     {
         ImportNoteKind.LeftOut => "Listeners that are left out",
+        ImportNoteKind.UnusableFile => "Files that the node cannot use",
         ImportNoteKind.Dropped => "Settings that are not carried over",
         _ => "Check before you start the node",
     };

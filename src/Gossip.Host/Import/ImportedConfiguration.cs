@@ -6,10 +6,13 @@ namespace Gossip.Host.Import;
 /// <param name="Source">The path of mosquitto.conf.</param>
 /// <param name="Settings">The node's settings, in the order in which they are written.</param>
 /// <param name="Notes">What was not carried over, and what differs.</param>
+/// <param name="NeedsToken">Whether the settings name a token file.</param>
 internal sealed record ImportedConfiguration(
-    string Source, IReadOnlyList<ImportedSetting> Settings, ImportNote[] Notes)
+    string Source, IReadOnlyList<ImportedSetting> Settings, ImportNote[] Notes, bool NeedsToken)
 {
-    public bool IsComplete => Notes.All(note => note.Kind != ImportNoteKind.LeftOut);
+    public bool IsComplete => !Has(ImportNoteKind.LeftOut) && !Has(ImportNoteKind.UnusableFile);
+
+    public bool Has(ImportNoteKind kind) => Notes.Any(note => note.Kind == kind);
 }
 
 /// <summary>A setting of the node.</summary>

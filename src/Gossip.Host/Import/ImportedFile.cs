@@ -4,7 +4,8 @@ namespace Gossip.Host.Import;
 internal static class ImportedFile
 {
     /// <summary>Returns the absolute path, and notes what keeps a node from using it.</summary>
-    public static string? PathOf(MosquittoLine? line, IMachine machine, ImportNotes notes)
+    public static string? PathOf(
+        MosquittoLine? line, IMachine machine, ImportNotes notes, string? partner = null)
     {
         if (line is null)
         {
@@ -19,9 +20,9 @@ internal static class ImportedFile
                 + "directory, import from there.");
         }
 
-        if (machine.FindProblem(line.Name, path) is { } problem)
+        if (machine.FindProblem(line.Name, path, partner) is { } problem)
         {
-            notes.Remark(line, $"The node does not start until it can use this file: {problem}");
+            notes.RejectFile(line, problem);
         }
 
         return path;

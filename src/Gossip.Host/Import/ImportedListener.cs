@@ -21,5 +21,5 @@ internal sealed record ImportedAccess(bool AllowAnonymous, string? PasswordFile,
 
     public string? ClientRevocations { get; init; }
 
-    public bool IsOpen => this is { AllowAnonymous: true, AclFile: null, ClientCertificate: null };
+    public bool IsOpen => AllowAnonymous && (PasswordFile ?? AclFile ?? ClientCertificate) is null;
 }

@@ -1,3 +1,6 @@
+using System.Globalization;
+using Gossip.Mqtt;
+
 namespace Gossip.Host.Import;
 
 /// <summary>Carries Mosquitto's limits over, as far as the node's ranges allow.</summary>
@@ -8,6 +11,8 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
 
     /// <summary>It leaves room for a message's name and properties in an entry.</summary>
     private const long PayloadBytesMax = 900 * KiB;
+
+    private static readonly MqttOptions Defaults = new();
 
     public IEnumerable<ImportedSetting> Map(IEnumerable<MosquittoSection> listeners) =>
         [.. MapConnections([.. listeners]), .. MapSessions(), .. MapPayloads()];
@@ -44,7 +49,19 @@ internal sealed class LimitMapping(MosquittoSection broker, ImportNotes notes)
         {
             yield return new("mqtt.connections-max", Clamp(source, value, 1, KiB * KiB, "clients"));
         }
+        else
+        {
+            RemarkOnDefault(Defaults.MaxConnections, "connections", "mqtt.connections-max");
+        }
+
+        RemarkOnDefault(
+            Defaults.MaxSubscriptions, "subscriptions of each client", "mqtt.subscriptions-max");
     }
+
+    private void RemarkOnDefault(int limit, string things, string key) => notes.Remark(null,
+        "Unlike Mosquitto, the node accepts at most "
+        + limit.ToString("N0", CultureInfo.InvariantCulture)
+        + $" {things}. To change that, set {key}.");
 
     private IEnumerable<ImportedSetting> MapSessions()
     {

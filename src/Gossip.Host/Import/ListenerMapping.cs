@@ -1,8 +1,8 @@
 namespace Gossip.Host.Import;
 
 /// <summary>
-/// Decides which of Mosquitto's listeners the node gets. One that would admit or allow more than
-/// in Mosquitto is left out.
+/// Decides which of Mosquitto's listeners the node gets. One is left out if the node lacks a
+/// setting that decides who may connect or which names they may use.
 /// </summary>
 internal sealed class ListenerMapping(
     MosquittoConfiguration source, IMachine machine, ImportNotes notes)

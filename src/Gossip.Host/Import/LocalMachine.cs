@@ -1,7 +1,11 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Storage;
+using Gossip.Host.Server;
 using Gossip.Mqtt.Access;
 
 namespace Gossip.Host.Import;
@@ -41,12 +45,25 @@ internal sealed class LocalMachine : IMachine
     public IReadOnlyList<string>? ListFiles(string directory) =>
         OrNull(() => Directory.GetFiles(directory));
 
-    public string? FindProblem(string setting, string path)
+    public string? FindProblem(string setting, string path, string? partner)
     {
         try
         {
-            Load(setting, path);
+            Load(setting, path, partner);
             return null;
+        }
+        catch (Exception e) when (
+            setting is "keyfile" && e is FileExposedException or UnauthorizedAccessException)
+        {
+            // Other permissions could keep Mosquitto from starting again.
+            return "The node needs a key that only its own user can read. Leave this file as it is "
+                + "for Mosquitto, and set mqtt.certificate-key to a private copy. To make one, "
+                + "run: " + ShellCommand.Format("install -m 600", [path, "mqtt.key"]);
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException)
+        {
+            return "The node needs a server certificate and its unencrypted key, both in PEM "
+                + $"format. {e.Message}";
         }
         catch (Exception e) when (
             e is IOException or UnauthorizedAccessException or AccessFileException)
@@ -55,16 +72,8 @@ internal sealed class LocalMachine : IMachine
         }
     }
 
-    /// <summary>Reads a file with the code that a node uses for it.</summary>
-    private static void Load(string setting, string path) => _ = setting switch
-    {
-        "keyfile" => PrivateFile.Read(path, KeyBytesMax),
-        "password_file" => PasswordFile.Parse(Read(path)),
-        "acl_file" => AclFile.Parse(Read(path)),
-        "cafile" or "capath" =>
-            ClientTrust.Parse(path, ClientTrust.ListAuthorityFiles(path).Select(Read), null),
-        _ => (object)Read(path),
-    };
+    private static ClientTrust LoadTrust(string path, FileContent? revocations) =>
+        ClientTrust.Parse(path, ClientTrust.ListAuthorityFiles(path).Select(Read), revocations);
 
     private static FileContent Read(string path) => new(path, File.ReadAllBytes(path));
 
@@ -79,5 +88,31 @@ internal sealed class LocalMachine : IMachine
         {
             return null;
         }
+    }
+
+    /// <summary>Reads a file as a node does.</summary>
+    private void Load(string setting, string path, string? partner) => _ = setting switch
+    {
+        "keyfile" => PrivateFile.Read(path, KeyBytesMax),
+        "certfile" => LoadCertificates(path, partner!),
+        "password_file" => PasswordFile.Parse(Read(path)),
+        "acl_file" => AclFile.Parse(Read(path)),
+        "cafile" or "capath" => LoadTrust(path, null),
+        "crlfile" => LoadTrust(partner!, Read(path)),
+        _ => (object)Read(path),
+    };
+
+    /// <summary>A key that cannot be read is reported for its own line.</summary>
+    private X509Certificate2Collection LoadCertificates(string path, string keyPath)
+    {
+        var text = File.ReadAllText(path);
+        using var own = ReadText(keyPath) is { } key
+            ? X509Certificate2.CreateFromPem(text, key)
+            : X509Certificate2.CreateFromPem(text);
+        X509Certificate2Collection all = [];
+        all.ImportFromPem(text);
+        return ApiCertificate.IsForServers(own)
+            ? all
+            : throw new CryptographicException("This certificate is not meant for servers.");
     }
 }

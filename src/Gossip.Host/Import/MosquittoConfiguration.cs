@@ -5,14 +5,6 @@ namespace Gossip.Host.Import;
 /// <summary>Assigns each setting to the broker or to a listener, as Mosquitto does.</summary>
 internal sealed class MosquittoConfiguration
 {
-    /// <summary>With one of these, Mosquitto opens port 1883 even beside other listeners.</summary>
-    private static readonly string[] OpenDefaultListener =
-    [
-        "port", "bind_address", "bind_interface", "cafile", "capath", "certfile", "keyfile",
-        "crlfile", "ciphers", "ciphers_tls1.3", "dhparamfile", "psk_hint", "mount_point",
-        "socket_domain", "password_file", "psk_file", "plugin", "auth_plugin",
-    ];
-
     private readonly Func<MosquittoLine, IEnumerable<IReadOnlyList<MosquittoLine>>> _include;
     private readonly List<MosquittoSection> _declared = [];
     private readonly MosquittoSection _default = new();
@@ -58,13 +50,28 @@ internal sealed class MosquittoConfiguration
     private bool IsPerListener => Broker.IsOn("per_listener_settings");
 
     private bool HasDefaultListener => _declared.Count == 0
-        || OpenDefaultListener.Any(name => _default[name] is not null)
-        || _default["protocol"]?.Word is "websockets"
-        || _default["max_connections"]?.ToNumber(int.MinValue) > 0;
+        || _default.Lines.Exists(line => line == _default[line.Name] && OpensDefaultListener(line));
 
     /// <summary>Returns the section with a listener's passwords, rights and plugins.</summary>
     public MosquittoSection SecurityOf(MosquittoSection listener) =>
         IsPerListener ? listener : Broker;
+
+    /// <summary>With such a line, Mosquitto opens port 1883 even beside other listeners.</summary>
+    private static bool OpensDefaultListener(MosquittoLine line) => line.Name switch
+    {
+        "port" or "bind_address" or "bind_interface" or "socket_domain" or "mount_point"
+            or "cafile" or "capath" or "certfile" or "keyfile" or "crlfile" or "ciphers"
+            or "ciphers_tls1.3" or "dhparamfile" or "tls_engine" or "tls_engine_kpass_sha1"
+            or "psk_hint" or "psk_file" or "password_file" or "plugin" or "auth_plugin" => true,
+        "require_certificate" or "use_identity_as_username" or "use_subject_as_username"
+            or "use_username_as_clientid" => line.ToSwitch(),
+        "allow_zero_length_clientid" => !line.ToSwitch(),
+        "max_qos" or "maximum_qos" => line.ToNumber(0, 2) != 2,
+        "max_connections" => line.ToNumber(int.MinValue) >= 0,
+        "protocol" => line.Word is "websockets",
+        "tls_keyform" => line.Word is "engine",
+        _ => false,
+    };
 
     /// <summary>Each file begins at the default listener, also an included one.</summary>
     private void AddFile(IReadOnlyList<MosquittoLine> lines, bool isMain)

@@ -60,7 +60,10 @@ internal sealed record MosquittoLine(string File, int Number, string Name, strin
     }
 
     /// <summary>Mosquitto starts at its working directory, not at that of the file.</summary>
-    public string ToPath(string workingDirectory) => Path.Combine(workingDirectory, Value);
+    /// <exception cref="CommandException">usage: the value contains a line end.</exception>
+    public string ToPath(string workingDirectory) => Value.Contains('\r', StringComparison.Ordinal)
+        ? throw Invalid("a path")
+        : Path.Combine(workingDirectory, Value);
 
     public CommandException Error(string problem) =>
         CommandException.Usage($"{Locate(File, Number)}: {problem}");
@@ -68,6 +71,11 @@ internal sealed record MosquittoLine(string File, int Number, string Name, strin
     public static string Locate(string file, int? number) =>
         ControlCharacters.EscapeLineEnds(number is null ? file : $"{file}, line {number}");
 
-    private CommandException Invalid(string expected) =>
-        Error($"The value of {Name} must be {expected}, but it is '{Value}'.");
+    /// <summary>After a control character, another line with a password can follow.</summary>
+    private CommandException Invalid(string expected)
+    {
+        var start = string.Concat(Value.TakeWhile(c => !char.IsControl(c)));
+        var rest = start == Value ? "" : ", followed by a control character";
+        return Error($"The value of {Name} must be {expected}, but it is '{start}'{rest}.");
+    }
 }

@@ -18,7 +18,8 @@ internal enum SettingScope
 /// <summary>How the import treats a setting of Mosquitto.</summary>
 /// <param name="Scope">What the setting applies to.</param>
 /// <param name="Reason">Why it is not carried over. Null if the mapping handles it.</param>
-/// <param name="Restricts">Whether a listener would admit or allow more without it.</param>
+/// <param name="Restricts">Whether a listener is left out for it, mostly because it decides who may
+/// connect or which names they may use. A feature of the protocol does not.</param>
 /// <param name="Same">The value with which Mosquitto behaves as the node does.</param>
 internal sealed record MosquittoSetting(
     SettingScope Scope, string? Reason = null, bool Restricts = false, string? Same = null)

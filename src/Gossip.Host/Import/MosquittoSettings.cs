@@ -42,8 +42,6 @@ internal static class MosquittoSettings
         ("clientid_prefixes", new(Broker, "The node cannot admit clients by their ids.")),
         ("bind_interface", new(Listener,
             "The node listens on addresses, not on interfaces. Give the listener an address.")),
-        ("retain_available", new(Broker, "The node cannot refuse retained messages.",
-            Same: "true")),
         ("websockets_origin", new(Listener,
             "The node checks mqtt.origins only for some clients, and always admits pages on "
             + "loopback.")),
@@ -88,6 +86,8 @@ internal static class MosquittoSettings
         ("allow_zero_length_clientid", new(Security, ZeroLengthIds, Same: "true")),
         ("auto_id_prefix", new(Security, Ids)),
         ("listener_auto_id_prefix", new(Listener, Ids)),
+        ("retain_available", new(Broker, "The node cannot refuse retained messages.",
+            Same: "true")),
         ("max_qos maximum_qos", new(Listener, "The node offers every QoS.", Same: "2")),
         ("accept_protocol_versions", new(Listener, "The node accepts every version of MQTT.")),
         ("max_topic_alias max_topic_alias_broker",

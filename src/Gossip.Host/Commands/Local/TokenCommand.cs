@@ -13,7 +13,7 @@ namespace Gossip.Host.Commands;
 /// <summary><c>gossip token</c>: creates, lists and revokes tokens for a node's API.</summary>
 internal static class TokenCommand
 {
-    private const string Default = "./gossip-data/api.tokens";
+    private const string Default = TokenFile.DefaultPath;
 
     public static Command Create() => new("token",
         CommandHelp.Of(

@@ -20,8 +20,10 @@ internal static class MqttImportCommand
         return new Command("import",
             CommandHelp.Of(
                 "Writes a node's configuration from that of Mosquitto.",
-                "Lists every setting that is not carried over. A listener that would admit or "
-                + "allow more than in Mosquitto is left out, and the exit code is then 1. Relative "
+                "Lists every setting that is not carried over, including limits on protocol "
+                + "features such as max_qos. A listener is left out if the node cannot serve it, "
+                + "or lacks a setting that decides who may connect or which names they may use. "
+                + "The exit code is then 1, as it is if the node cannot use a file. Relative "
                 + "paths start at the current directory, as in Mosquitto.",
                 "gossip mqtt import /etc/mosquitto/mosquitto.conf --output node.conf"))
         {
@@ -75,19 +77,31 @@ internal static class MqttImportCommand
     {
         // The most important notes come last, where a terminal leaves them visible.
         foreach (var notes in imported.Notes.GroupBy(note => note.Kind)
-            .OrderBy(notes => notes.Key == ImportNoteKind.LeftOut))
+            .OrderBy(notes => notes.Key is ImportNoteKind.LeftOut or ImportNoteKind.UnusableFile))
         {
             terminal.Note($"{ImportWriter.HeadingOf(notes.Key)}:"
                 + string.Concat(notes.Select(note => $"\n  {ImportWriter.Describe(note)}")));
         }
 
-        if (!imported.IsComplete)
+        if (imported.Has(ImportNoteKind.LeftOut))
         {
             terminal.Note(
                 "The configuration is incomplete, because a listener is left out. Change those "
                 + "lines in a copy of Mosquitto's configuration, and import the copy.");
         }
-        else if (output is not null)
+
+        if (imported.Has(ImportNoteKind.UnusableFile))
+        {
+            terminal.Note("The node does not start until it can use these files.");
+        }
+
+        if (imported.NeedsToken)
+        {
+            terminal.Note("The node needs a token for its HTTP API. To create one, run: gossip "
+                + "token create --name operator --scope read,publish,admin --out operator.token");
+        }
+
+        if (imported.IsComplete && output is not null)
         {
             terminal.Note("The configuration is written. To start a node, run: gossip seed"
                 + ShellCommand.Option("--config", output));

@@ -12,6 +12,8 @@ namespace Gossip.Host.Server;
 /// </summary>
 internal sealed class TokenFile(string path)
 {
+    public const string DefaultPath = "./gossip-data/api.tokens";
+
     /// <summary>Bytes of the largest file: 20,000 tokens with 700 bytes of filters each.</summary>
     private const int BytesMax = 16 * 1024 * 1024;
 

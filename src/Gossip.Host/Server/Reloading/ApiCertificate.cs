@@ -67,7 +67,7 @@ internal sealed partial class ApiCertificate
             .Concat(names.EnumerateIPAddresses().Select(address => address.ToString())))
         .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
-    private static bool IsForServers(X509Certificate2 certificate) => certificate.Extensions
+    public static bool IsForServers(X509Certificate2 certificate) => certificate.Extensions
         .OfType<X509EnhancedKeyUsageExtension>()
         .All(usage => usage.EnhancedKeyUsages[ServerAuthentication] is not null);
 

@@ -21,7 +21,7 @@ public sealed class ImportCommandTests : IDisposable
         Write("conf.d/B.conf", "listener 3 127.0.0.1");
         Write("conf.d/a.conf", "listener 2 127.0.0.1\nallow_anonymous true");
         Write("conf.d/10.conf", "listener 1 127.0.0.1");
-        Write("conf.d/c.conf", "max_qos 1");
+        Write("conf.d/c.conf", "max_topic_alias 1");
         Write("conf.d/README", "This is no setting.");
         var output = Path.Combine(_folder, "node.conf");
 
@@ -34,7 +34,7 @@ public sealed class ImportCommandTests : IDisposable
         string[] dropped =
         [
             "mosquitto.conf, line 1: pid_file: ", "b.conf, line 2: include_dir: ",
-            "c.conf, line 1: max_qos: It belongs to no",
+            "c.conf, line 1: max_topic_alias: It belongs to no",
         ];
         Assert.All(dropped, note => Assert.Contains(note, notes, StringComparison.Ordinal));
         Assert.Contains($"# - {main}, line 1:", text, StringComparison.Ordinal);
@@ -105,8 +105,9 @@ public sealed class ImportCommandTests : IDisposable
         var acl = Write("acl", "user pump-7\n\ntopik a");
         var path = Write("mosquitto.conf", $"password_file {passwords}\nacl_file {acl}");
 
-        var (_, _, error) = await ImportAsync(path);
+        var (code, _, error) = await ImportAsync(path);
 
+        Assert.Equal(1, code);
         Assert.Contains($"{passwords}, line 2: ", error, StringComparison.Ordinal);
         Assert.Contains($"{acl}, line 3: ", error, StringComparison.Ordinal);
     }
@@ -117,11 +118,59 @@ public sealed class ImportCommandTests : IDisposable
         var (certificate, key) = MqttRig.WriteCertificate(_folder);
         var path = Write("mosquitto.conf", $"certfile {certificate}\nkeyfile {key}");
         using var shell = new Shell();
-        await shell.RunAsync($"chmod 644 '{key}'");
+        await shell.RunAsync($"chmod 660 '{key}'");
 
-        var (_, _, error) = await ImportAsync(path);
+        var (code, _, error) = await ImportAsync(path, "--output", $"{_folder}/node.conf");
 
-        Assert.Matches("line 2: keyfile: The node does not start .* chmod 6", error);
+        Assert.Equal(1, code);
+        Assert.Matches("line 2: keyfile: .* mqtt.certificate-key .* install -m 600 ", error);
+        Assert.DoesNotMatch("chmod|gossip seed|line 1: certfile", error);
+    }
+
+    [Theory]
+    [InlineData("certfile", "text")]
+    [InlineData("certfile", "authority")]
+    [InlineData("crlfile", "text")]
+    [InlineData("crlfile", "foreign list")]
+    public async Task A_wrong_certificate_or_revocation_list_fails_the_command(
+        string setting, string content)
+    {
+        var (certificate, key) = MqttRig.WriteCertificate(_folder);
+        var authority = new DeviceCertificates("CN=Devices");
+        Write("authority", authority.AuthorityPem);
+        Write("text", "This is no PEM file.");
+        Write("foreign list", new DeviceCertificates("CN=Devices").RevocationsPem);
+        var path = Write("mosquitto.conf", $"""
+            certfile {certificate}
+            keyfile {key}
+            cafile {_folder}/authority
+            crlfile {Write("list", authority.RevocationsPem)}
+            require_certificate true
+            {setting} {_folder}/{content}
+            """);
+
+        var (code, output, _) = await ImportAsync(path, "--json");
+
+        var note = JsonElement.Parse(output).GetProperty("notes").EnumerateArray()
+            .Single(each => $"{each.GetProperty("kind")}" is "unusable-file");
+        Assert.Equal((1, setting), (code, $"{note.GetProperty("setting")}"));
+    }
+
+    [Fact]
+    public async Task A_node_with_restricted_access_does_not_start_without_a_token()
+    {
+        var path = Write("mosquitto.conf", $"acl_file {Write("acl", "topic read #")}");
+
+        var (code, text, notes) = await ImportAsync(path);
+        var config = Write(
+            "node.conf", text.Replace("./gossip-data", _folder, StringComparison.Ordinal));
+        var start = await InProcess.RunAsync(
+            "seed", "--config", config, "--data", $"{_folder}/data", "--listen", "127.0.0.1:0",
+            "--api", "127.0.0.1:0", "--mqtt", "127.0.0.1:0");
+
+        Assert.Equal((0, 1), (code, start.Code));
+        Assert.Contains("run: gossip token create --name", notes, StringComparison.Ordinal);
+        Assert.Contains("Create it with: gossip token", start.Error, StringComparison.Ordinal);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

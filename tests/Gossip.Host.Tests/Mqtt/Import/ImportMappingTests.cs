@@ -25,6 +25,10 @@ public sealed class ImportMappingTests
     [InlineData("listener 1 ::1;protocol websockets;" + Tls, "wss://[::1]:1")]
     [InlineData(Tls + "listener 1 ::1", "mqtts://[::]:1883 mqtt://[::1]:1")]
     [InlineData("max_connections -1;listener 1 ::1", "mqtt://[::1]:1")]
+    [InlineData("max_connections 0;listener 1 ::1", "mqtt://[::]:1883 mqtt://[::1]:1")]
+    [InlineData("max_qos 1;listener 1 ::1", "mqtt://[::]:1883 mqtt://[::1]:1")]
+    [InlineData("max_qos 1;max_qos 2;listener 1 ::1", "mqtt://[::1]:1")]
+    [InlineData("allow_zero_length_clientid false;listener 1 ::1", "mqtt://[::1]:1")]
     [InlineData("listener 1883;listener 9883;protocol http_api;http_dir /d", "mqtt://[::]:1883")]
     public void The_node_listens_where_Mosquitto_does(string text, string addresses)
     {
@@ -89,7 +93,6 @@ public sealed class ImportMappingTests
     [InlineData(Open + "listener 1;listener 2;plugin /p.so", "4 plugin")]
     [InlineData(Open + "listener 1;global_plugin /p.so", "3 global_plugin")]
     [InlineData(Open + "clientid_prefixes secure-;listener 1", "2 clientid_prefixes")]
-    [InlineData(Open + "retain_available 0", "2 retain_available")]
     [InlineData(Open + "listener 1;listener 2;pasword_file /p", "4 pasword_file")]
     [InlineData(Open + "listener 0 /run/mosquitto.sock", "2 listener")]
     [InlineData(Open + "listener 1 unknown.example.org", "2 listener")]
@@ -119,20 +122,76 @@ public sealed class ImportMappingTests
 
         Assert.Equal(
             [
-                "mqtt://0.0.0.0:1?password-file=/work%20dir/a%26b",
-                "mqtt://0.0.0.0:2?allow-anonymous=true",
-                "mqtts://0.0.0.0:3",
+                "mqtt://0.0.0.0:1?password-file=/work%20dir/a%26b&acl-file=/acl",
+                "mqtt://0.0.0.0:2?acl-file=/acl&allow-anonymous=true",
+                "mqtts://0.0.0.0:3?acl-file=/acl&client-certificate=subject&client-authority=/ca"
+                    + "&client-revocations=/crl",
             ],
             ImportRun.AddressesOf(imported));
-        Assert.Equal(
-            ["/acl", "subject", "/ca", "/crl", "1.3"],
-            "acl-file client-certificate client-authority client-revocations tls-version"
-                .Split(' ').Select(key => settings[$"mqtt.{key}"]));
-        Assert.DoesNotContain("mqtt.allow-anonymous", settings);
-        Assert.DoesNotContain("mqtt.password-file", settings);
+        Assert.Equal("1.3", settings["mqtt.tls-version"]);
+        Assert.Contains(imported.Notes, note => note.Setting is "cafile"
+            && note.Reason.Contains("intermediate", StringComparison.Ordinal));
     }
 
     [Theory]
+    [InlineData(Open + "acl_file /a;listener 2;" + Open + "acl_file /b")]
+    [InlineData("password_file /p;acl_file /a;listener 2;password_file /p")]
+    [InlineData(Open + Tls + "cafile /ca;require_certificate true")]
+    [InlineData("password_file /p;" + Tls + "cafile /ca;require_certificate true")]
+    [InlineData(Tls + "cafile /ca;require_certificate true;use_identity_as_username true")]
+    public void The_global_settings_admit_nobody_if_an_address_has_its_own_files(string text)
+    {
+        var imported = ImportRun.Of($"per_listener_settings true;listener 1;{text}");
+        var settings = ImportRun.Read(ImportWriter.Write(imported));
+
+        Assert.True(imported.IsComplete);
+        Assert.Equal((false, null), (settings.Mqtt.AllowAnonymous, settings.Mqtt.PasswordFile));
+        Assert.DoesNotContain(imported.Settings, s => s.Key is "mqtt.client-certificate");
+        Assert.NotNull(settings.Http.Tokens);
+    }
+
+    [Theory]
+    [InlineData("require_certificate true")]
+    [InlineData("use_identity_as_username true")]
+    [InlineData("use_subject_as_username true")]
+    [InlineData("use_username_as_clientid true")]
+    [InlineData("allow_zero_length_clientid false")]
+    public void A_setting_before_the_first_listener_can_open_the_default_one(string line)
+    {
+        var lines = MosquittoParser.Parse("m", $"per_listener_settings true\n{line}\nlistener 1");
+
+        var listeners = new MosquittoConfiguration("m", lines, _ => []).Listeners;
+
+        Assert.Equal([1883, 1], listeners.Select(AddressMapping.PortOf));
+    }
+
+    [Theory]
+    [InlineData("retain_available false")]
+    [InlineData("max_qos 0")]
+    [InlineData("accept_protocol_versions 5")]
+    [InlineData("allow_zero_length_clientid false")]
+    public void A_limit_on_a_protocol_feature_is_only_listed(string line)
+    {
+        var imported = ImportRun.Of($"{Open}listener 1;{line}");
+
+        Assert.True(imported.IsComplete);
+        Assert.Single(ImportRun.NotesOf(imported, ImportNoteKind.Dropped));
+    }
+
+    [Theory]
+    [InlineData("", "20,000 connections", true)]
+    [InlineData("max_connections 5", "20,000 connections", false)]
+    [InlineData("", "2,000 subscriptions", true)]
+    public void Limits_that_Mosquitto_lacks_are_noted(string text, string limit, bool isNoted)
+    {
+        var notes = ImportRun.Of(text).Notes;
+
+        Assert.Equal(isNoted, notes.Any(n => n.Reason.Contains(limit, StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("", "http.tokens", null)]
+    [InlineData("password_file /p", "http.tokens", "./gossip-data/api.tokens")]
     [InlineData("", "mqtt.log-connections", "True")]
     [InlineData("connection_messages false", "mqtt.log-connections", "False")]
     [InlineData("", "mqtt.session-expiry-max", "3650 d")]
@@ -156,15 +215,15 @@ public sealed class ImportMappingTests
     public void Each_setting_that_is_not_carried_over_is_listed_without_its_value()
     {
         var imported = ImportRun.Of($"""
-            {Open}persistence true;pid_file /p;max_qos 1
+            {Open}persistence true;pid_file /p;max_topic_alias 1
             listener 1;crlfile /crl;max_qos 2
             connection cloud;remote_password hunter2;bridge_psk hunter2;auth_opt_pass hunter2
             """);
 
         Assert.Equal(
             [
-                "3 pid_file", "4 max_qos", "6 crlfile", "8 connection", "9 remote_password",
-                "10 bridge_psk", "11 auth_opt_pass",
+                "3 pid_file", "4 max_topic_alias", "6 crlfile", "8 connection",
+                "9 remote_password", "10 bridge_psk", "11 auth_opt_pass",
             ],
             ImportRun.NotesOf(imported, ImportNoteKind.Dropped));
         Assert.DoesNotContain("hunter2", ImportWriter.Write(imported), StringComparison.Ordinal);
@@ -181,6 +240,8 @@ public sealed class ImportMappingTests
     [InlineData("message_size_limit 1MB")]
     [InlineData("per_listener_settings true")]
     [InlineData("pump-7:$7$101$hunter2")]
+    [InlineData("port 1\rremote_password hunter2")]
+    [InlineData("acl_file acl\rremote_password hunter2")]
     public void An_invalid_line_is_reported_with_its_number(string line)
     {
         var error = Assert.Throws<CommandException>(() => ImportRun.Of($"{Open}# Note;;{line}"));
@@ -192,11 +253,11 @@ public sealed class ImportMappingTests
     [Fact]
     public void A_path_stays_text_in_values_and_comments()
     {
-        const string Name = "a\"\\ ${HOME} # \r\u001b[2J\u2028\té }";
+        const string Name = "a\"\\ ${HOME} # \u001b[2J\u2028\té }";
 
         var text = ImportWriter.Write(ImportRun.Of($"password_file {Name}"));
 
         Assert.Equal($"/work dir/{Name}", ImportRun.Read(text).Mqtt.PasswordFile);
-        Assert.DoesNotContain(text, c => c is '\r' or '\u001b' or '\u2028');
+        Assert.DoesNotContain(text, c => c is '\u001b' or '\u2028');
     }
 }

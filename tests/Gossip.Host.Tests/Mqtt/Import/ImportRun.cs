@@ -58,5 +58,5 @@ internal sealed class ImportRun : IMachine
     public IReadOnlyList<string>? ListFiles(string directory) =>
         [.. Files.Keys.Where(path => path.StartsWith($"{directory}/", StringComparison.Ordinal))];
 
-    public string? FindProblem(string setting, string path) => null;
+    public string? FindProblem(string setting, string path, string? partner) => null;
 }

@@ -21,6 +21,12 @@ public sealed class MosquittoGuideTests
             await shell.RunAsync(steps.Dequeue()),
             line => line.Contains("commands/pump-7", StringComparison.Ordinal));
 
+        await shell.RunAsync("""
+            sed "s/127.0.0.1:$real/127.0.0.1:$spare/" node.conf > trial.conf
+            sed "s/127.0.0.1:$real/127.0.0.1:$second/" node.conf > second.conf
+            """);
+        shell.Enter(steps.Dequeue());
+        await shell.ReadUntilAsync("ready");
         Assert.Equal(["open", "21"], await shell.RunAsync($"""
             cat > conf.d/gossip.conf << END{steps.Dequeue()}END
             systemctl restart mosquitto
@@ -51,7 +57,8 @@ public sealed class MosquittoGuideTests
             ("/etc/mosquitto/", ""),
             ("127.0.0.1:11883", "127.0.0.1:$spare"),
             ("127.0.0.1:1883", "127.0.0.1:$real"),
-            ("node-1.example.org:1883", "127.0.0.1:$spare"),
+            ("node-1.example.org:11883", "127.0.0.1:$spare"),
+            ("member --config node.conf", "member --config second.conf"),
             ("node-1.example.org:7700", "127.0.0.1:$peer1"),
             ("node-2.example.org:7700", "127.0.0.1:$peer2"),
         ];
@@ -74,7 +81,7 @@ public sealed class MosquittoGuideTests
                 seed) export GOSSIP_LISTEN=127.0.0.1:0 GOSSIP_MQTT_START_TIMEOUT='100 ms'
                     run+=(--api $GOSSIP_API) ;;
                 member) export GOSSIP_MQTT_START_TIMEOUT='2 m'
-                    run+=(--api 127.0.0.1:0 --mqtt 127.0.0.1:$second) ;;
+                    run+=(--api 127.0.0.1:0) ;;
                 *) "${run[@]}"; return ;;
             esac
             GOSSIP_TIMES_STOP_TIMEOUT='1 m' exec "${run[@]}"

@@ -231,13 +231,17 @@ public sealed class SameClientsTests : IDisposable
             import.Output.Replace("./gossip-data", _shell.Folder, StringComparison.Ordinal),
             (all, pair) => all.Replace(
                 $":{pair.First.Port}", $":{pair.Second.Port}", StringComparison.Ordinal));
+        var token = $"{_shell.Folder}/operator.token";
+        await InProcess.RunAsync(
+            "token", "create", "--scope", "read,publish,admin", "--out", token,
+            "--tokens", $"{_shell.Folder}/api.tokens");
         var node = await GossipProcess.StartNodeAsync(
             $"{_shell.Folder}/data", "--config",
             Write("node.conf", $"{text}gossip.mqtt.start-timeout = 100 ms"));
         var copy = await InProcess.RunAsync(
             "mqtt", "retained", "copy", $"mqtt://127.0.0.1:{mosquitto[Passwords].Port}",
             "--user", Admin.User!, "--password-file", Write("admin.password", Admin.Password!),
-            "--api", node.Api);
+            "--api", node.Api, "--token-file", token);
         if (copy.Code != 0)
         {
             node.Dispose();
