@@ -1,9 +1,8 @@
-using System.Text.RegularExpressions;
-
+using Gossip.Mqtt.Access;
 namespace Gossip.Host.Import;
 
 /// <summary>Finds out whom a Mosquitto listener admits, and with which rights.</summary>
-internal sealed partial class AccessMapping(
+internal sealed class AccessMapping(
     MosquittoConfiguration source, MosquittoSection listener, IMachine machine, ImportNotes notes)
 {
     private const string OwnChain =
@@ -116,15 +115,11 @@ internal sealed partial class AccessMapping(
             return (line, "The directory cannot be read.");
         }
 
-        var trusted = files.Where(file => HashedName().IsMatch(Path.GetFileName(file)));
-        return files.SelectMany(CertificatesIn).Except(trusted.SelectMany(CertificatesIn)).Any()
-            ? (line, "The node would trust every certificate in the directory, but Mosquitto "
-                + "trusts only those that openssl rehash has linked.")
-            : null;
+        return files.Any(ClientTrust.HasHashedName)
+            ? null
+            : (line, "Mosquitto trusts no authority in the directory, because openssl rehash has "
+                + "linked none. The node would trust all of them.");
     }
-
-    private IEnumerable<string> CertificatesIn(string path) => Certificate()
-        .Matches(machine.ReadText(path) ?? "").Select(match => match.Value.ReplaceLineEndings(""));
 
     private void RemarkOnUsers()
     {
@@ -183,10 +178,4 @@ internal sealed partial class AccessMapping(
 
     private string? Checked(MosquittoLine? line, string? partner = null) =>
         ImportedFile.PathOf(line, machine, notes, partner);
-
-    [GeneratedRegex(@"^[0-9a-f]{8}\.[0-9]+$")]
-    private static partial Regex HashedName();
-
-    [GeneratedRegex("-----BEGIN CERTIFICATE-----[^-]*")]
-    private static partial Regex Certificate();
 }

@@ -93,7 +93,8 @@ internal sealed class ClientTrust
         _ => null,
     };
 
-    private static bool HasHashedName(string path) =>
+    /// <summary>Whether a file has the name that openssl rehash gives a link.</summary>
+    public static bool HasHashedName(string path) =>
         Path.GetFileName(path).Split('.') is [{ Length: 8 } hash, { Length: > 0 } number]
         && hash.All(char.IsAsciiHexDigitLower) && number.All(char.IsAsciiDigit);
 

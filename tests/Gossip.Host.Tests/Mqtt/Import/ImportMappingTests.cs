@@ -69,7 +69,7 @@ public sealed class ImportMappingTests
     [InlineData("certfile /other.crt;keyfile /other.key", "certfile")]
     [InlineData(Tls + "require_certificate true", "require_certificate")]
     [InlineData(Tls + "cafile /ca;use_identity_as_username true", "use_identity_as_username")]
-    [InlineData(Tls + "require_certificate true;capath /mixed", "capath")]
+    [InlineData(Tls + "require_certificate true;capath /unlinked", "capath")]
     [InlineData("password_file /p;acl_file /ids;use_username_as_clientid true",
         "use_username_as_clientid")]
     [InlineData("allow_anonymous false", "allow_anonymous")]
@@ -78,8 +78,7 @@ public sealed class ImportMappingTests
     {
         var run = new ImportRun { HasIPv6 = true };
         run.Files["/ids"] = "pattern write sensors/%c";
-        run.Files["/mixed/0123abcd.0"] = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END";
-        run.Files["/mixed/retired.pem"] = "-----BEGIN CERTIFICATE-----\nBBBB\n-----END";
+        run.Files["/unlinked/ca.pem"] = "";
 
         var imported = run.Import(
             $"per_listener_settings true;listener 1 ::1;{Open}{Tls}listener 2;{Open}{text}");
