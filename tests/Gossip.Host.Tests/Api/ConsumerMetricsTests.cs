@@ -31,6 +31,9 @@ public sealed class ConsumerMetricsTests
         {
             await node.AttachAsync(topic.Name, "taster", () => new Taster(), default);
             workers.Add(await node.Groups.JoinAsync(topic.Name.Value, "billing"));
+
+            // The node would otherwise join it at a moment that depends on the machine's speed.
+            await node.JoinAsync(new GroupId(topic.Id, "billing").DeadLetterTopic);
         }
 
         await node.PublishAsync("small", "first");
@@ -65,7 +68,7 @@ public sealed class ConsumerMetricsTests
             "gossip_series_omitted{kind=\"latest-topic\"} 0",
             "gossip_series_omitted{kind=\"problem\"} 0",
             "gossip_series_omitted{kind=\"subscription\"} 1",
-            "gossip_series_omitted{kind=\"topic\"} 2",
+            "gossip_series_omitted{kind=\"topic\"} 5",
             "gossip_subscription_lag{topic=\"large\",subscription=\"mail\"} 3",
             $"gossip_topic_bytes{{topic=\"large\"}} {bytes}",
             "gossip_topic_entries{topic=\"large\"} 4",

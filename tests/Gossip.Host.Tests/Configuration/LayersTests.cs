@@ -284,6 +284,7 @@ public sealed class LayersTests : IDisposable
             ("http://x:1,https://y", "[\"http://x:1\", \"https://y\"]"),
         _ when key.Path == "gossip.mqtt.listen" => ("ws://[::1]:7", "[\"ws://[::1]:7\"]"),
         _ when key.Path == "gossip.mqtt.acks" => ("always", "always"),
+        _ when key.Path == "gossip.mqtt.client-certificate" => ("name", "name"),
         _ when key.Path == "gossip.mqtt.partition-by" => ("none", "none"),
         _ when key.LastWord is "topic" or "clients-topic" => ("x", "\"x\""),
         _ when key.IsList => ("x:1,y:2", "[\"x:1\", \"y:2\"]"),

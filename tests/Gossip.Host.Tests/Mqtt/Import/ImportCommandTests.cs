@@ -5,6 +5,7 @@ namespace Gossip.Host.Tests.Mqtt.Import;
 
 /// <summary>Runs <c>gossip mqtt import</c> on real files.</summary>
 [Row("G37")]
+[Slow]
 public sealed class ImportCommandTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-import-").FullName;
