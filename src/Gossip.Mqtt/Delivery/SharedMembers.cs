@@ -25,13 +25,21 @@ internal sealed class SharedMembers(ListenerContext context)
         _members.Remove(session);
     }
 
-    /// <summary>Chooses the member with the fewest unacknowledged messages for one more.</summary>
-    public ActiveSession? Assign()
+    /// <summary>
+    /// Chooses the member with the fewest unacknowledged messages for one more. A member that may
+    /// not read its name would drop it, and is chosen only if no other may.
+    /// </summary>
+    public ActiveSession? Assign(string name)
     {
         using var scope = _gate.EnterScope();
-        if (_members.Values.MinBy(member => (member.Load, member.Turn)) is not { } chosen)
+        if (FindLeastLoaded(_members.Values) is not { } chosen)
         {
             return null;
+        }
+
+        if (!chosen.MayRead(name))
+        {
+            chosen = FindReader(name) ?? chosen;
         }
 
         chosen.ActiveAt = chosen.Load == 0 ? context.Time.GetTimestamp() : chosen.ActiveAt;
@@ -63,6 +71,12 @@ internal sealed class SharedMembers(ListenerContext context)
         }
     }
 
+    private static Member? FindLeastLoaded(IEnumerable<Member> members) =>
+        members.MinBy(member => (member.Load, member.Turn));
+
+    private Member? FindReader(string name) =>
+        FindLeastLoaded(_members.Values.Where(member => member.MayRead(name)));
+
     private sealed class Member(ActiveSession session)
     {
         public ActiveSession Session => session;
@@ -72,5 +86,7 @@ internal sealed class SharedMembers(ListenerContext context)
         public long Turn { get; set; }
 
         public long ActiveAt { get; set; }
+
+        public bool MayRead(string name) => session.Terms.Reading.Allows(name);
     }
 }

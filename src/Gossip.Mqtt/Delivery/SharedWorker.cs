@@ -137,7 +137,7 @@ internal sealed class SharedWorker(ListenerContext context, string filter, strin
     {
         var isWanted = message is not null && TopicFilter.Matches(_names, message.Name)
             && !SystemNames.IsFigure(message.Name);
-        if (!isWanted || Members.Assign() is not { } session)
+        if (!isWanted || Members.Assign(message!.Name) is not { } session)
         {
             _settlements.Writer.TryWrite(new(token, IsHandled: !isWanted, null));
             return;
@@ -146,7 +146,7 @@ internal sealed class SharedWorker(ListenerContext context, string filter, strin
         lock (session.Gate)
         {
             session.State.AddShared(
-                filter, message!,
+                filter, message,
                 isHandled => _settlements.Writer.TryWrite(new(token, isHandled, session)));
         }
 

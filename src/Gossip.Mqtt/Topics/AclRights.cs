@@ -15,6 +15,8 @@ internal sealed record AclRights(AclRule[] User, AclRule[] Patterns)
     public bool AllowsSomeOf(string filter) => User.Concat(Patterns)
         .FirstOrDefault(rule => rule.IsAllowed
             ? TopicFilter.Overlaps(rule.Filter, filter)
+                && !TopicFilter.Excludes(rule.Filter, filter)
+                && !TopicFilter.Excludes(filter, rule.Filter)
             : TopicFilter.Matches(rule.Filter, filter)).IsAllowed;
 
     private static bool? Decide(AclRule[] rules, string name)

@@ -3,7 +3,8 @@ namespace Gossip.Mqtt.Topics;
 /// <summary>What one version of an ACL file grants one client.</summary>
 internal sealed record ClientAcl(AclRights Publish, AclRights Subscribe)
 {
-    private bool AllowsAnything => Publish.AllowsSomeOf("#") || Subscribe.AllowsSomeOf("#");
+    private bool AllowsAnything => Publish.AllowsSomeOf("#") || Subscribe.AllowsSomeOf("#")
+        || Subscribe.AllowsSomeOf("$SYS/#");
 
     /// <summary>
     /// Describes an earlier right that the client relies on and has lost, or returns null. Other

@@ -35,7 +35,11 @@ internal static class TopicFilter
 
     /// <summary>Whether a subscription gets a name. A leading wildcard does not match $.</summary>
     public static bool Matches(string filter, string name) =>
-        !(name is ['$', ..] && filter is ['+' or '#', ..]) && Contains(filter, name);
+        !Excludes(filter, name) && Contains(filter, name);
+
+    /// <summary>Whether one begins with a wildcard, and the other with $.</summary>
+    public static bool Excludes(string filter, string other) =>
+        other is ['$', ..] && filter is ['+' or '#', ..];
 
     /// <summary>Whether a filter includes a name, or all names of another filter.</summary>
     public static bool Contains(string filter, string other) =>

@@ -25,7 +25,9 @@ internal sealed class PendingConnections(
         connection.Features.Set(ticket);
         Add(ticket);
         using var timer = time.CreateTimer(
-            _ => Dismiss(ticket, Reason.ConnectTimeout, "It did not connect in ConnectTimeout."),
+            _ => Dismiss(
+                ticket, Reason.ConnectTimeout,
+                "It was not authenticated within mqtt.connect-timeout."),
             null, options.ConnectTimeout, Timeout.InfiniteTimeSpan);
         try
         {
@@ -95,7 +97,7 @@ internal sealed class PendingConnections(
     private void Close(Ticket ticket, Reason reason, string detail)
     {
         reports.ReportRefusal(ticket.Connection.RemoteEndPoint, reason, detail);
-        ticket.Abort();
+        ticket.Close();
     }
 
     internal sealed class Ticket(PendingConnections owner, ConnectionContext connection)
@@ -116,10 +118,15 @@ internal sealed class PendingConnections(
 
         public void Leave() => owner.Remove(this);
 
-        public void Abort()
+        /// <summary>A connection that is being served ends itself, with the notice of TLS.
+        /// </summary>
+        public void Close()
         {
             _ = _dismissed.CancelAsync();
-            connection.Abort();
+            if (!IsServed)
+            {
+                connection.Abort();
+            }
         }
     }
 }

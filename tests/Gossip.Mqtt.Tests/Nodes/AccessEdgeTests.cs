@@ -1,4 +1,7 @@
+using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Mqtt.Access;
 using static Gossip.Mqtt.Tests.AccessRig;
@@ -44,6 +47,68 @@ public sealed class AccessEdgeTests
         var back = await rig.Brokers.ConnectAsync(0, "away");
 
         await back.ExpectTextsAsync(gainsRight ? ["first", "secret", "last"] : ["first", "last"]);
+    }
+
+    [Fact]
+    public async Task A_shared_message_goes_to_a_member_that_may_read_it()
+    {
+        await using var rig = new AccessRig();
+        await rig.StartAsync(Brokers.Defaults with
+        {
+            AllowAnonymous = true,
+            AclFile = rig.Write("acl", "topic write #\npattern read jobs/%c"),
+        });
+        await rig.Brokers.SubscriberAsync(0, "a", "$share/team/jobs/+");
+        var reader = await rig.Brokers.SubscriberAsync(0, "b", "$share/team/jobs/+");
+        var publisher = await rig.Brokers.ConnectAsync(0, "publisher");
+
+        foreach (var text in new[] { "1", "2", "3", "4" })
+        {
+            await publisher.PublishAsync("jobs/b", text);
+            await reader.ExpectTextsAsync(text);
+        }
+    }
+
+    [Fact]
+    public async Task A_TLS_client_that_is_dismissed_while_it_waits_gets_the_closing_notice()
+    {
+        const int AlertRecord = 0x15;
+        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var brokers = await Brokers.StartAsync(1, Brokers.Defaults with
+        {
+            Listen = ["mqtts://127.0.0.1:0"],
+            Tls = () => new() { ServerCertificate = _server },
+            MaxConnections = 1,
+            Authenticate = (_, _) =>
+            {
+                asked.SetResult();
+                return new(new TaskCompletionSource<MqttAccess?>().Task);
+            },
+        });
+        using var socket = new TcpClient(AddressFamily.InterNetwork);
+        await socket.ConnectAsync(IPAddress.Loopback, brokers[0].Addresses[0].Port);
+        await using var tls = new SslStream(socket.GetStream());
+
+        // Version 1.3 would hide the type of a record.
+#pragma warning disable CA5398
+        await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
+        {
+            EnabledSslProtocols = SslProtocols.Tls12,
+            RemoteCertificateValidationCallback = (_, shown, _, _) => _server.Equals(shown),
+        });
+#pragma warning restore CA5398
+        await tls.WriteAsync((byte[])[0x10, 13, 0, 4, .. "MQTT"u8, 4, 2, 0, 0, 0, 1, (byte)'a']);
+        await asked.Task.WaitAsync(Brokers.Patience);
+
+        // So many can wait, and the oldest is dismissed.
+        for (var others = 0; others < 64; others++)
+        {
+            await brokers.OpenAsync(0);
+        }
+
+        var record = new byte[1];
+        await socket.GetStream().ReadExactlyAsync(record).AsTask().WaitAsync(Brokers.Patience);
+        Assert.Equal(AlertRecord, record[0]);
     }
 
     [Fact]

@@ -81,6 +81,15 @@ public sealed class AccessRuleTests
     }
 
     [Theory]
+    [InlineData("#", "$SYS/#", false)]
+    [InlineData("$SYS/#", "#", false)]
+    [InlineData("$SYS/#", "$SYS/+/uptime", true)]
+    public void A_leading_wildcard_has_no_name_in_common_with_a_dollar_sign(
+        string rule, string filter, bool overlaps) => Assert.Equal(
+        overlaps,
+        AclFile.Parse(Content($"topic {rule}")).RightsOf(null, "").Subscribe.AllowsSomeOf(filter));
+
+    [Theory]
     [InlineData("mqtts://0.0.0.0:1?acl-file=/a%20b/c%26d/&client-certificate=name", true)]
     [InlineData("ws://[::1]:1?password-file=&allow-anonymous=false", true)]
     [InlineData("mqtt://0.0.0.0:1?acl=a", false)]
