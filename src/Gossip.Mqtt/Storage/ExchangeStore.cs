@@ -20,6 +20,8 @@ internal sealed class ExchangeStore(
     /// <summary>The part of that for copies of messages that have no id.</summary>
     private const int CopyBytesMax = 12 * 1024;
 
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+
     /// <summary>Stands for a message of which only the PUBREL is repeated.</summary>
     private static readonly Publication NoContent =
         new("", default, ImmutableDictionary<string, string>.Empty);
@@ -192,6 +194,21 @@ internal sealed class ExchangeStore(
     private bool FitsPayload(SessionRecord record) =>
         SessionRecordFormat.Encode(record).Length <= context.Node.PayloadLimit;
 
+    /// <summary>
+    /// A handover waits only for finished writes. The client may have got a message that the other
+    /// node was still replicating.
+    /// </summary>
+    private async Task WaitForEntryAsync(EntryId id, CancellationToken stop)
+    {
+        var (node, options, time, _) = context;
+        var start = time.GetTimestamp();
+        while (topic.HasPeer && time.GetElapsedTime(start) < options.HandoverTimeout / 2
+            && await node.FindAsync(id, stop).ConfigureAwait(false) is null)
+        {
+            await Task.Delay(PollInterval, time, stop).ConfigureAwait(false);
+        }
+    }
+
     private async Task<Publication?> FindMessageAsync(
         StoredDelivery delivery, Dictionary<EntryId, ImmutableArray<Payload>> entries,
         CancellationToken stop)
@@ -220,6 +237,7 @@ internal sealed class ExchangeStore(
 
         if (!entries.TryGetValue(id, out var payloads))
         {
+            await WaitForEntryAsync(id, stop).ConfigureAwait(false);
             var found = await context.Node.FindAsync(id, stop).ConfigureAwait(false);
             var isOwn = found?.Header.Topic == context.Node.Find(new(topic.Values.Topic))?.Id;
             payloads = entries[id] = isOwn ? found?.Payloads ?? [] : [];

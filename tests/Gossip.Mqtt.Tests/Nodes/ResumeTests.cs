@@ -48,7 +48,9 @@ public sealed class ResumeTests
     [Fact]
     public async Task The_progress_of_a_connected_client_is_saved_and_survives_a_crash()
     {
-        await using var brokers = await Brokers.StartAsync(2);
+        // If the machine stalls, the other node waits this long for the crashed one.
+        await using var brokers = await Brokers.StartAsync(
+            2, Brokers.Defaults with { HandoverTimeout = TimeSpan.FromSeconds(2) });
         var records = await brokers.Cluster[1].Node.OpenLatestAsync("mqtt.clients");
         var subscriber = await brokers.SubscriberAsync(0, "s", "a");
         await brokers.PublishAsync(0, "a", "acknowledged");
