@@ -2,7 +2,7 @@ namespace Gossip.FusionCache;
 
 /// <summary>
 /// Remembers the highest timestamp with which each key was announced, in constant memory. Keys can
-/// share a slot, which at worst expires an entry without need.
+/// share a slot, which at worst evicts a local entry without need.
 /// </summary>
 internal sealed class AnnouncedWrites
 {

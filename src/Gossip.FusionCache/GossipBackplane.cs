@@ -15,6 +15,7 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
 {
     private readonly BackplaneHost _host;
     private readonly IFusionCache _cache;
+    private readonly TagMarkers _markers;
     private readonly LocalCache _local;
     private readonly NotificationSender _sender;
     private readonly CancellationTokenSource _unsubscribed = new();
@@ -30,7 +31,8 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
         BackplaneHost host, IFusionCache cache, FusionCacheOptions options, MemoryCache memory)
     {
         (_host, _cache) = (host, cache);
-        _local = new(cache, options, memory, NotifyAsync, host.Logger);
+        _markers = new(cache, options, Notify);
+        _local = new(cache, options, memory, _markers, NotifyAsync, host.Logger);
         _sender = new(host, cache.CacheName);
         host.Add(this);
     }
@@ -77,14 +79,20 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
     {
         var notification = new Notification(message.Action, message.CacheKey!, message.Timestamp);
 
-        // The others could not read a computed value. They would compute and announce their own,
-        // and the instances would evict each other's entries forever.
-        if (_cache.HasDistributedCache || !FactoryWatch.HasComputed(notification))
+        // Without a distributed cache, the others could not read a computed value. They would
+        // compute and announce their own, and the instances would evict each other's entries
+        // forever. A computed marker only renews an old removal, but would be read as a new one.
+        var isSharedValue = _cache.HasDistributedCache && !_markers.IsMarker(notification.Key);
+        if (isSharedValue || !FactoryWatch.HasComputed(notification))
         {
-            _sender.Add(notification);
+            var recorded = _local.RecordOwn(notification);
+            _sender.Add(recorded);
+        }
+        else
+        {
+            _local.NoteClock();
         }
 
-        await _local.NoteOwnAsync(notification).ConfigureAwait(false);
         if (_host.IsStopping)
         {
             await _sender.FlushAsync(needsPeer: false, token).ConfigureAwait(false);
@@ -129,6 +137,9 @@ internal sealed class GossipBackplane : IFusionCacheBackplane
             return false;
         }
     }
+
+    private void Notify(BackplaneMessage message) =>
+        _subscription?.IncomingMessageHandler?.Invoke(message);
 
     private ValueTask NotifyAsync(BackplaneMessage message) =>
         _subscription?.IncomingMessageHandlerAsync?.Invoke(message) ?? ValueTask.CompletedTask;

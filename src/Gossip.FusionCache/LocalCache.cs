@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Caching.Memory;
 using Microsoft.Extensions.Logging;
 using ZiggyCreatures.Caching.Fusion;
@@ -12,11 +11,12 @@ namespace Gossip.FusionCache;
 /// cache's own methods, which need no timestamp.
 /// </summary>
 /// <remarks>
-/// FusionCache removes a tag by setting a marker entry to the current time. Entries that have the
-/// tag and an earlier timestamp are then invalid. Clearing uses two special tags.
+/// With a distributed cache, a timestamp on this instance also judges the shared entries, and
+/// FusionCache deletes those that it finds invalid for all instances. The time at which a change
+/// arrives must therefore never count as the time at which it was made.
 /// </remarks>
 internal sealed class LocalCache(
-    IFusionCache cache, FusionCacheOptions options, MemoryCache memory,
+    IFusionCache cache, FusionCacheOptions options, MemoryCache memory, TagMarkers markers,
     Func<BackplaneMessage, ValueTask> notify, ILogger logger)
 {
     /// <summary>Clocks that differ by less cost too few cache hits for a warning.</summary>
@@ -27,19 +27,17 @@ internal sealed class LocalCache(
     private static readonly TimeSpan ReadTimeMax = TimeSpan.FromSeconds(10);
 
     private readonly string _keyPrefix = options.CacheKeyPrefix ?? "";
-    private readonly string _markerPrefix =
-        options.CacheKeyPrefix + options.InternalStrings.TagCacheKeyPrefix;
-
     private readonly FusionCacheEntryOptions _localOnly = options.TagsDefaultEntryOptions
         .Duplicate().SetSkipDistributedCacheWrite(true, skipBackplaneNotifications: true);
 
-    /// <summary>The times of the last clearing that this cache has applied, by its tag.</summary>
-    private readonly ConcurrentDictionary<string, long> _clearedAt = [];
     private readonly AnnouncedWrites _writes = new();
     private readonly Lock _gate = new();
 
     /// <summary>The highest timestamp that an entry of this cache is known to have.</summary>
     private long _highest;
+
+    /// <summary>When this class last expired an entry, which renews its timestamp.</summary>
+    private long _expiredAt;
     private long _drops;
     private long _dropsCaughtUp;
     private bool _hasWarnedOfClock;
@@ -50,20 +48,30 @@ internal sealed class LocalCache(
     /// <summary>FusionCache always uses the system's clock.</summary>
     private static long Now => TimeProvider.System.GetUtcNow().UtcTicks;
 
-    private string[] ClearTags =>
-        [options.InternalStrings.ClearRemoveTag, options.InternalStrings.ClearExpireTag];
-
-    /// <summary>Makes sure that a tag removal of this cache also covers entries from the future.
+    /// <summary>Records a change that this cache has made, and returns it as it must be sent.
     /// </summary>
-    public async ValueTask NoteOwnAsync(Notification own)
+    public Notification RecordOwn(Notification own)
     {
-        NoteTimestamp(own.Timestamp);
-        _writes.Record(own);
-        if (TagOf(own) is { } tag)
+        NoteWrite(own);
+        if (markers.TagOf(own) is not { } tag)
         {
-            NoteClear(tag, own.Timestamp);
-            await CoverLaterTimestampsAsync(tag).ConfigureAwait(false);
+            _writes.Record(own);
+            return own;
         }
+
+        if (!cache.HasDistributedCache)
+        {
+            markers.NoteClear(tag, own.Timestamp);
+            DropEntriesIfClockWentBack();
+            return own;
+        }
+
+        // Only the instance that removes a tag knows which writes came first. With correct clocks,
+        // none of them is in the future, and the removal keeps its own time.
+        var highest = Interlocked.Read(ref _highest);
+        var removal = highest > Now ? own with { Timestamp = highest } : own;
+        RaiseMarker(tag, removal.Timestamp);
+        return removal;
     }
 
     /// <summary>Covers the entries that were written without a notification.</summary>
@@ -79,21 +87,24 @@ internal sealed class LocalCache(
         // An entry from the distributed cache keeps the timestamp of the instance that wrote it.
         if (cache.HasDistributedCache)
         {
-            NoteTimestamp(notification.Timestamp);
+            NoteWrite(notification);
         }
 
-        if (TagOf(notification) is { } tag)
+        if (markers.TagOf(notification) is { } tag)
         {
-            await RemoveTagAsync(tag, stop).ConfigureAwait(false);
+            await RemoveTagAsync(tag, notification.Timestamp, stop).ConfigureAwait(false);
             return;
         }
 
-        // FusionCache can judge a write whose timestamp is in order. A newer local entry is then
-        // one that auto-recovery has yet to write to the distributed cache, and it must stay.
-        var isOrderedWrite = cache.HasDistributedCache
-            && notification.Action == BackplaneMessageAction.EntrySet
-            && _writes.Record(notification);
-        if (!isOrderedWrite)
+        // A change that is out of order is late or has a wrong time, so the distributed cache must
+        // decide. FusionCache can judge a write that is in order. A newer local entry is then one
+        // that auto-recovery has yet to write to the distributed cache, and it must stay.
+        if (cache.HasDistributedCache && !_writes.Record(notification))
+        {
+            RemoveEntry(notification.Key);
+        }
+        else if (!cache.HasDistributedCache
+            || notification.Action != BackplaneMessageAction.EntrySet)
         {
             await InvalidateAsync(notification, stop).ConfigureAwait(false);
         }
@@ -114,7 +125,8 @@ internal sealed class LocalCache(
         }
 
         // Markers go last, because an entry that one of them covers would be valid again.
-        var keys = memory.Keys.OfType<string>().Where(IsOwnEntry).OrderBy(IsMarker).ToList();
+        var keys = memory.Keys.OfType<string>().Where(IsOwnEntry).OrderBy(markers.IsMarker)
+            .ToList();
         keys.ForEach(memory.Remove);
         Interlocked.Increment(ref _drops);
         return keys.Count;
@@ -135,14 +147,13 @@ internal sealed class LocalCache(
 
         var read = _localOnly.Duplicate().SetSkipMemoryCache();
         read.ReThrowDistributedCacheExceptions = true;
-        foreach (var tag in ClearTags)
+        foreach (var tag in markers.ClearTags)
         {
-            var key = options.InternalStrings.TagCacheKeyPrefix + tag;
-            var time = await cache.GetOrDefaultAsync(key, 0L, read, stop).AsTask()
+            var time = await cache.GetOrDefaultAsync(markers.KeyOf(tag), 0L, read, stop).AsTask()
                 .WaitAsync(ReadTimeMax, TimeProvider.System, stop).ConfigureAwait(false);
-            if (time > _clearedAt.GetValueOrDefault(tag))
+            if (time > 0)
             {
-                await SetMarkerAsync(tag, time).ConfigureAwait(false);
+                markers.Raise(tag, time);
             }
         }
 
@@ -175,84 +186,95 @@ internal sealed class LocalCache(
 
     private async ValueTask InvalidateAsync(Notification notification, CancellationToken stop)
     {
-        var key = notification.Key;
-        if (!IsOwnEntry(key))
-        {
-            return;
-        }
-
         // Expiring renews an entry's timestamp, which would bring back a value that was cleared.
-        var clearedAt = _clearedAt.GetValueOrDefault(options.InternalStrings.ClearRemoveTag);
+        var key = notification.Key;
         if (notification.Action == BackplaneMessageAction.EntryRemove
-            || notification.Timestamp <= clearedAt)
+            || notification.Timestamp <= markers.EmptiedAt)
         {
-            memory.Remove(key);
+            RemoveEntry(key);
         }
-        else
+        else if (IsOwnEntry(key))
         {
             // The value stays available to fail-safe.
             await cache.ExpireAsync(key[_keyPrefix.Length..], _localOnly, stop)
                 .ConfigureAwait(false);
+
+            // The renewed timestamp would hide a write whose notification is still on its way.
+            _expiredAt = Now;
+            _writes.Record(notification with { Timestamp = _expiredAt });
         }
     }
 
-    private async ValueTask RemoveTagAsync(string tag, CancellationToken stop)
+    private void RemoveEntry(string key)
+    {
+        if (IsOwnEntry(key))
+        {
+            memory.Remove(key);
+        }
+    }
+
+    private async ValueTask RemoveTagAsync(string tag, long timestamp, CancellationToken stop)
     {
         if (options.DisableTagging)
         {
             // Another instance uses tags, and this one cannot tell which entries they cover.
             DropEntries();
-            return;
         }
+        else if (cache.HasDistributedCache)
+        {
+            // Fail-safe would still return an old value whose timestamp was renewed since then.
+            if (tag == options.InternalStrings.ClearRemoveTag && timestamp <= _expiredAt)
+            {
+                DropEntries();
+            }
 
-        NoteClear(tag, Now);
+            RaiseMarker(tag, timestamp);
+        }
+        else
+        {
+            await RemoveTagNowAsync(tag, stop).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Without a distributed cache, all timestamps are from this machine's clock.
+    /// </summary>
+    private async ValueTask RemoveTagNowAsync(string tag, CancellationToken stop)
+    {
+        markers.NoteClear(tag, Now);
         var allowsFailSafe = tag == options.InternalStrings.ClearExpireTag;
-        var removal = ClearTags.Contains(tag)
+        var removal = markers.ClearTags.Contains(tag)
             ? cache.ClearAsync(allowsFailSafe, _localOnly, stop)
             : cache.RemoveByTagAsync(tag, _localOnly, stop);
         await removal.ConfigureAwait(false);
-        await CoverLaterTimestampsAsync(tag).ConfigureAwait(false);
+        DropEntriesIfClockWentBack();
     }
 
-    /// <summary>Extends the removal of a tag to entries whose timestamps are in the future.
+    /// <summary>The removal of a tag misses the entries whose timestamps are in the future.
     /// </summary>
-    private async ValueTask CoverLaterTimestampsAsync(string tag)
+    private void DropEntriesIfClockWentBack()
     {
-        var highest = Interlocked.Read(ref _highest);
-        var lead = TimeSpan.FromTicks(highest - Now);
-        if (lead <= TimeSpan.Zero)
+        if (Interlocked.Read(ref _highest) > Now)
         {
-            return;
-        }
-
-        if (!cache.HasDistributedCache)
-        {
-            // Only this machine's clock can have gone back, so no such entry exists afterward.
             Interlocked.Exchange(ref _highest, 0);
             logger.EntriesDropped(LogLevel.Warning, Name, DropEntries(), "the clock has gone back");
-            return;
         }
+    }
 
-        await SetMarkerAsync(tag, highest).ConfigureAwait(false);
+    private void RaiseMarker(string tag, long timestamp)
+    {
+        markers.Raise(tag, timestamp);
+        var lead = TimeSpan.FromTicks(timestamp - Now);
         if (lead > ClockToleranceMax && !Interlocked.Exchange(ref _hasWarnedOfClock, true))
         {
             logger.ClockAhead(Name, lead);
         }
     }
 
-    private ValueTask SetMarkerAsync(string tag, long timestamp)
+    private void NoteWrite(Notification notification)
     {
-        NoteClear(tag, timestamp);
-        var marker = new Notification(
-            BackplaneMessageAction.EntrySet, _markerPrefix + tag, timestamp);
-        return notify(marker.ToMessage());
-    }
-
-    private void NoteClear(string tag, long timestamp)
-    {
-        if (ClearTags.Contains(tag))
+        if (notification.Action == BackplaneMessageAction.EntrySet)
         {
-            _clearedAt[tag] = timestamp;
+            NoteTimestamp(notification.Timestamp);
         }
     }
 
@@ -263,13 +285,6 @@ internal sealed class LocalCache(
             _highest = Math.Max(_highest, timestamp);
         }
     }
-
-    private string? TagOf(Notification notification) =>
-        notification.Action == BackplaneMessageAction.EntrySet && IsMarker(notification.Key)
-            ? notification.Key[_markerPrefix.Length..]
-            : null;
-
-    private bool IsMarker(string key) => key.StartsWith(_markerPrefix, StringComparison.Ordinal);
 
     /// <summary>The application may keep values of its own in the same memory cache.</summary>
     private bool IsOwnEntry(string key) => key.StartsWith(_keyPrefix, StringComparison.Ordinal)
