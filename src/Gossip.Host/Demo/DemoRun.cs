@@ -92,17 +92,27 @@ internal sealed class DemoRun : IAsyncDisposable
 
     private async Task StartAsync(CancellationToken stop)
     {
+        _progress.Say("waiting for the seed node to start");
         await _members[0].StartAsync(_settings, _time);
-        await Task.WhenAll(_members[1..].Select(node => node.StartAsync(_settings, _time)));
-        if (_members.Length > 1 && !await ConnectedAsync(
-            _members, connected => connected > 0, stop))
+        if (_members.Length > 1)
         {
-            throw CommandException.Failed("not-connected",
-                $"Not all nodes were connected within {_settings.ReadyTimeout.TotalSeconds:F0} s.");
+            await StartMembersAsync(stop);
         }
 
         _progress.Say(
             $"all nodes are running and connected ({Plural.Of(_members.Length, "node")})");
+    }
+
+    private async Task StartMembersAsync(CancellationToken stop)
+    {
+        _progress.Say($"waiting for {Plural.Of(_members.Length - 1, "member node")} to start");
+        await Task.WhenAll(_members[1..].Select(node => node.StartAsync(_settings, _time)));
+        _progress.Say("waiting for the nodes to connect");
+        if (!await ConnectedAsync(_members, connected => connected > 0, stop))
+        {
+            throw CommandException.Failed("not-connected",
+                $"Not all nodes were connected within {_settings.ReadyTimeout.TotalSeconds:F0} s.");
+        }
     }
 
     private async Task KillOneAsync(Task publishing, CancellationToken stop)
@@ -120,7 +130,8 @@ internal sealed class DemoRun : IAsyncDisposable
 
         var victim = _members[1];
         await victim.KillAsync(stop);
-        _progress.Say($"killed node {victim.Index + 1} (SIGKILL) under load");
+        _progress.Say(
+            $"killed node {victim.Index + 1} (SIGKILL) under load; waiting for it to restart");
         await victim.StartAsync(_settings, _time);
         _progress.Say(
             $"node {victim.Index + 1} restarted on its data directory; "

@@ -3,8 +3,8 @@ using Gossip.Host.Output;
 namespace Gossip.Host.Demo;
 
 /// <summary>
-/// Reports the demo's steps on standard error, one a line. The number of acknowledged lines is
-/// updated in place on a terminal, and repeated every two seconds elsewhere.
+/// Reports the demo's steps on standard error, one a line. While the number of acknowledged lines
+/// grows, it is updated in place on a terminal, and printed every two seconds elsewhere.
 /// </summary>
 internal sealed class Progress(Terminal terminal, LineOutcomes outcomes, TimeProvider time)
 {
@@ -13,6 +13,7 @@ internal sealed class Progress(Terminal terminal, LineOutcomes outcomes, TimePro
 
     private readonly long _started = time.GetTimestamp();
     private readonly Lock _gate = new();
+    private long _shown;
 
     public TimeSpan Elapsed => time.GetElapsedTime(_started);
 
@@ -48,7 +49,14 @@ internal sealed class Progress(Terminal terminal, LineOutcomes outcomes, TimePro
 
     private void Count()
     {
-        var count = $"{outcomes.Acknowledged} of {outcomes.Count} lines acknowledged";
+        var acknowledged = outcomes.Acknowledged;
+        if (acknowledged == _shown)
+        {
+            return;
+        }
+
+        _shown = acknowledged;
+        var count = $"{acknowledged} of {outcomes.Count} lines acknowledged";
         if (!Terminal.IsLive)
         {
             Say(count);

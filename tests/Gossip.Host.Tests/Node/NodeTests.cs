@@ -270,6 +270,8 @@ public sealed class NodeTests : IDisposable
         var (code, output, error) = await GossipProcess.RunAsync("demo", "--json");
         using var report = JsonDocument.Parse(output);
         Assert.True(code == ExitCode.Done, output + error);
+        Assert.Contains("waiting for the seed node to start", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("  0 of ", error, StringComparison.Ordinal);
         Assert.Equal(
             ["converged", "nodes", "payloads", "lost", "duplicates", "seconds", "roots"],
             report.RootElement.EnumerateObject().Select(property => property.Name));
