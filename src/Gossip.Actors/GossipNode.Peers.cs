@@ -120,4 +120,7 @@ public sealed partial class GossipNode
     /// <exception cref="GossipException">store-…, topic-busy, stopped.</exception>
     public Task<PeerReputation> UnblockAsync(Did peer, CancellationToken stop = default) =>
         _node.PeerAdministration.UnblockAsync(peer, stop);
+
+    internal bool HasCountedPeer(string topic) =>
+        _node.Outputs.Facts.HasCountedPeer(IdOf(Resolve(topic).Name));
 }

@@ -180,7 +180,7 @@ public sealed partial class GossipNode : IGossipPublisher
         catch (AcknowledgementException missing)
         {
             throw new AcknowledgementException(
-                missing.Receipts, batch.Options.Acks.PeerCount, missing.ShorterPeers)
+                missing.Receipts, batch.Options.Acks.PeerCount, missing.Uncounted)
             {
                 Published = PublishReceipt.Of(topic.Name, missing.Receipts),
             };

@@ -7,6 +7,7 @@ using Gossip.Actors.Platform;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Runtime;
+using Gossip.Actors.Storage;
 using Gossip.Actors.Threading;
 
 namespace Gossip.Actors;
@@ -46,6 +47,7 @@ public sealed class GossipSetup : Setup, IAsyncDisposable
                 : "")
         {
             Region = options.Region ?? "",
+            HasNoDisk = StoreFeatures.Of(ground.Store).IsInMemory,
         };
         Connections = new(
             ground.Transport,

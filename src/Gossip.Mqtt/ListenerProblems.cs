@@ -41,13 +41,14 @@ internal sealed class ListenerProblems(ListenerParts parts)
                 "Start the other nodes, and check the connections with: gossip peers");
         }
 
-        if (options.Acks == MqttAcks.Always && !parts.Topic.HasPeer)
+        if (options.Acks == MqttAcks.Always && !parts.Topic.CanGetCopy)
         {
             yield return new(
                 MqttProblemCodes.NoPeer,
-                "MQTT publishers wait, because acks is 'always' and no peer is connected.",
-                "Start another node that has the topic, and check the connections with: gossip "
-                + "peers");
+                "MQTT publishers wait, because acks is 'always' and no connected peer counts as "
+                + "a copy.",
+                "Start another node that has the topic and a disk, and check the connections "
+                + "with: gossip peers");
         }
     }
 }

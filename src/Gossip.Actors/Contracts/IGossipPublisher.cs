@@ -99,7 +99,7 @@ public interface IGossipPublisher
 
         return missing is null
             ? receipts
-            : throw new AcknowledgementException(missing.Receipts, peers, missing.ShorterPeers)
+            : throw new AcknowledgementException(missing.Receipts, peers, missing.Uncounted)
             {
                 Published = receipts,
             };

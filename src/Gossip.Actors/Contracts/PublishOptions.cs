@@ -160,14 +160,14 @@ public readonly record struct Acks
 public sealed class AcknowledgementException : GossipException
 {
     public AcknowledgementException(ImmutableArray<Receipt> receipts, int asked)
-        : this(receipts, asked, [])
+        : this(receipts, asked, UncountedPeers.None)
     {
     }
 
     internal AcknowledgementException(
-        ImmutableArray<Receipt> receipts, int asked, ImmutableArray<Did> shorterPeers)
-        : base(GossipErrorCodes.AcksMissing, Describe(receipts, asked, shorterPeers)) =>
-        (Receipts, ShorterPeers) = (receipts, shorterPeers);
+        ImmutableArray<Receipt> receipts, int asked, UncountedPeers uncounted)
+        : base(GossipErrorCodes.AcksMissing, Describe(receipts, asked, uncounted)) =>
+        (Receipts, Uncounted) = (receipts, uncounted);
 
     /// <summary>Receipts of the published payloads, with the peers that hold them.</summary>
     public ImmutableArray<Receipt> Receipts { get; }
@@ -178,17 +178,17 @@ public sealed class AcknowledgementException : GossipException
     /// </summary>
     public IReadOnlyList<PublishReceipt> Published { get; init; } = [];
 
-    /// <inheritdoc cref="TopicLimitStatus.ShorterPeers"/>
-    internal ImmutableArray<Did> ShorterPeers { get; }
+    internal UncountedPeers Uncounted { get; }
 
     private static string Describe(
-        ImmutableArray<Receipt> receipts, int asked, ImmutableArray<Did> shorterPeers)
+        ImmutableArray<Receipt> receipts, int asked, UncountedPeers uncounted)
     {
         var holders = receipts.MinBy(receipt => receipt.Holders.Length)!.Holders;
         return $"The publish is stored on this node, but only {holders.Length} of {asked} peers "
             + "acknowledged "
             + $"it{(holders.IsEmpty ? "" : ": ")}{string.Join(", ", holders.Select(h => h.Tail))}. "
-            + DescribeShorter([.. shorterPeers.Except(holders)])
+            + DescribeShorter([.. uncounted.Shorter.Except(holders)])
+            + DescribeWithoutDisk([.. uncounted.WithoutDisk.Except(holders)])
             + "Nodes that join the topic later still receive it. To retry without duplicates, "
             + "publish with a message id or an idempotency key.";
     }
@@ -198,4 +198,10 @@ public sealed class AcknowledgementException : GossipException
         : "These connected peers do not count, because their limits for the topic are shorter "
             + $"than this node's: {string.Join(", ", peers.Select(peer => peer.Tail))}. A retry "
             + "cannot succeed until they keep as much as this node, or other peers store it. ";
+
+    private static string DescribeWithoutDisk(Did[] peers) => peers.Length == 0
+        ? ""
+        : "These connected peers do not count, because they keep their messages only in memory: "
+            + $"{string.Join(", ", peers.Select(peer => peer.Tail))}. Give them a data directory "
+            + "or a database. ";
 }

@@ -29,4 +29,7 @@ public sealed record TopicLimitStatus
     /// acknowledgements, a handover, a purge or unsent entries.
     /// </summary>
     public ImmutableArray<Did> ShorterPeers { get; init; } = [];
+
+    /// <summary>The connected peers whose copies do not count, because they have no disk.</summary>
+    internal ImmutableArray<Did> PeersWithoutDisk { get; init; } = [];
 }

@@ -234,7 +234,7 @@ internal sealed partial class ScheduleRunner(
         try
         {
             // If a peer got only the deletion, the message would be lost with this node's disk.
-            var options = parts.Facts.ComparisonsOf(_schedules).IsEmpty ? null : WithPeer;
+            var options = parts.Facts.HasCountedPeer(_schedules) ? WithPeer : null;
             await _node.PublishBatchAsync(
                 topic.Name.Value, due.Select(schedule => schedule.ToOutgoing()), options, stop)
                 .ConfigureAwait(false);

@@ -142,6 +142,9 @@ public abstract record GossipMessage
         /// <summary>Whether the sender can replicate memory topics.</summary>
         internal bool HasMemoryTopics { get; init; }
 
+        /// <inheritdoc cref="LocalNode.HasNoDisk"/>
+        internal bool HasNoDisk { get; init; }
+
         /// <summary>The sender's wall clock in Unix milliseconds; 0 if not given.</summary>
         internal long Time { get; init; }
     }

@@ -118,7 +118,8 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
     /// <summary>Asks which slots, of these or of all, none of these peers has claimed.</summary>
     internal sealed record FindSoleCopies(
         TopicId Topic, CallId Call, ImmutableHashSet<Did> Peers,
-        ImmutableDictionary<LogId, IntervalSet>? Among) : Called(Topic, Call);
+        ImmutableDictionary<LogId, IntervalSet>? Among, bool CountsPeersWithoutDisk = false)
+        : Called(Topic, Call);
 
     /// <summary>Changes a topic's policy.</summary>
     public sealed record Govern(TopicId Topic, CallId Call, PolicyCommand Wish)
@@ -505,6 +506,9 @@ public abstract record Signal : Akka.Event.IDeadLetterSuppression
         /// Whether the limits that the peer has for this single topic are shorter than this node's.
         /// </summary>
         internal bool KeepsLess { get; init; }
+
+        /// <inheritdoc cref="GossipMessage.Hello.HasNoDisk"/>
+        internal bool HasNoDisk { get; init; }
 
         /// <summary>Whether the peer is a cluster member.</summary>
         internal bool IsMember { get; init; }

@@ -59,8 +59,9 @@ public abstract record StatusView
         /// <summary>What this node lacks of each peer's copy.</summary>
         internal ImmutableArray<MemberCopy> Copies { get; init; } = [];
 
-        /// <inheritdoc cref="TopicVersions.ShorterPeers"/>
-        internal ImmutableArray<Did> ShorterPeers { get; init; } = [];
+        internal UncountedPeers Uncounted { get; init; } = UncountedPeers.None;
+
+        internal bool HasCountedPeer { get; init; }
     }
 
     /// <summary>From anti-entropy: peers that are away for too long, or not yet equal.</summary>

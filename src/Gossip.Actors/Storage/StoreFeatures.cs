@@ -31,6 +31,9 @@ internal sealed record StoreFeatures
     /// </summary>
     public SqlStore? Database { get; init; }
 
+    /// <summary>Whether the entries end with the process.</summary>
+    public bool IsInMemory { get; init; }
+
     /// <summary>The store in which release 228347b may have left the states of actors.</summary>
     public SqliteStore? FormerActors { get; init; }
 

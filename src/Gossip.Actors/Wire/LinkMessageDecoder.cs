@@ -147,6 +147,7 @@ internal static class LinkMessageDecoder
             TakesShortEntries = takesShortEntries,
             TellsAges = tellsAges,
             ReadsLimits = NumberIn(body, Proto.Hello.ReadsLimitsFieldNumber) != 0,
+            HasNoDisk = NumberIn(body, Proto.Hello.HasNoDiskFieldNumber) != 0,
             AsksForHeads = asksForHeads,
             ReportsDelivery = reportsDelivery,
             Name = NodeName.Read(name.Span),

@@ -170,6 +170,7 @@ internal static class MessageEncoder
         HasMemoryTopics = hello.HasMemoryTopics,
         TellsAges = hello.TellsAges,
         ReadsLimits = hello.ReadsLimits,
+        HasNoDisk = hello.HasNoDisk,
         AsksForHeads = hello.AsksForHeads,
         ReportsDelivery = hello.ReportsDelivery,
         Name = ByteString.CopyFromUtf8(hello.Name ?? ""),

@@ -98,7 +98,8 @@ internal static class ResponseMapper
     public static TopicLimitsShape Shape(TopicLimitStatus limits) => new(
         limits.Keep?.TotalSeconds ?? 0, limits.KeepReason, limits.BytesMax ?? 0,
         limits.BytesMaxReason,
-        [.. limits.ShorterPeers.Select(peer => $"{peer}").Order(StringComparer.Ordinal)]);
+        [.. limits.ShorterPeers.Select(peer => $"{peer}").Order(StringComparer.Ordinal)],
+        [.. limits.PeersWithoutDisk.Select(peer => $"{peer}").Order(StringComparer.Ordinal)]);
 
     /// <summary>Maps a topic's policy to its shape; null for a public topic.</summary>
     public static PolicyShape? PolicyOf(TopicStatus topic) => topic.Policy is not { } policy

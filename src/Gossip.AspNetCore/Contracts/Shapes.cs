@@ -167,7 +167,7 @@ internal sealed record TopicShape(
 /// <summary>What the node keeps of a topic, and why. A limit of 0 means none.</summary>
 internal sealed record TopicLimitsShape(
     double KeepSeconds, string KeepReason, long BytesMax, string BytesMaxReason,
-    string[] ShorterPeers);
+    string[] ShorterPeers, string[]? PeersWithoutDisk = null);
 
 internal sealed record LanesShape(LaneView[] Lanes);
 

@@ -1,4 +1,5 @@
 using Gossip.Actors;
+using Gossip.Actors.Packages;
 
 namespace Gossip.Mqtt.Storage;
 
@@ -22,6 +23,9 @@ internal sealed class ListenerTopic(
 
     public bool HasPeer => context.Node.ConnectedPeersOf(values.Topic).Count > 0;
 
+    /// <summary>A peer without a disk or with shorter limits would be awaited in vain.</summary>
+    public bool CanGetCopy => PeerAcknowledgements.AreAvailable(context.Node, values.Topic);
+
     /// <summary>Completes when the writes are durable enough for clients to be answered.</summary>
     /// <param name="writes">The messages or records.</param>
     /// <param name="answers">The answers that promise them. Without any, no peer is awaited.
@@ -34,7 +38,7 @@ internal sealed class ListenerTopic(
         var options = acks switch
         {
             MqttAcks.Always => Patiently,
-            MqttAcks.Available when HasPeer => Briefly,
+            MqttAcks.Available when CanGetCopy => Briefly,
             _ => null,
         };
         var lacksCopy = acks == MqttAcks.Available && options is null;

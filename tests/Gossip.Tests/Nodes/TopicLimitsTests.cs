@@ -295,6 +295,19 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task An_owner_without_a_disk_releases_no_unsent_entries()
+    {
+        var hub = await Nodes.StartAsync("hub", options => options with { DataDirectory = null });
+        var site = await StartAsync("site", new() { KeepUnsent = true, Keep = 5 * Minute }, hub);
+        var plans = await hub.Policies.CreateAsync("plans", new());
+        await SendToOwnerAsync(site, hub, plans);
+
+        await SweepAsync(site, "site", 10 * Minute);
+
+        Assert.Equal(3, await site.CountAsync(plans.Name, 0));
+    }
+
+    [Fact]
     public async Task An_owner_that_keeps_less_releases_no_unsent_entries()
     {
         var hub = await StartAsync("hub", new());
@@ -302,12 +315,7 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
         var plans = await hub.Policies.CreateAsync("plans", new());
         var name = plans.Name.Value;
         await hub.DeclareLimitsAsync(OneMinute with { Topic = name });
-        await hub.Policies.InviteAsync(plans.Name, site.Did, new() { Writes = true }, default);
-        await site.JoinAsync(plans);
-        await UntilAsync(site, name, topic => topic.Policy?.MayWrite == true);
-        await PublishAsync(site, name, "s", count: 3);
-        await UntilAsync(hub, name, topic => topic.Position == 3);
-        await Cluster.CompareAsync(site, peers: 1);
+        await SendToOwnerAsync(site, hub, plans);
 
         await SweepAsync(site, "site", 10 * Minute);
         Assert.Equal(3, await site.CountAsync(plans.Name, 0));
@@ -416,6 +424,17 @@ public sealed class TopicLimitsTests : IAsyncLifetime, IDisposable
         await SweepAsync(node, "node", 5 * Minute);
 
         Assert.Equal("ab", await ReadAsync(node));
+    }
+
+    private static async Task SendToOwnerAsync(GossipNode site, GossipNode hub, TopicRef plans)
+    {
+        var name = plans.Name.Value;
+        await hub.Policies.InviteAsync(plans.Name, site.Did, new() { Writes = true }, default);
+        await site.JoinAsync(plans);
+        await UntilAsync(site, name, topic => topic.Policy?.MayWrite == true);
+        await PublishAsync(site, name, "s", count: 3);
+        await UntilAsync(hub, name, topic => topic.Position == 3);
+        await Cluster.CompareAsync(site, peers: 1);
     }
 
     private static bool IsCaughtUp(TopicStatus topic) =>

@@ -32,6 +32,7 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     /// <summary>The peer's claim of an own entry whose commit was still running here.</summary>
     private LogDigest? _earlyClaim;
 
+    private bool _wasCounted = true;
     private bool _isEqual;
     private long _comparedAt;
 
@@ -59,15 +60,18 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
     public bool ReportsDelivery { get; init; }
 
     /// <inheritdoc cref="Signal.Subscribed.KeepsLess"/>
-    public bool KeepsLess
-    {
-        get;
-        set
-        {
-            _news.UnionWith(value == field ? [] : _heldOfOurs.Keys);
-            field = value;
-        }
-    }
+    public bool KeepsLess { get; set; }
+
+    /// <inheritdoc cref="Signal.Subscribed.HasNoDisk"/>
+    public bool HasNoDisk { get; set; }
+
+    /// <inheritdoc cref="Signal.Subscribed.IsMember"/>
+    public bool IsMember { get; set; }
+
+    public bool LacksRequiredDisk => HasNoDisk && topic.RequiresDisk;
+
+    /// <summary>Whether this node may rely on the peer to keep what it holds.</summary>
+    public bool CountsAsCopy => !KeepsLess && !LacksRequiredDisk;
 
     /// <summary>This node's logs in which the peer's head covers slots that do not count yet.
     /// </summary>
@@ -206,12 +210,18 @@ internal sealed class PeerVersions(Did did, TopicVersions topic, OwnHeadHistory 
 
     /// <summary>
     /// Takes the changed heads up to which the peer can deliver our own logs. They are 0 for a peer
-    /// that keeps less.
+    /// that does not count as a copy.
     /// </summary>
     public IEnumerable<KeyValuePair<LogId, long>> TakeHeld()
     {
+        if (_wasCounted != CountsAsCopy)
+        {
+            _wasCounted = CountsAsCopy;
+            _news.UnionWith(_heldOfOurs.Keys);
+        }
+
         var held = _news
-            .Select(log => KeyValuePair.Create(log, KeepsLess ? 0 : LastCountedOf(log)))
+            .Select(log => KeyValuePair.Create(log, CountsAsCopy ? LastCountedOf(log) : 0))
             .ToArray();
         _news.Clear();
         return held;

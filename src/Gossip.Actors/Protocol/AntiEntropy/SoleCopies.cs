@@ -9,8 +9,7 @@ namespace Gossip.Actors.Protocol;
 internal sealed record SoleCopies(
     ImmutableDictionary<LogId, IntervalSet> Slots, ImmutableArray<Did> Peers)
 {
-    /// <inheritdoc cref="TopicVersions.ShorterPeers"/>
-    public ImmutableArray<Did> ShorterPeers { get; init; } = [];
+    public UncountedPeers Uncounted { get; init; } = UncountedPeers.None;
 
     public long Entries => Slots.Values.Sum(slots => slots.Slots);
 
@@ -26,7 +25,8 @@ internal sealed record SoleCopies(
         }
 
         var peers = topic.Peers.Values
-            .Where(peer => !peer.KeepsLess && asked.Peers.Contains(peer.Did)).ToArray();
+            .Where(peer => asked.CountsPeersWithoutDisk ? !peer.KeepsLess : peer.CountsAsCopy)
+            .Where(peer => asked.Peers.Contains(peer.Did)).ToArray();
         var found = ImmutableDictionary.CreateBuilder<LogId, IntervalSet>();
         foreach (var (log, digest) in topic.Rows)
         {
@@ -45,7 +45,7 @@ internal sealed record SoleCopies(
 
         return new(found.ToImmutable(), [.. peers.Select(peer => peer.Did).Distinct()])
         {
-            ShorterPeers = topic.ShorterPeers,
+            Uncounted = topic.Uncounted,
         };
     }
 }

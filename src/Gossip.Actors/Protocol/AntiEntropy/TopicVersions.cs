@@ -46,9 +46,12 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
     public OwnLogCopies OwnCopies { get; } = new(id);
 
-    /// <summary>The peers whose copies do not count, because they keep less.</summary>
-    public ImmutableArray<Did> ShorterPeers =>
-        [.. Peers.Values.Where(peer => peer.KeepsLess).Select(peer => peer.Did).Distinct()];
+    /// <summary>Whether only peers with a disk count as copies.</summary>
+    public bool RequiresDisk { get; set; }
+
+    public UncountedPeers Uncounted => Peers.Values.All(peer => peer.CountsAsCopy)
+        ? UncountedPeers.None
+        : new(FindPeers(peer => peer.KeepsLess), FindPeers(peer => peer.LacksRequiredDisk));
 
     /// <inheritdoc cref="Signal.TopicCarried.HasUnconfirmed"/>
     public bool HasUnconfirmed { get; set; }
@@ -231,7 +234,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
 
     /// <summary>The other nodes that can deliver an entry.</summary>
     public IEnumerable<Did> HoldersOf(Dot dot) => Peers.Values
-        .Where(peer => peer.Did != self && !peer.KeepsLess && peer.CanDeliver(dot))
+        .Where(peer => peer.Did != self && peer.CountsAsCopy && peer.CanDeliver(dot))
         .Select(peer => peer.Did);
 
     /// <summary>Returns the digests that show something new to this node.</summary>
@@ -245,12 +248,13 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
             id, name, Rows, [.. Peers.Values.Select(p => p.Lag)])
         {
             Copies = [.. Peers.Values.Select(p => p.Backlog.Describe())],
-            ShorterPeers = ShorterPeers,
+            Uncounted = Uncounted,
+            HasCountedPeer = Peers.Values.Any(peer => peer.CountsAsCopy),
         };
         var isNews = _shown is null
             || _shown.Rows != view.Rows
             || !_shown.Copies.SequenceEqual(view.Copies)
-            || !_shown.ShorterPeers.SequenceEqual(view.ShorterPeers)
+            || !_shown.Uncounted.HasSamePeers(view.Uncounted)
             || !_shown.Lags.SequenceEqual(view.Lags);
         _shown = isNews ? view : _shown;
         return isNews ? view : null;
@@ -370,4 +374,7 @@ internal sealed class TopicVersions(TopicId id, TopicName name, Did self)
         || theirs.Holdings.Floor < mine.Holdings.Floor
         || (theirs.Holdings.Head == mine.Holdings.Head
             && theirs.HeadIdPrefix != mine.HeadIdPrefix);
+
+    private ImmutableArray<Did> FindPeers(Func<PeerVersions, bool> matches) =>
+        [.. Peers.Values.Where(matches).Select(peer => peer.Did).Distinct()];
 }

@@ -72,7 +72,11 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
                     subscribed.AsksForHeads, subscribed.ReportsDelivery);
                 if (_topics.TryGetValue(topic, out var shared))
                 {
-                    shared.Peers[link].KeepsLess = subscribed.KeepsLess;
+                    var peer = shared.Peers[link];
+                    peer.KeepsLess = subscribed.KeepsLess;
+                    peer.HasNoDisk = subscribed.HasNoDisk;
+                    peer.IsMember = subscribed.IsMember;
+                    UpdateDiskRequirement(shared, outbox);
                     TellHeld(link, shared, outbox);
                 }
 
@@ -350,8 +354,24 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             .OfType<TopicVersions>();
 
     private bool KeepsEntriesFor(PeerVersions peer, TopicVersions topic) =>
-        options.Retention.KeepUnsent && !peer.KeepsLess
+        options.Retention.KeepUnsent && peer.CountsAsCopy
         && topic.Custodians.Allow(peer.Did) && !topic.Custodians.Allow(self.Did);
+
+    /// <summary>
+    /// A copy of a durable topic must be on a disk, unless neither this node nor a member offers
+    /// one, as in a test. A stranger has no say, because it could block all acknowledgements.
+    /// </summary>
+    private void UpdateDiskRequirement(TopicVersions topic, Outbox outbox)
+    {
+        var isDiskAvailable = !self.HasNoDisk || topic.Peers.Values.Any(
+            peer => peer is { IsMember: true, HasNoDisk: false, KeepsLess: false });
+        var requiresDisk = isDiskAvailable && !topic.Name.IsInMemory;
+        if (topic.RequiresDisk != requiresDisk)
+        {
+            topic.RequiresDisk = requiresDisk;
+            topic.Peers.Keys.ToList().ForEach(link => TellHeld(link, topic, outbox));
+        }
+    }
 
     /// <summary>Reports how far the peer holds our logs, for publishers that wait for it.</summary>
     private static void TellHeld(Link link, TopicVersions topic, Outbox outbox)
@@ -385,6 +405,7 @@ public sealed class VersionVectors(LocalNode self, GossipOptions options) : ISta
             peer.ForgetAll();
             TellHeld(link, topic, outbox);
             topic.Peers.Remove(link);
+            UpdateDiskRequirement(topic, outbox);
             _changed.Add(id);
         }
     }

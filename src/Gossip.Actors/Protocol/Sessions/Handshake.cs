@@ -32,6 +32,7 @@ internal static class Handshake
             RemovesPeers = true,
             GuardsLogs = true,
             HasMemoryTopics = true,
+            HasNoDisk = self.HasNoDisk,
         };
 
     public static string NetworkMismatch(string theirs, string own) =>

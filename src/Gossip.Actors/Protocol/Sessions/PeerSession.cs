@@ -331,6 +331,7 @@ public sealed class PeerSession(
         _topics.AsksForHeads = hello.AsksForHeads;
         _topics.ReportsDelivery = hello.ReportsDelivery;
         _topics.HasMemoryTopics = hello.HasMemoryTopics;
+        _topics.HasNoDisk = hello.HasNoDisk;
         _topics.GuardingInstance = hello.GuardsLogs ? hello.Instance : null;
         outbox.Tell(new Signal.PeerUp(link, peer));
         _topics.Open(peer.Did, established.Names, outbox);

@@ -45,6 +45,9 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
     /// <inheritdoc cref="GossipMessage.Hello.HasMemoryTopics"/>
     public bool HasMemoryTopics { get; set; }
 
+    /// <inheritdoc cref="GossipMessage.Hello.HasNoDisk"/>
+    public bool HasNoDisk { get; set; }
+
     /// <inheritdoc cref="GossipMessage.Hello.ReadsPartialStatuses"/>
     public bool ReadsPartialStatuses { get; set; }
 
@@ -448,6 +451,7 @@ internal sealed class SharedTopics(Link link, bool isOutbound, int topicsMax)
             ReadsPartialStatuses = ReadsPartialStatuses,
             IsOutbound = isOutbound,
             IsMember = Locality.IsMember,
+            HasNoDisk = HasNoDisk,
             TellsAges = TellsAges,
             ReadsLimits = Limits.IsRead,
             KeepsLess = isSubscribed && _names is not null

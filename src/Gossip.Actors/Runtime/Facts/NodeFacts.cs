@@ -88,6 +88,10 @@ internal sealed class NodeFacts
     /// <summary>The connected peers of a topic, and when each was found equal.</summary>
     public ImmutableArray<LagView> ComparisonsOf(TopicId topic) => HoldingsOf(topic)?.Lags ?? [];
 
+    /// <summary>Whether a connected peer counts as a copy of a topic, and so can acknowledge.
+    /// </summary>
+    public bool HasCountedPeer(TopicId topic) => HoldingsOf(topic)?.HasCountedPeer == true;
+
     /// <summary>Keeps the facts that a state machine's report contains.</summary>
     public void Note(StatusView view)
     {

@@ -22,6 +22,9 @@ internal sealed class ShutdownHandover(
     /// <summary>What no member has claimed so far, in each topic that has such entries.</summary>
     private readonly Dictionary<TopicId, SoleCopies> _remaining = [];
 
+    /// <summary>What connected members are still expected to fetch, in each topic.</summary>
+    private readonly Dictionary<TopicId, SoleCopies> _awaited = [];
+
     /// <summary>Entries that arrive later come from a peer, which therefore holds them.</summary>
     private readonly Dictionary<TopicId, SoleCopies> _heldAtStart = [];
 
@@ -31,7 +34,8 @@ internal sealed class ShutdownHandover(
     private readonly HashSet<Did> _stopping = [];
     private bool _isAnnounced;
 
-    private IEnumerable<SoleCopies> Fetchable => _remaining.Values.Where(s => !s.Peers.IsEmpty);
+    private IEnumerable<SoleCopies> Fetchable =>
+        _awaited.Values.Where(sole => !sole.Peers.IsEmpty && !sole.Slots.IsEmpty);
 
     /// <summary>
     /// The time for which running writes delay the handover. A commit takes milliseconds, and one
@@ -155,7 +159,14 @@ internal sealed class ShutdownHandover(
     {
         foreach (var (topic, held) in _heldAtStart.Where(topic => !topic.Value.Slots.IsEmpty))
         {
-            var sole = await FindAsync(topic, copies.KeepersOf(topic)).ConfigureAwait(false);
+            var keepers = copies.KeepersOf(topic);
+            var sole = await FindAsync(topic, keepers).ConfigureAwait(false);
+
+            // A member without a disk is no copy, but its readers have nobody else to fetch from.
+            _awaited[topic] = sole is { Peers.IsEmpty: true, Uncounted.WithoutDisk.IsEmpty: false }
+                ? await FindAsync(topic, keepers, countsPeersWithoutDisk: true)
+                    .ConfigureAwait(false)
+                : sole;
             var (log, slots) = held.Slots.First();
             foreach (var member in sole.Peers)
             {
@@ -220,10 +231,11 @@ internal sealed class ShutdownHandover(
         }
     }
 
-    private Task<SoleCopies> FindAsync(TopicId topic, IEnumerable<Did> peers) =>
+    private Task<SoleCopies> FindAsync(
+        TopicId topic, IEnumerable<Did> peers, bool countsPeersWithoutDisk = false) =>
         calls.CallAsync<SoleCopies>(
             new MachineId.VersionVectors(),
             call => new Signal.FindSoleCopies(
                 topic, call, [.. peers.Except(_stopping)],
-                _heldAtStart.GetValueOrDefault(topic)?.Slots));
+                _heldAtStart.GetValueOrDefault(topic)?.Slots, countsPeersWithoutDisk));
 }

@@ -129,7 +129,8 @@ internal sealed class RemovalChecks(
         return entries == 0 ? [] :
         [
             $"no connected peer holds {entries} of its entries, which may be lost for good (only "
-                + "cluster members and invited writers count, unless their limits are shorter)",
+                + "cluster members and invited writers count, unless their limits are shorter or "
+                + "they have no disk)",
         ];
     }
 

@@ -7,6 +7,6 @@ namespace Gossip.Actors.Runtime;
 internal sealed class MissingAcksReport(NodeReadModel shown)
 {
     public AcknowledgementException Explain(
-        TopicId topic, ImmutableArray<Receipt> receipts, int asked) =>
-        new(receipts, asked, shown.Latest<StatusView.Topic>(topic)?.ShorterPeers ?? []);
+        TopicId topic, ImmutableArray<Receipt> receipts, int asked) => new(
+        receipts, asked, shown.Latest<StatusView.Topic>(topic)?.Uncounted ?? UncountedPeers.None);
 }

@@ -46,7 +46,8 @@ internal sealed class TopicStatusReader(
             ConditionReason = conditions.Explain(id, fitness),
             Limits = LimitReasons.Describe(name, topics.ReportOf(id).Limits) with
             {
-                ShorterPeers = topic?.ShorterPeers ?? [],
+                ShorterPeers = topic?.Uncounted.Shorter ?? [],
+                PeersWithoutDisk = topic?.Uncounted.WithoutDisk ?? [],
             },
             Scope = topics.ScopeOf(id),
             Delivered = watermarks.CountBetween(id, 0, delivery?.Position ?? 0),

@@ -33,7 +33,7 @@ public sealed class MemoryStore
     internal MemoryStore(SegmentLength segmentLength)
     {
         _left = new(segmentLength);
-        _features = StoreFeatures.OfBuiltIn(this) with { Reopen = Reopen };
+        _features = StoreFeatures.OfBuiltIn(this) with { IsInMemory = true, Reopen = Reopen };
     }
 
     /// <summary>Creates the store of one memory topic, whose positions begin above a gap.</summary>

@@ -34,6 +34,14 @@ internal static class TopicLimitsTable
                 $"These peers keep less of '{name}' than this node, so their copies do not count: "
                 + string.Join(", ", limits.ShorterPeers.Select(call.Names.Node)));
         }
+
+        var withoutDisk = all.SelectMany(topic => topic.Limits.PeersWithoutDisk ?? []).ToList();
+        if (withoutDisk.Count > 0)
+        {
+            terminal.Print(
+                "These peers keep their messages only in memory, so their copies do not count: "
+                + string.Join(", ", withoutDisk.Distinct().Select(call.Names.Node)));
+        }
     }
 
     private static bool AreDefault(TopicLimitsShape limits) => limits is

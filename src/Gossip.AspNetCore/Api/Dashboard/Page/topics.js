@@ -149,6 +149,9 @@ const limitsOf = (limits, model) => [
     : limits.bytesMaxReason !== 'default' && `No size limit (${limits.bytesMaxReason})`,
   limits.shorterPeers.length && `Copies on these peers do not count, because they keep less: ${
     limits.shorterPeers.map((did) => model.name(did)).join(', ')}`,
+  limits.peersWithoutDisk?.length
+    && `Copies on these peers do not count, because they have no disk: ${
+      limits.peersWithoutDisk.map((did) => model.name(did)).join(', ')}`,
 ];
 
 const ends = {

@@ -1,0 +1,16 @@
+using System.Collections.Immutable;
+
+namespace Gossip.Actors.Protocol;
+
+/// <summary>The connected peers of a topic whose copies do not count, by the reason.</summary>
+/// <param name="Shorter">Those whose limits for the topic are shorter than this node's.</param>
+/// <param name="WithoutDisk">Those that keep it in memory, where a disk is required.</param>
+internal sealed record UncountedPeers(ImmutableArray<Did> Shorter, ImmutableArray<Did> WithoutDisk)
+{
+    public static UncountedPeers None { get; } = new([], []);
+
+    public IEnumerable<Did> All => Shorter.Union(WithoutDisk);
+
+    public bool HasSamePeers(UncountedPeers other) =>
+        Shorter.SequenceEqual(other.Shorter) && WithoutDisk.SequenceEqual(other.WithoutDisk);
+}
