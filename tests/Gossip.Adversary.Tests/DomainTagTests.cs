@@ -8,6 +8,7 @@ namespace Gossip.Adversary.Tests;
 /// a tag of its own, and what has none is listed here with the reason.
 /// </summary>
 [Trait("Row", "D4")]
+[Slow]
 public sealed partial class DomainTagTests
 {
     /// <summary>Files that hash without a tag, how often, and why that is no way in.</summary>

@@ -1,8 +1,10 @@
 using Gossip.Adversary.Tls;
+using Gossip.Tests;
 
 namespace Gossip.Adversary.Tests;
 
 /// <summary>Is a certificate refused for its kind of key, and not for a bad signature?</summary>
+[Slow]
 public sealed class Ed25519Tests
 {
     /// <summary>RFC 8032, 7.1, tests 1 and 2.</summary>

@@ -3,6 +3,7 @@ using Gossip.Actors.Keys;
 using Gossip.Actors.Protocol;
 using Gossip.Actors.Transport;
 using Gossip.Actors.Wire;
+using Gossip.Tests;
 using Gossip.Tests.Hostile;
 using Gossip.Tests.Nodes;
 using static Gossip.Tests.Nodes.HubAndSites;
@@ -13,6 +14,7 @@ namespace Gossip.Adversary.Tests;
 /// A site that knows the ids of another site's topic and messages, and ignores the rules. The hub
 /// exchanges addresses here, unlike with its preset, so that it has some to withhold.
 /// </summary>
+[Slow]
 public sealed class HostileSiteTests : IAsyncLifetime
 {
     private const string Group = "sales";

@@ -1,10 +1,12 @@
 using Gossip.Benchmarks.Cases;
 using Gossip.Benchmarks.Cluster;
+using Gossip.Tests;
 
 namespace Gossip.Benchmarks.Tests;
 
 /// <summary>How the growth benchmark judges. The costs here are formulas, not measurements.
 /// </summary>
+[Slow]
 public sealed class GrowthTests
 {
     private const int Count = 100;

@@ -1,8 +1,10 @@
 using Gossip.AspNetCore.Contracts;
+using Gossip.Tests;
 
 namespace Gossip.Crash.Tests;
 
 /// <summary>Does the audit notice each kind of broken promise?</summary>
+[Slow]
 public sealed class AuditTests
 {
     private readonly Promises _promises = new();

@@ -1,6 +1,9 @@
+using Gossip.Tests;
+
 namespace Gossip.Crash.Tests;
 
 /// <summary>Does the counter notice when a node forgets, or mixes up, what it was told?</summary>
+[Slow]
 public sealed class NamedSubscriberTests
 {
     private readonly NamedSubscriber _subscriber = new(0, TimeProvider.System);

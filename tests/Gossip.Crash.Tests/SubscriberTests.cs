@@ -1,6 +1,9 @@
+using Gossip.Tests;
+
 namespace Gossip.Crash.Tests;
 
 /// <summary>Does a subscriber notice what comes twice, not at all, or out of turn?</summary>
+[Slow]
 public sealed class SubscriberTests
 {
     private readonly Subscriber _subscriber = new(0, TimeProvider.System);

@@ -13,9 +13,11 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.EntityFrameworkCore.Tests;
 
 [Row("G28")]
+[Slow]
 public sealed class SetupTests
 {
     [Fact]
+    [Quick]
     public async Task The_code_of_the_guide_writes_a_receipt_and_cancels_a_delayed_message()
     {
         await using var shop = await Shop.CreateAsync(null);

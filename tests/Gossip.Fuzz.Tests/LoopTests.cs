@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Gossip.Fuzz.Loops;
+using Gossip.Tests;
 
 namespace Gossip.Fuzz.Tests;
 
 /// <summary>Does the loop find what is there to be found, and show it at its smallest?</summary>
+[Slow]
 public sealed class LoopTests
 {
     private const int Inputs = 150_000;

@@ -10,6 +10,7 @@ namespace Gossip.Host.Tests;
 /// Checks the direction of the folders of the command and of Gossip.AspNetCore. A folder may use
 /// only those in later layers. Constants leave no trace in compiled code, so they do not count.
 /// </summary>
+[Slow]
 public sealed partial class HostLayerTests
 {
     /// <summary>The folders of one layer are separated by spaces; "." is the root.</summary>

@@ -5,6 +5,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Tests
 {
     /// <summary>Is the protocol pure: no task, clock, randomness, I/O or lock?</summary>
+    [Slow]
     public sealed class ArchitectureTests
     {
         private static readonly string[] Impure =

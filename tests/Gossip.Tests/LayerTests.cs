@@ -8,6 +8,7 @@ namespace Gossip.Tests;
 /// add a folder, add its name to the picture of the layers there. Constants leave no trace in
 /// compiled code, so they do not count.
 /// </summary>
+[Slow]
 public sealed partial class LayerTests
 {
     private const string Page = "docs/internals/architecture.md";

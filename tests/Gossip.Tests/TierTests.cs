@@ -7,6 +7,7 @@ namespace Gossip.Tests;
 /// Checks that the quick tier needs no child process, and so no browser or database server either.
 /// Gossip.Host.Tests compiles this file too.
 /// </summary>
+[Slow]
 public sealed class TierTests
 {
     [Fact]

@@ -1,4 +1,5 @@
 using Gossip.EntityFrameworkCore.Trials;
+using Gossip.Tests;
 using Gossip.Tests.Releases;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -9,6 +10,7 @@ namespace Gossip.EntityFrameworkCore.Tests;
 /// Checks that the outbox still reports what it did in each release. The class with this name in
 /// the tests of the command checks everything else, and one command records the lists of both.
 /// </summary>
+[Slow]
 public sealed class ReleasedSurfaceTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>An acknowledgement covers the event that it names, and no later one.</summary>
+[Slow]
 public sealed class AcknowledgementTests
 {
     private const string Subscription = "/topics/news/subscriptions/s";

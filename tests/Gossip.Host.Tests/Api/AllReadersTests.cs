@@ -11,6 +11,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>Runs the same cases through all kinds of readers.</summary>
 [Row("G25")]
+[Slow]
 public sealed class AllReadersTests : IAsyncLifetime, IDisposable
 {
     private const string Topic = "news";

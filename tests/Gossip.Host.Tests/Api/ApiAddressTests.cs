@@ -1,7 +1,9 @@
 using Gossip.Host.Configuration;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;
 
+[Slow]
 public sealed class ApiAddressTests
 {
     [Theory]

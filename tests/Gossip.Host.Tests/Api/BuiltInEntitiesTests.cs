@@ -2,11 +2,13 @@ using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Api;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>The classes of <c>gossip kv</c> in a topic that is trimmed.</summary>
+[Slow]
 public sealed class BuiltInEntitiesTests
 {
     [Fact]

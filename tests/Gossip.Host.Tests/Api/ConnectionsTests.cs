@@ -3,11 +3,13 @@ using System.Net.Sockets;
 using System.Text;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Server;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Do many who only connect keep an honest caller out?</summary>
+[Slow]
 public sealed class ConnectionsTests
 {
     /// <summary>

@@ -1,11 +1,13 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Gossip.Actors;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>The lag in messages, and stuck streams, as operators see them.</summary>
+[Slow]
 public sealed class ConsumerLagTests
 {
     [Theory]

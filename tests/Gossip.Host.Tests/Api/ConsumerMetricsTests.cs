@@ -10,6 +10,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>The metrics of topics and consumers, and the limit on their series.</summary>
 [Row("F3")]
+[Slow]
 public sealed class ConsumerMetricsTests
 {
     [Fact]

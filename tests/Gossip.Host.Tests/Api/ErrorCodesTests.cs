@@ -8,6 +8,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Does every code of the library reach people as something they can act on?</summary>
+[Slow]
 public sealed partial class ErrorCodesTests
 {
     [Theory]

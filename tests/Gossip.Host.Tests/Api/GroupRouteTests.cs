@@ -12,6 +12,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>Checks consumer groups over HTTP.</summary>
 [Row("G23")]
+[Slow]
 public sealed class GroupRouteTests : IDisposable
 {
     private const string Group = "/topics/news/groups/g";

@@ -1,9 +1,11 @@
 using Gossip.Actors;
 using Gossip.Actors.Protocol;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Erasing messages that have the header of a latest value.</summary>
+[Slow]
 public sealed class KeyedErasureTests
 {
     [Theory]

@@ -11,6 +11,7 @@ using Microsoft.AspNetCore.Routing;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Tokens that only look, and tokens that are limited to the topic news.</summary>
+[Slow]
 public sealed partial class LimitedTokenTests(LimitedTokenTests.Node node)
     : IClassFixture<LimitedTokenTests.Node>
 {

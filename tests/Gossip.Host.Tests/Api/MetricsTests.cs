@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Does whoever scrapes a node see what it counted?</summary>
+[Slow]
 public sealed partial class MetricsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-metrics-").FullName;
@@ -18,6 +19,7 @@ public sealed partial class MetricsTests : IDisposable
 
     [Fact]
     [Row("F3")]
+    [Quick]
     public async Task A_scrape_shows_a_known_workload_exactly()
     {
         await using var rig = await ApiRig.StartAsync(new());

@@ -5,6 +5,7 @@ using System.Text;
 using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Output;
 using Gossip.Host.Server;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Api;
 
@@ -13,6 +14,7 @@ namespace Gossip.Host.Tests.Api;
 /// (business flows) has no counterpart: the API sells nothing. What a client must not believe
 /// (class 10) is in ClientTests.
 /// </summary>
+[Slow]
 public sealed class OwaspTests(GuardedNode node) : IClassFixture<GuardedNode>
 {
     private const string All = "read,publish,admin";

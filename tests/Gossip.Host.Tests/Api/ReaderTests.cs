@@ -9,6 +9,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>Readers that come too late, or at the same time.</summary>
+[Slow]
 public sealed class ReaderTests
 {
     private const string Stream = "/topics/news/stream?name=mail&reader=";

@@ -7,6 +7,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>The pages of error codes, problems and metrics list what the program has.</summary>
 [Row("F12")]
+[Slow]
 public sealed partial class ReferencePageTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>How does the API say no?</summary>
+[Slow]
 public sealed class RefusedRequestTests
 {
     [Theory]

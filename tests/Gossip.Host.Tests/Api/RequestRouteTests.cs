@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Api;
 
 /// <summary>Requests over HTTP and with <c>gossip request</c>.</summary>
 [Row("G39")]
+[Slow]
 public sealed class RequestRouteTests(GuardedNode guarded) : IClassFixture<GuardedNode>
 {
     private const string Patient = "/topics/news/requests?timeout=2m&responder-wait=2m";

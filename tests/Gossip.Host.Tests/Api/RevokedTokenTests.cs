@@ -2,11 +2,13 @@ using System.Net;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Server;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Api;
 
 /// <summary>What happens to the open streams of a token that loses its access.</summary>
+[Slow]
 public sealed class RevokedTokenTests : IDisposable
 {
     private const string Secret = "after the revocation";

@@ -19,6 +19,7 @@ namespace Gossip.Host.Tests.Caching;
 /// an entry, and not a drop of all entries.
 /// </summary>
 [Row("G40")]
+[Slow]
 public sealed class BackplaneTests : IAsyncLifetime
 {
     private readonly CacheRig _rig = new();
@@ -32,6 +33,7 @@ public sealed class BackplaneTests : IAsyncLifetime
     public async Task DisposeAsync() => await _rig.DisposeAsync();
 
     [Fact]
+    [Quick]
     public async Task Each_kind_of_change_reaches_the_cache_with_the_same_name_and_no_other()
     {
         _rig.Configure = cache => cache.WithCacheKeyPrefix("shop:")

@@ -1,9 +1,11 @@
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Values reach a command as they were given.</summary>
+[Slow]
 public sealed class ArgumentTests
 {
     [Theory]

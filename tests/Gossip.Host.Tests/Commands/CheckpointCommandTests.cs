@@ -11,6 +11,7 @@ namespace Gossip.Host.Tests.Commands;
 
 /// <summary>What an operator sees of checkpoints, and can do about them.</summary>
 [Row("G16")]
+[Slow]
 public sealed class CheckpointCommandTests : IDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("gossip-");

@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Commands;
 
 /// <summary><c>gossip check</c> and <c>gossip config</c>, as a user runs them.</summary>
 [Row("F1")]
+[Slow]
 public sealed class ConfigCommandTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -7,11 +7,13 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>What <c>gossip trace</c> and <c>gossip diagnose</c> say, and how they end.</summary>
+[Slow]
 public sealed class DiagnoseCommandTests
 {
     [Fact]
     [Row("F5")]
     [Row("G7")]
+    [Quick]
     public async Task An_entry_is_traced_and_what_is_missing_diagnosed()
     {
         await using var rig = await ApiRig.StartAsync(new());

@@ -2,11 +2,13 @@ using Gossip.Actors;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Checks <c>gossip group</c> and <c>gossip tail --group</c>.</summary>
+[Slow]
 public sealed class GroupCommandTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

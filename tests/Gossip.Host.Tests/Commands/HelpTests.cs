@@ -10,6 +10,7 @@ namespace Gossip.Host.Tests.Commands;
 /// The help is short and has examples, and docs/reference/commands.md is made from it.
 /// </summary>
 [Row("F12")]
+[Slow]
 public sealed class HelpTests
 {
     private const string Page = "docs/reference/commands.md";

@@ -10,6 +10,7 @@ namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Checks latest values in the commands and over HTTP.</summary>
 [Row("G30")]
+[Slow]
 public sealed class LatestCommandTests : IAsyncLifetime
 {
     private const string Values = "/topics/prices/latest/values";

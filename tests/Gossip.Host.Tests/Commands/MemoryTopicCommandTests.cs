@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Commands;
 
 /// <summary>The commands and the HTTP API with memory topics.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryTopicCommandTests
 {
     private const string Topic = "memory:room/1";

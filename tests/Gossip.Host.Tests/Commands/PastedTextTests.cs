@@ -4,10 +4,12 @@ using Gossip.Actors.Protocol;
 using Gossip.Host.Commands;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>White space around a pasted DID or reference is ignored.</summary>
+[Slow]
 public sealed class PastedTextTests
 {
     [Fact]

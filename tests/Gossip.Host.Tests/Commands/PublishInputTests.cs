@@ -3,10 +3,12 @@ using Gossip.Actors.Protocol;
 using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>What <c>gossip publish</c> makes of texts, headers and files.</summary>
+[Slow]
 public sealed class PublishInputTests : IAsyncLifetime
 {
     private readonly string _file = Path.GetTempFileName();

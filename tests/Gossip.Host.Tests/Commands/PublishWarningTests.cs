@@ -3,11 +3,13 @@ using System.Text.Json.Nodes;
 using Gossip.Actors.Protocol;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Warnings of a publish, idempotency keys and filters, by command and over HTTP.
 /// </summary>
+[Slow]
 public sealed class PublishWarningTests : IAsyncLifetime
 {
     private ApiRig _rig = null!;

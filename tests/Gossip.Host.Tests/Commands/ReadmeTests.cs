@@ -6,6 +6,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>Checks the commands and the links that README.md and the other pages show.</summary>
+[Slow]
 public sealed partial class ReadmeTests
 {
     private static readonly string[] Starts =

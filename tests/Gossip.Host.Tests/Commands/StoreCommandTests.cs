@@ -1,11 +1,13 @@
 using System.Text.Json;
 using Gossip.Actors;
 using Gossip.Host.Contracts;
+using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gossip.Host.Tests.Commands;
 
 /// <summary>A data directory is saved, made anew and compacted by command.</summary>
+[Slow]
 public sealed class StoreCommandTests
 {
     [Fact]

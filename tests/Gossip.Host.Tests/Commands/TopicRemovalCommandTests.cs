@@ -11,6 +11,7 @@ namespace Gossip.Host.Tests.Commands;
 
 /// <summary>The commands that list, leave and purge topics, and the warnings about size.</summary>
 [Row("G26")]
+[Slow]
 public sealed class TopicRemovalCommandTests : IDisposable
 {
     private readonly DirectoryInfo _data = Directory.CreateTempSubdirectory("gossip-");

@@ -9,6 +9,7 @@ namespace Gossip.Host.Tests.Configuration;
 
 /// <summary>Which layer wins, does each value know where it is from, and what is refused?</summary>
 [Row("F1")]
+[Slow]
 public sealed class LayersTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

@@ -2,11 +2,13 @@ using System.Text;
 using Akka.Configuration;
 using Gossip.Actors.Configuration;
 using Gossip.Host.Configuration;
+using Gossip.Tests;
 using Microsoft.Extensions.Configuration;
 
 namespace Gossip.Host.Tests.Configuration;
 
 /// <summary>Settings as people type them, in files as people save them.</summary>
+[Slow]
 public sealed class TypedSettingsTests : IDisposable
 {
     private readonly string _file = Path.GetTempFileName();

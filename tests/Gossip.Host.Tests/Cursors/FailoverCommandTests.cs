@@ -12,6 +12,7 @@ namespace Gossip.Host.Tests.Cursors;
 
 /// <summary>Commands with several addresses, and the starts of <c>gossip tail</c>.</summary>
 [Row("G22")]
+[Slow]
 public sealed class FailoverCommandTests(TwoNodes nodes) : IClassFixture<TwoNodes>
 {
     [Theory]

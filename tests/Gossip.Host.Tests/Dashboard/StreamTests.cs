@@ -11,6 +11,7 @@ using Gossip.Tests;
 namespace Gossip.Host.Tests.Dashboard;
 
 /// <summary>What an open dashboard is told, and what it costs the node.</summary>
+[Slow]
 public sealed class StreamTests : IDisposable
 {
     private readonly string _folder =
@@ -64,6 +65,7 @@ public sealed class StreamTests : IDisposable
     /// <summary>The page reads these names: a change here needs one there.</summary>
     [Fact]
     [Row("G8")]
+    [Quick]
     public async Task A_stream_begins_with_everything_and_goes_on_with_what_changes()
     {
         await using var rig = await ApiRig.StartAsync(new());

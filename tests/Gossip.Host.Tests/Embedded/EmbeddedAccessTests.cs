@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Routing;
@@ -9,6 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Host.Tests.Embedded;
 
 /// <summary>Checks who may use the API that an application has mapped.</summary>
+[Slow]
 public sealed class EmbeddedAccessTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Status = "GET /gossip/status";

@@ -16,6 +16,7 @@ namespace Gossip.Host.Tests.Embedded;
 
 /// <summary>Checks the API of a node inside an application, and the commands against it.</summary>
 [Row("G21")]
+[Slow]
 public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-map-").FullName;
@@ -23,6 +24,7 @@ public sealed class MapGossipTests(SharedNode shared) : IClassFixture<SharedNode
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Quick]
     public async Task Commands_work_below_a_prefix_with_a_bearer_token()
     {
         await using var app = await Application.StartAsync(

@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Actors.Entities;
 using Gossip.Actors.Hosting;
 using Gossip.Mqtt;
+using Gossip.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Host.Tests.Embedded;
 
 /// <summary>A web application stops while its clients and services are reading.</summary>
+[Slow]
 public sealed class ShutdownTests
 {
     private static readonly TimeSpan Deadline = GossipProcess.Deadline;

@@ -14,6 +14,7 @@ namespace Gossip.Host.Tests.Fleets;
 
 /// <summary><c>gossip doctor</c> for a node in an application, and its advice to sites.</summary>
 [Row("G29")]
+[Slow]
 public sealed class DoctorTests : IAsyncLifetime
 {
     private const string CopyAdvice = "(?i)copy";

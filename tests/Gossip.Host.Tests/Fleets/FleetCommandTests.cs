@@ -13,6 +13,7 @@ namespace Gossip.Host.Tests.Fleets;
 
 /// <summary><c>gossip fleet</c>, its file of sites, and the doctor's checks of a fleet.</summary>
 [Row("G29")]
+[Slow]
 public sealed class FleetCommandTests : IAsyncLifetime
 {
     private readonly Cluster _cluster = new();

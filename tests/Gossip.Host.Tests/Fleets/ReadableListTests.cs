@@ -8,6 +8,7 @@ namespace Gossip.Host.Tests.Fleets;
 
 /// <summary>The names, topics and columns that the commands list by default.</summary>
 [Row("G29")]
+[Slow]
 public sealed class ReadableListTests : IAsyncLifetime
 {
     private readonly Cluster _cluster = new(onDisk: false);

@@ -5,6 +5,7 @@ namespace Gossip.Host.Tests.Fleets;
 
 /// <summary>The metrics by which a hub says which of its sites are offline.</summary>
 [Row("G29")]
+[Slow]
 public sealed class SiteMetricTests
 {
     [Fact]

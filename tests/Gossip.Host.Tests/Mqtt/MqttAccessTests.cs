@@ -4,10 +4,12 @@ using Gossip.Host.Configuration;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Configuration.Keys;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary>Tokens from the token commands, as MQTT clients and operators use them.</summary>
+[Slow]
 public sealed class MqttAccessTests : IDisposable
 {
     private const string Refused = "BadUserNameOrPassword";

@@ -2,11 +2,13 @@ using Gossip.Host.Configuration;
 using Gossip.Host.Tests.Api;
 using Gossip.Mqtt;
 using Gossip.Mqtt.Sessions;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary><c>gossip mqtt clients</c>, and the routes behind it.</summary>
+[Slow]
 public sealed class MqttClientsTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-mqtt-").FullName;

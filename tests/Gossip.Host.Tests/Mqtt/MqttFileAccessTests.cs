@@ -3,10 +3,12 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gossip.Host.Configuration;
 using Gossip.Host.Tests.Configuration.Keys;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary>Mosquitto's files in the command, beside its tokens.</summary>
+[Slow]
 public sealed class MqttFileAccessTests : IDisposable
 {
     private const string Refused = "BadUserNameOrPassword";

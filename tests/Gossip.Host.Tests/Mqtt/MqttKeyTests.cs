@@ -12,6 +12,7 @@ namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary>Each key of the section mqtt has its effect.</summary>
 [Row("F1")]
+[Slow]
 public sealed class MqttKeyTests : IDisposable
 {
     private static readonly KeyRow[] Rows =

@@ -9,6 +9,7 @@ namespace Gossip.Host.Tests.Mqtt;
 
 /// <summary>Commands that change retained messages reach MQTT clients.</summary>
 [Row("G37")]
+[Slow]
 public sealed class RetainedCommandTests : IAsyncLifetime
 {
     private MqttRig _rig = null!;

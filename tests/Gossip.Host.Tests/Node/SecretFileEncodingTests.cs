@@ -9,10 +9,12 @@ using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Server;
 using Gossip.Host.Tests.Upgrade;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>Passphrases, tokens and secrets in files that are not plain UTF-8.</summary>
+[Slow]
 public sealed class SecretFileEncodingTests : IDisposable
 {
     private const string Text = "Grüße aus Köln!";

@@ -6,11 +6,13 @@ using Gossip.AspNetCore.Contracts;
 using Gossip.Host.Contracts;
 using Gossip.Host.Tests.Api;
 using Gossip.Host.Tests.Upgrade;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.Node;
 
 /// <summary>The label of an owned topic never silently means the public topic of that name.
 /// </summary>
+[Slow]
 public sealed class TopicLabelTests
 {
     private static readonly TopicName Plans = new("plans");

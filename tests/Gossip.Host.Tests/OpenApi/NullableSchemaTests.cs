@@ -1,9 +1,11 @@
 using System.Text.Json.Nodes;
 using Gossip.Host.Tests.Api;
+using Gossip.Tests;
 
 namespace Gossip.Host.Tests.OpenApi;
 
 /// <summary>In OpenAPI 3.0, <c>nullable</c> has an effect only beside a <c>type</c>.</summary>
+[Slow]
 public sealed class NullableSchemaTests
 {
     [Fact]

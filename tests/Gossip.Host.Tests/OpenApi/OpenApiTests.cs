@@ -11,6 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.Host.Tests.OpenApi;
 
 /// <summary>The OpenAPI document describes every route, and says what the routes do.</summary>
+[Slow]
 public sealed partial class OpenApiTests
 {
     private const string Document = "src/Gossip.AspNetCore/openapi.json";

@@ -7,6 +7,7 @@ namespace Gossip.Host.Tests.Problems;
 
 /// <summary>Compares the tree in the architecture page with the actors that really run.</summary>
 [Row("G33")]
+[Slow]
 public sealed partial class ActorTreeTests
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace Gossip.Host.Tests.SignalR;
 
 /// <summary>Who takes part in a backplane, and which settings it refuses.</summary>
 [Row("G40")]
+[Slow]
 public sealed class BackplaneAccessTests
 {
     /// <summary>

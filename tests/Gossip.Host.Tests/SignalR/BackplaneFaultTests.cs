@@ -9,6 +9,7 @@ namespace Gossip.Host.Tests.SignalR;
 
 /// <summary>The backplane during partitions, restarts and pauses.</summary>
 [Row("G40")]
+[Slow]
 public sealed class BackplaneFaultTests
 {
     /// <summary>Separates old from new messages by more than any delay of a slow machine.</summary>

@@ -8,9 +8,11 @@ namespace Gossip.Host.Tests.SignalR;
 
 /// <summary>The operations of a hub, on instances that can reach each other.</summary>
 [Row("G40")]
+[Slow]
 public sealed class BackplaneTests
 {
     [Fact]
+    [Quick]
     public async Task Each_message_reaches_exactly_its_audience_in_both_protocols()
     {
         await using var rig = new BackplaneRig();

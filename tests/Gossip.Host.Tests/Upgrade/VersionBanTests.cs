@@ -5,6 +5,7 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Runtime;
 using Gossip.Actors.Storage;
 using Gossip.Actors.Wire;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
@@ -14,6 +15,7 @@ namespace Gossip.Host.Tests.Upgrade;
 /// third for malformed frames. The operator has also blocked the third, and gave the reason of the
 /// first two bans as the reason of the block.
 /// </summary>
+[Slow]
 public sealed class VersionBanTests
 {
     [Theory]

@@ -4,11 +4,13 @@ using Gossip.Actors.Protocol;
 using Gossip.Actors.Remoting;
 using Gossip.Actors.Transport;
 using Gossip.Actors.Wire;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Host.Tests.Upgrade;
 
 /// <summary>Checks how a node treats the frames that were recorded from release 228347b.</summary>
+[Slow]
 public sealed class VersionRefusalTests
 {
     [Theory]

@@ -1,10 +1,12 @@
 using System.Text;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests.Bridges;
 
+[Slow]
 public sealed class BridgeReturnTests
 {
     [Theory]

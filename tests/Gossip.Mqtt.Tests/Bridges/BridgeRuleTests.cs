@@ -1,7 +1,9 @@
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests.Bridges;
 
+[Slow]
 public sealed class BridgeRuleTests
 {
     [Fact]

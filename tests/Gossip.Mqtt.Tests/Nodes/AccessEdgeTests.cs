@@ -4,11 +4,13 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Mqtt.Access;
+using Gossip.Tests;
 using static Gossip.Mqtt.Tests.AccessRig;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>How the files for access combine with queues, origins and each other.</summary>
+[Slow]
 public sealed class AccessEdgeTests
 {
     private readonly X509Certificate2 _server = TestAuthority.Issue(null, "CN=localhost");

@@ -1,10 +1,12 @@
 using Gossip.Actors;
+using Gossip.Tests;
 using MQTTnet.Packets;
 using static Gossip.Mqtt.Tests.AccessRig;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>Password and ACL files at a running listener.</summary>
+[Slow]
 public sealed class AccessFileTests
 {
     [Fact]

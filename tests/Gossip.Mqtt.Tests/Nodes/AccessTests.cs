@@ -1,9 +1,11 @@
 using Gossip.Actors;
 using Gossip.TestKit;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class AccessTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Sessions.Handover;
 using Gossip.Mqtt.Storage;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging;
 using MQTTnet.Packets;
@@ -12,6 +13,7 @@ using static Gossip.Actors.MqttClientState;
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>Operators list clients, disconnect them and delete their sessions.</summary>
+[Slow]
 public sealed class AdministrationTests
 {
     private const int AdministrativeAction = 0x98;

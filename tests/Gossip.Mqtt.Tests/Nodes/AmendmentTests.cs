@@ -1,11 +1,13 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>A large session stores only its changes before it answers.</summary>
+[Slow]
 public sealed class AmendmentTests
 {
     private const string AmendmentKey = "amended/client//s";

@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Samples.Manual;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>How an application reads the messages of clients, and writes to them.</summary>
+[Slow]
 public sealed class ApplicationMessageTests
 {
     private static readonly ConsumerGroupOptions Quick =

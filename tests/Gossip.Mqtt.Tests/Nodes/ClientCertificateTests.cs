@@ -1,10 +1,12 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class ClientCertificateTests
 {
     private readonly X509Certificate2 _server = TestAuthority.Issue(null, "CN=localhost");

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Gossip.Actors;
 using Gossip.Actors.Hosting;
 using Gossip.Samples.Manual;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,6 +15,7 @@ using MQTTnet.Packets;
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>The section Gossip:Mqtt of an application, with the examples of the guide.</summary>
+[Slow]
 public sealed class ConfigurationTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-mqtt-").FullName;

@@ -6,6 +6,7 @@ using MQTTnet.Packets;
 namespace Gossip.Mqtt.Tests;
 
 [Row("G37")]
+[Slow]
 public sealed class ConnectionLogTests
 {
     private static readonly MqttOptions Options = Brokers.Defaults with

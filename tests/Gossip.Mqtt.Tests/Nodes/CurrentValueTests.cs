@@ -1,10 +1,12 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class CurrentValueTests
 {
     [Fact]

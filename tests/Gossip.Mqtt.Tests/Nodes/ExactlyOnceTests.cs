@@ -1,8 +1,10 @@
 using Gossip.Mqtt.Sessions;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class ExactlyOnceTests
 {
     [Theory]

@@ -5,6 +5,7 @@ namespace Gossip.Mqtt.Tests;
 
 /// <summary>A client returns at once, at its own node or at the other.</summary>
 [Row("G36")]
+[Slow]
 public sealed class HandoverTests
 {
     private const int Rounds = 20;

@@ -1,9 +1,11 @@
 using Gossip.Mqtt.Sessions;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>A session loses nothing if it moves or leaves in the middle of a backlog.</summary>
+[Slow]
 public sealed class InterruptedDeliveryTests
 {
     [Theory]

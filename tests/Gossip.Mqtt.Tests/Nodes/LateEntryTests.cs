@@ -1,7 +1,9 @@
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class LateEntryTests
 {
     [Fact]

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using Gossip.Tests;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class LimitTests
 {
     [Fact]

@@ -10,6 +10,7 @@ namespace Gossip.Mqtt.Tests;
 
 /// <summary>Messages with QoS 0 that go through a memory topic.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryTopicTests
 {
     private const string Memory = "memory:mqtt";

@@ -1,13 +1,16 @@
 using System.Threading.Channels;
 using Gossip.Actors;
+using Gossip.Tests;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class MessagingTests
 {
     [Fact]
+    [Quick]
     public async Task A_message_reaches_both_versions_at_the_other_node_with_its_properties()
     {
         await using var brokers = await Brokers.StartAsync(2);
@@ -36,6 +39,7 @@ public sealed class MessagingTests
     }
 
     [Fact]
+    [Quick]
     public async Task A_consumer_group_handles_a_device_message_and_the_device_gets_the_answer()
     {
         await using var brokers = await Brokers.StartAsync(2);

@@ -6,6 +6,7 @@ namespace Gossip.Mqtt.Tests;
 
 /// <summary>A client uses both sides of a partition, and its records meet afterwards.</summary>
 [Row("G36")]
+[Slow]
 public sealed class PartitionedSessionTests
 {
     [Fact]

@@ -8,6 +8,7 @@ namespace Gossip.Mqtt.Tests;
 /// Node 2 keeps it from catching up until that input is complete.
 /// </summary>
 [Row("G36")]
+[Slow]
 public sealed class PauseTests : IAsyncLifetime
 {
     private static readonly TimeSpan Pause = TimeSpan.FromHours(1);

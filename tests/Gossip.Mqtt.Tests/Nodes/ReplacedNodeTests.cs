@@ -8,6 +8,7 @@ namespace Gossip.Mqtt.Tests;
 
 /// <summary>Nodes on disk that are restored, replaced or new.</summary>
 [Row("G36")]
+[Slow]
 public sealed class ReplacedNodeTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");

@@ -9,6 +9,7 @@ namespace Gossip.Mqtt.Tests;
 
 /// <summary>A device asks an application.</summary>
 [Row("G39")]
+[Slow]
 public sealed class RequestFromDeviceTests
 {
     private static readonly MqttOptions Options =

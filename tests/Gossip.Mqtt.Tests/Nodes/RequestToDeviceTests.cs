@@ -10,6 +10,7 @@ namespace Gossip.Mqtt.Tests;
 
 /// <summary>An application asks a device.</summary>
 [Row("G39")]
+[Slow]
 public sealed class RequestToDeviceTests
 {
     private const int NoMatchingSubscribers = 0x10;

@@ -1,9 +1,11 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class ResumeTests
 {
     [Fact]

@@ -1,8 +1,10 @@
+using Gossip.Tests;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class RetainedQuotaTests
 {
     private const int Memory = 400_000;

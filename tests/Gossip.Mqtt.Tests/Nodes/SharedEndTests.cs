@@ -2,11 +2,13 @@ using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Upkeep;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>A shared subscription ends with its last session, and leaves nothing behind.</summary>
+[Slow]
 public sealed class SharedEndTests
 {
     private const string Filter = "$share/g/x";

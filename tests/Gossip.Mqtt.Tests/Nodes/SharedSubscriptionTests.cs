@@ -2,11 +2,13 @@ using System.Collections.Concurrent;
 using Gossip.Actors;
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Storage;
+using Gossip.Tests;
 using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class SharedSubscriptionTests
 {
     private const string Filter = "$share/workers/jobs/+";

@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Tests;
 using Gossip.Tests.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 using MQTTnet.Packets;
@@ -8,6 +9,7 @@ using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class SizeLimitTests
 {
     private const int KiB = 1024;

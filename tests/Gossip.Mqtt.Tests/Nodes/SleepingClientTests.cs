@@ -3,11 +3,13 @@ using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Storage;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>Other clients' traffic neither delays nor evicts what waits for a session.</summary>
+[Slow]
 public sealed class SleepingClientTests
 {
     private static readonly MqttOptions Small = Brokers.Defaults with { KeepBytes = 2 << 20 };

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>Which nodes wait for a peer before their listener starts.</summary>
+[Slow]
 public sealed class StartTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("gossip-");

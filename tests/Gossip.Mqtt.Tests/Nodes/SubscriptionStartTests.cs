@@ -1,9 +1,11 @@
 using Gossip.Mqtt.Delivery;
 using Gossip.Mqtt.Messages;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class SubscriptionStartTests
 {
     [Fact]

@@ -1,8 +1,10 @@
 using Gossip.Actors;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class SystemNameTests
 {
     private const string Version = "$SYS/broker/version";

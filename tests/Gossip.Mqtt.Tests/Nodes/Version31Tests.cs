@@ -1,9 +1,11 @@
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>The bytes that Mosquitto 2.0.11 accepts and refuses from a client of MQTT 3.1.
 /// </summary>
+[Slow]
 public sealed class Version31Tests
 {
     private const string Name = "0006 4D5149736470";

@@ -1,9 +1,11 @@
+using Gossip.Tests;
 using MQTTnet.Packets;
 using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>The options that only clients of version 5 have.</summary>
+[Slow]
 public sealed class Version5Tests
 {
     [Fact]

@@ -7,6 +7,7 @@ using MQTTnet.Protocol;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class WillTests
 {
     private static readonly MqttOptions Impatient =

@@ -1,8 +1,10 @@
+using Gossip.Tests;
 using Gossip.Tests.Releases;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>The current listener uses the data that a release stored in SQLite.</summary>
+[Slow]
 public sealed class ReleaseMqttTests
 {
     [Theory]

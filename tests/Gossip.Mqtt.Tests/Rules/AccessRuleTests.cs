@@ -4,10 +4,12 @@ using Gossip.Mqtt.Access;
 using Gossip.Mqtt.Topics;
 using Gossip.Mqtt.Transport;
 using Gossip.Mqtt.Wire;
+using Gossip.Tests;
 
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>The formats of the files, the query of an address and the queue for hashes.</summary>
+[Slow]
 public sealed class AccessRuleTests
 {
     /// <summary>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gossip.Mqtt.Access;
+using Gossip.Tests;
 using Org.BouncyCastle.Asn1.X509;
 using Org.BouncyCastle.Crypto.Operators;
 using Org.BouncyCastle.Security;
@@ -11,6 +12,7 @@ using BigInteger = Org.BouncyCastle.Math.BigInteger;
 namespace Gossip.Mqtt.Tests;
 
 /// <summary>Which files of authorities count, and which certificates they admit.</summary>
+[Slow]
 public sealed class AuthorityFileTests
 {
     [Theory]

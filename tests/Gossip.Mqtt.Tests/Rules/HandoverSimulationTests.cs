@@ -8,6 +8,7 @@ namespace Gossip.Mqtt.Tests;
 /// Runs the handover of one client id at several listeners, with arbitrary clocks and delays.
 /// </summary>
 [Row("G36")]
+[Slow]
 public sealed class HandoverSimulationTests
 {
     [Theory]

@@ -1,10 +1,12 @@
 using Gossip.Mqtt.Messages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Topics;
+using Gossip.Tests;
 using MQTTnet.Packets;
 
 namespace Gossip.Mqtt.Tests;
 
+[Slow]
 public sealed class SessionTests
 {
     private static readonly ClientKey Client = new("", "c");

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Gossip.Tests.Accidents;
 
 [Row("G35")]
+[Slow]
 public sealed class BootstrapNameTests
 {
     [Fact]

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Accidents;
 
 /// <summary>Running nodes, of which the one with the name "wrong" has a wrong clock.</summary>
 [Row("G34")]
+[Slow]
 public sealed class ClockDoubtTests : IAsyncLifetime
 {
     private const string Topic = "news";

@@ -12,6 +12,7 @@ namespace Gossip.Tests.Accidents;
 /// Its store cannot detect that, so here the lost messages are written on a second store.
 /// </summary>
 [Row("G34")]
+[Slow]
 public sealed class EarlyImageTests : IAsyncLifetime
 {
     private const long Skipped = 1_000_000;

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Accidents;
 
 /// <summary>Sites are removed while offline or cloned, and hubs are restored or replaced.</summary>
 [Row("G34")]
+[Slow]
 public sealed class FleetAccidentTests : IAsyncLifetime
 {
     private static readonly string Oslo = FleetTopics.Site("oslo");

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Accidents;
 
 /// <summary>An author's store is rolled back so that nobody can prevent a fork.</summary>
 [Row("G34")]
+[Slow]
 public sealed class ForkRecoveryTests : IAsyncLifetime
 {
     private const string Topic = "news";
@@ -33,6 +34,7 @@ public sealed class ForkRecoveryTests : IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task The_author_publishes_both_branches_again_and_readers_get_each_message_once()
     {
         var holder = await _cluster.StartAsync("holder", null);

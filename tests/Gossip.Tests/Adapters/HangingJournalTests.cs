@@ -9,6 +9,7 @@ namespace Gossip.Tests.Adapters;
 
 /// <summary>An outbox whose read journal neither fails nor answers degrades its node.</summary>
 [Row("G13")]
+[Slow]
 public sealed class HangingJournalTests : IAsyncLifetime
 {
     private const string Outbox = "Outbox 'orders' of 'news'";

@@ -7,6 +7,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Adapters;
 
+[Slow]
 public sealed class MediatorTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
@@ -40,6 +41,7 @@ public sealed class MediatorTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
     }
 
     [Fact]
+    [Quick]
     public async Task Told_messages_reach_another_node_in_order_and_share_entries()
     {
         var other = await _cluster.StartAsync("b", null, _node);

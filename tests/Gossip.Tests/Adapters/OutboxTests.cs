@@ -26,6 +26,7 @@ namespace Gossip.Tests.Adapters;
 
 /// <summary>Runs an application whose events are in a SQLite journal of its own.</summary>
 [Row("G21")]
+[Slow]
 public sealed class OutboxTests : IDisposable
 {
     internal const string Query = "akka.persistence.query.journal.sql";
@@ -106,6 +107,7 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
+    [Quick]
     public async Task An_outbox_runs_in_the_own_system_of_AddGossip()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

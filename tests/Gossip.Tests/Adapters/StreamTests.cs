@@ -8,6 +8,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Adapters;
 
 [Row("G21")]
+[Slow]
 public sealed class StreamTests : IAsyncLifetime
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
@@ -149,6 +150,7 @@ public sealed class StreamTests : IAsyncLifetime
         () => GossipSink.Publish<string>(_node, "news", new() { Key = new("once") }));
 
     [Fact]
+    [Quick]
     public async Task A_committable_source_resumes_after_a_restart_in_the_middle_of_an_entry()
     {
         await _node.PublishManyAsync("news", Texts(10));

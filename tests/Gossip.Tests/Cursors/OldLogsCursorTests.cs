@@ -8,6 +8,7 @@ namespace Gossip.Tests.Cursors;
 
 /// <summary>Cursors in a topic with 3,000 logs, which were written one after the other.</summary>
 [Row("G22")]
+[Slow]
 public sealed class OldLogsCursorTests
 {
     private const int Logs = 3000;

@@ -9,12 +9,14 @@ namespace Gossip.Tests.Cursors;
 
 /// <summary>Cursors and starts as applications use them, with whole nodes.</summary>
 [Row("G22")]
+[Slow]
 public sealed class SubscriberCursorTests
 {
     private const string News = "news";
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     [Fact]
+    [Quick]
     public async Task A_reader_continues_on_a_node_that_has_another_order()
     {
         await using var cluster = new Cluster(new MemoryNetwork());

@@ -7,6 +7,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Diagnosis;
 
 /// <summary>Do nodes with a fault between them find it, by its name?</summary>
+[Slow]
 public sealed class DiagnosisTests(BrokenNetwork network) : IClassFixture<BrokenNetwork>
 {
     /// <summary>Only a test that fails waits so long.</summary>

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Discovery;
 
 /// <summary>What nodes say about themselves on the LAN, and what they make of any packet.</summary>
 [Row("C3")]
+[Slow]
 public sealed class MulticastDnsTests
 {
     private static readonly LocalNode Node = new(Some.Author(1), 7, "shop", "10.0.0.7:7700");

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Entities;
 
 /// <summary>No change of checkpointer, fork or revocation loses events that were deleted.</summary>
 [Row("G16")]
+[Slow]
 public sealed class CheckpointSafetyTests : IDisposable
 {
     private static readonly long Floor = CheckpointRig.Floor;

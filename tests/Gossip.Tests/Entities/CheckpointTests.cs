@@ -12,6 +12,7 @@ namespace Gossip.Tests.Entities;
 
 /// <summary>What a checkpoint means, who may write one, and when events may go for it.</summary>
 [Row("G16")]
+[Slow]
 public sealed class CheckpointTests : IDisposable
 {
     private readonly Model _owner = new(0, _ => new Notebook());

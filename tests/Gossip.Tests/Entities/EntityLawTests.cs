@@ -11,6 +11,7 @@ namespace Gossip.Tests.Entities;
 /// <summary>One suite for every data type and sample. GOSSIP_CASES=10000 tries so many.</summary>
 [Row("B15")]
 [Row("B16")]
+[Slow]
 public sealed class EntityLawTests
 {
     private static readonly int Cases = int.Parse(

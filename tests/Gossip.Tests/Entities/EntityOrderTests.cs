@@ -12,6 +12,7 @@ namespace Gossip.Tests.Entities;
 /// names its seed.
 /// </summary>
 [Row("B15")]
+[Slow]
 public sealed class EntityOrderTests
 {
     private static readonly TracedRules Rules = new();

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Entities;
 
 /// <summary>Which entries create a hold on retention, without any class that runs.</summary>
 [Row("G16")]
+[Slow]
 public sealed class RetentionHoldsTests : IAsyncLifetime, IDisposable
 {
     private readonly MemoryStore _store = new();

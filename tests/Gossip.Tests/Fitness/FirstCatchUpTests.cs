@@ -15,6 +15,7 @@ namespace Gossip.Tests.Fitness;
 /// is an hour, so only an answer can end a wait.
 /// </summary>
 [Row("G27")]
+[Slow]
 public sealed class FirstCatchUpTests : IAsyncLifetime
 {
     private const string Receiving = "it is receiving messages";

@@ -12,6 +12,7 @@ namespace Gossip.Tests.Fitness;
 /// periodic pass over all topics does not count.
 /// </summary>
 [Row("G27")]
+[Slow]
 public sealed class JoinCostTests : IAsyncLifetime
 {
     private const int Topics = 200;

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Fitness;
 /// an hour, so only answers can end a wait.
 /// </summary>
 [Row("G27")]
+[Slow]
 public sealed class NewClusterTests : IAsyncLifetime
 {
     private const string AnyPort = "127.0.0.1:0";

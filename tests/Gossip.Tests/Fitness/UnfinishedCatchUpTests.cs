@@ -11,6 +11,7 @@ namespace Gossip.Tests.Fitness;
 
 /// <summary>A first catch-up that has not begun, or was cut short, does not count.</summary>
 [Row("G27")]
+[Slow]
 public sealed class UnfinishedCatchUpTests
 {
     [Fact]

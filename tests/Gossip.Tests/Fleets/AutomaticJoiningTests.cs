@@ -10,6 +10,7 @@ namespace Gossip.Tests.Fleets;
 
 /// <summary>The setting join-offers-from, on real nodes.</summary>
 [Row("G29")]
+[Slow]
 public sealed class AutomaticJoiningTests
 {
     [Fact]

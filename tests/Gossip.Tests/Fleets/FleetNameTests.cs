@@ -8,6 +8,7 @@ namespace Gossip.Tests.Fleets;
 
 /// <summary>The names in which the word <c>hub</c> stands for the owner.</summary>
 [Row("G29")]
+[Slow]
 public sealed class FleetNameTests
 {
     [Fact]

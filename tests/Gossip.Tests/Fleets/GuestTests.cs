@@ -9,6 +9,7 @@ namespace Gossip.Tests.Fleets;
 
 /// <summary>What a hub shares with its sites, on real nodes.</summary>
 [Row("G29")]
+[Slow]
 public sealed class GuestTests
 {
     private static readonly ConsumerGroupOptions AtOnce = new()

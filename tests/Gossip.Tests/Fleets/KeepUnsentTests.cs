@@ -9,6 +9,7 @@ namespace Gossip.Tests.Fleets;
 /// retention would have deleted the messages.
 /// </summary>
 [Row("G29")]
+[Slow]
 public sealed class KeepUnsentTests
 {
     private static readonly string[] Sales = ["1", "2", "3", "4"];

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Fleets;
 
 /// <summary>Adding, replacing and removing the nodes of a hub and its sites.</summary>
 [Row("G29")]
+[Slow]
 public sealed class SiteEnrolmentTests : IAsyncLifetime
 {
     private readonly Cluster _cluster = new();

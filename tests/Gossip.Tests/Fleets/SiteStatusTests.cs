@@ -5,6 +5,7 @@ namespace Gossip.Tests.Fleets;
 
 /// <summary>What a hub reports about its sites.</summary>
 [Row("G29")]
+[Slow]
 public sealed class SiteStatusTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);

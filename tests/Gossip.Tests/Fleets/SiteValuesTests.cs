@@ -10,6 +10,7 @@ namespace Gossip.Tests.Fleets;
 
 /// <summary>The latest values that each site shares with its hub.</summary>
 [Row("G29")]
+[Slow]
 public sealed class SiteValuesTests : IAsyncLifetime
 {
     private readonly Cluster _cluster = new();

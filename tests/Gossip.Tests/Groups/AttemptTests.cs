@@ -7,6 +7,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>The attempts at a message outlive the worker that made them.</summary>
 [Row("G23")]
+[Slow]
 public sealed class AttemptTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -14,6 +14,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>The API of consumer groups, on one real node.</summary>
 [Row("G23")]
+[Slow]
 public sealed class ConsumerGroupTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -21,6 +22,7 @@ public sealed class ConsumerGroupTests
     private readonly GroupRig _rig = new();
 
     [Fact]
+    [Quick]
     public async Task A_failing_message_becomes_a_dead_letter_and_is_sent_back_without_a_copy()
     {
         await using var cluster = new Cluster(onDisk: false);

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>Counting, listing, retrying and discarding the dead letters of a group.</summary>
 [Row("G23")]
+[Slow]
 public sealed class DeadLetterTests
 {
     private static readonly ConsumerGroupOptions OneAttempt =

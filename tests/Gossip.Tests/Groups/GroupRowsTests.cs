@@ -8,6 +8,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>A group with many logs stores only those that have changed.</summary>
 [Row("G23")]
+[Slow]
 public sealed class GroupRowsTests
 {
     private static readonly GroupState Aged = GroupState.None.Create(

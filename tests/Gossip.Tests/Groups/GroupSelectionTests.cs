@@ -7,6 +7,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>Copies, the ids of what handlers publish, and filters in consumer groups.</summary>
 [Row("G25")]
+[Slow]
 public sealed class GroupSelectionTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

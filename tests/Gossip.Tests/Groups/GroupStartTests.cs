@@ -7,6 +7,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>Where a new consumer group begins, on real nodes.</summary>
 [Row("G23")]
+[Slow]
 public sealed class GroupStartTests
 {
     private static readonly ConsumerGroupOptions FromNow =

@@ -11,6 +11,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>The time that the handlers of a consumer group get when their host stops.</summary>
 [Row("G23")]
+[Slow]
 public sealed class HandlerShutdownTests
 {
     private const string Shutdown = "akka.coordinated-shutdown";

@@ -11,6 +11,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>The key that the copies of a message share, and the ids derived from it.</summary>
 [Row("G24")]
+[Slow]
 public sealed class IdempotencyKeyTests
 {
     private static readonly PublishOptions Order = new() { MessageId = "order-17" };

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Groups;
 /// than one status can list.
 /// </summary>
 [Row("G23")]
+[Slow]
 public sealed class ManyDeletedLogsTests
 {
     private const int OldLogs = 2000;

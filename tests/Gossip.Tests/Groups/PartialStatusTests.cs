@@ -10,6 +10,7 @@ namespace Gossip.Tests.Groups;
 /// <summary>Four nodes in a line and in virtual time, with a group that has many old logs.
 /// </summary>
 [Row("G23")]
+[Slow]
 public sealed class PartialStatusTests(ITestOutputHelper output)
 {
     private static readonly GroupId Group = new(TopicId.OfPublic(new("news")), "g");

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>Consumer groups on several real nodes.</summary>
 [Row("G23")]
+[Slow]
 public sealed class SeveralInstancesTests
 {
     private readonly GroupRig _rig = new();

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>How real nodes report a consumer group that makes no progress.</summary>
 [Row("G23")]
+[Slow]
 public sealed class StuckGroupTests
 {
     private static readonly ConsumerGroupOptions Options =

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Groups;
 
 /// <summary>Workers of one group whose handlers take different types of messages.</summary>
 [Row("G23")]
+[Slow]
 public sealed class WorkerTypesTests
 {
     private static readonly string[] Numbers = GroupRig.Numbers(0, 200);

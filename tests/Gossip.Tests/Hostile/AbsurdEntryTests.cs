@@ -7,6 +7,7 @@ using Proto = Gossip.Actors.Wire.Proto;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>What if an author signs nonsense? Only its own log suffers.</summary>
+[Slow]
 public sealed class AbsurdEntryTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using Gossip.Actors.Protocol;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>Can anybody but its author change an entry, or put another in its place?</summary>
+[Slow]
 public sealed class AlteredEntryTests
 {
     private static readonly Forge Stranger = new(P256Signer.Generate());

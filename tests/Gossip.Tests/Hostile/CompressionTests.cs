@@ -8,6 +8,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>Who gets answers compressed, and what becomes of a bomb on a real link?</summary>
 [Row("C8")]
+[Slow]
 public sealed class CompressionTests
 {
     [Theory]

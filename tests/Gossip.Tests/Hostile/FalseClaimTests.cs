@@ -8,6 +8,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>What if a peer claims to hold what it does not, or what cannot be?</summary>
 [Collection(MeasuresMemory.Name)]
+[Slow]
 public sealed class FalseClaimTests
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Hostile;
 /// has no sender but the identity that its connection proved.
 /// </summary>
 [Row("D9")]
+[Slow]
 public sealed class ForgedSenderTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

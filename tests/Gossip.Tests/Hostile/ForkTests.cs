@@ -10,6 +10,7 @@ namespace Gossip.Tests.Hostile;
 /// </summary>
 [Row("G5")]
 [Row("A11")]
+[Slow]
 public sealed class ForkTests
 {
     [Theory]

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>What may a peer say, and when? Everything else ends its link, or is skipped.</summary>
 [Row("D9")]
+[Slow]
 public sealed class FrameAttackTests
 {
     [Fact]

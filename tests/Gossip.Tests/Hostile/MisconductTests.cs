@@ -8,6 +8,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>Who misbehaves on a real connection: what becomes of it, and of the others?</summary>
 [Row("D13")]
+[Slow]
 public sealed class MisconductTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

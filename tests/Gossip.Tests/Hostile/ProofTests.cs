@@ -9,6 +9,7 @@ namespace Gossip.Tests.Hostile;
 /// Does a proof travel by itself, and can nobody make one up? Real keys, real sockets.
 /// </summary>
 [Row("G5")]
+[Slow]
 public sealed class ProofTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>A peer that takes nothing holds a burst of pushes only for a moment.</summary>
+[Slow]
 public sealed class StalledReaderTests
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>What does a node say that cannot start? One code, and what to do about it.</summary>
 [Row("F8")]
+[Slow]
 public sealed class StartTroubleTests
 {
     [Fact]

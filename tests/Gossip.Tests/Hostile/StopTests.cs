@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Tests.Hostile;
 
 /// <summary>What do callers hear of a node that stops? An answer, each of them.</summary>
+[Slow]
 public sealed class StopTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Hostile;
 
 /// <summary>Can somebody who is trusted, and lies, do more than say what it thinks?</summary>
 [Row("D10")]
+[Slow]
 public sealed class TrustAttackTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

@@ -9,6 +9,7 @@ using Gossip.Tests.Protocol;
 namespace Gossip.Tests.Jobs;
 
 [Row("G33")]
+[Slow]
 public sealed class FalseAlarmTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

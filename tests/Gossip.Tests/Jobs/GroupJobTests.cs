@@ -11,6 +11,7 @@ namespace Gossip.Tests.Jobs;
 /// <summary>The jobs of consumer groups lose nothing when they fail in the middle of their work.
 /// </summary>
 [Row("G33")]
+[Slow]
 public sealed class GroupJobTests
 {
     [Theory]

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Tests.Jobs;
 
 [Row("G33")]
+[Slow]
 public sealed class ProblemListTests : IAsyncLifetime
 {
     private static readonly NodeProblem Empty =

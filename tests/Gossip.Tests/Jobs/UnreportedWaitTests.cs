@@ -11,6 +11,7 @@ using Microsoft.Extensions.Hosting;
 namespace Gossip.Tests.Jobs;
 
 [Row("G33")]
+[Slow]
 public sealed class UnreportedWaitTests
 {
     private const string NewTopic = "fleet/new@hub";

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Kit;
 
 /// <summary>Consumer groups in a <see cref="TestCluster"/>.</summary>
 [Row("G21")]
+[Slow]
 public sealed class TestClusterGroupTests
 {
     /// <summary>A worker that waited this long would fail the test.</summary>

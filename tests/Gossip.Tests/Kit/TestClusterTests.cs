@@ -4,6 +4,7 @@ using Gossip.TestKit;
 namespace Gossip.Tests.Kit;
 
 [Row("G21")]
+[Slow]
 public sealed class TestClusterTests
 {
     private static readonly Recorder.Get Get = new();

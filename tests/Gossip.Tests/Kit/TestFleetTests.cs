@@ -6,6 +6,7 @@ namespace Gossip.Tests.Kit;
 
 /// <summary>A hub with sites in the TestKit.</summary>
 [Row("G29")]
+[Slow]
 public sealed class TestFleetTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -13,6 +14,7 @@ public sealed class TestFleetTests
     private readonly ConcurrentQueue<string> _handled = new();
 
     [Fact]
+    [Quick]
     public async Task The_hub_handles_an_offline_sites_message_after_both_have_restarted()
     {
         await using var fleet = await StartAsync();

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gossip.Tests.Kit;
 
 [Row("G21")]
+[Slow]
 public sealed class TopicActorTesterTests
 {
     private static readonly Recorder.Get Get = new();

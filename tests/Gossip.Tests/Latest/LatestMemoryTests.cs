@@ -6,6 +6,7 @@ namespace Gossip.Tests.Latest;
 
 /// <summary>Checks the limit on the memory of latest values.</summary>
 [Row("G30")]
+[Slow]
 public sealed class LatestMemoryTests : IAsyncLifetime
 {
     private const int Limit = 200_000;

@@ -12,9 +12,11 @@ namespace Gossip.Tests.Latest;
 
 /// <summary>The calls of a latest-value topic, on real nodes.</summary>
 [Row("G30")]
+[Slow]
 public sealed class LatestValuesTests
 {
     [Fact]
+    [Quick]
     public async Task Values_are_put_listed_deleted_and_kept_across_a_restart()
     {
         await using var cluster = new Cluster();

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Latest;
 
 /// <summary>Real nodes meet snapshots that are unfinished, false, malformed or withdrawn.</summary>
 [Row("G30")]
+[Slow]
 public sealed class UnusualSnapshotTests
 {
     [Fact]

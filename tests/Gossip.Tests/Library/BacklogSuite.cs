@@ -99,8 +99,10 @@ public abstract class BacklogSuite : IAsyncLifetime
     }
 }
 
+[Slow]
 public sealed class SqliteBacklogTests() : BacklogSuite(onDisk: true);
 
+[Slow]
 public sealed class MemoryBacklogTests() : BacklogSuite(onDisk: false);
 
 [Slow]

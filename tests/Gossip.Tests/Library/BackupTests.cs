@@ -11,6 +11,7 @@ namespace Gossip.Tests.Library;
 /// <summary>
 /// A backup holds what was acknowledged before it began, and is whole or refused.
 /// </summary>
+[Slow]
 public sealed class BackupTests : IDisposable
 {
     private static readonly TopicName News = new("news");
@@ -26,6 +27,7 @@ public sealed class BackupTests : IDisposable
 
     [Fact]
     [Row("E5")]
+    [Quick]
     public async Task A_backup_of_a_node_that_writes_is_restored_with_its_identity_and_a_new_log()
     {
         Did did;

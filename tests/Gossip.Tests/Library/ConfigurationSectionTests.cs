@@ -8,6 +8,7 @@ using Microsoft.Extensions.Configuration;
 namespace Gossip.Tests.Library;
 
 /// <summary>Options are read from appsettings.json, environment variables and HOCON.</summary>
+[Slow]
 public sealed class ConfigurationSectionTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using Gossip.Tests.Nodes;
 namespace Gossip.Tests.Library;
 
 /// <summary>The cost of counting millions of entries in an application's own store.</summary>
+[Slow]
 public sealed class LongBacklogTests
 {
     [Fact]

@@ -11,6 +11,7 @@ namespace Gossip.Tests.Library;
 
 /// <summary>A position from a history that the store has lost never names another entry.</summary>
 [Row("E5")]
+[Slow]
 public sealed class LostPositionTests : SqliteTestBase
 {
     [Fact]

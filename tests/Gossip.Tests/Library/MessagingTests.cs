@@ -11,6 +11,7 @@ namespace Gossip.Tests.Library;
 /// <summary>Publishing and reading messages through the interfaces that applications use.</summary>
 [Row("G13")]
 [Row("G21")]
+[Slow]
 public sealed class MessagingTests : IAsyncLifetime
 {
     private const string Orders = "orders";

@@ -3,6 +3,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Library;
 
+[Slow]
 public sealed class OrderTokenTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);

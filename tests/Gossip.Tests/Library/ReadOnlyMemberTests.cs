@@ -11,6 +11,7 @@ namespace Gossip.Tests.Library;
 
 /// <summary>What is written as JSON is read back, or a warning names it.</summary>
 [Row("F8")]
+[Slow]
 public sealed class ReadOnlyMemberTests : IDisposable
 {
     private static readonly Money Price = new(19.9m, "EUR");

@@ -14,6 +14,7 @@ namespace Gossip.Tests.Library;
 
 /// <summary>Readers of a store that fails for a while, or that has deleted entries.</summary>
 [Row("G13")]
+[Slow]
 public sealed class ReaderFaultTests : IAsyncLifetime
 {
     private readonly IEntryStore _store = DispatchProxy.Create<IEntryStore, UnreliableStore>();

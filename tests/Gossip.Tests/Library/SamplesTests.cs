@@ -5,6 +5,7 @@ namespace Gossip.Tests.Library;
 /// <summary>Do the samples do what their comments say?</summary>
 [Trait("Row", "F11")]
 [Trait("Row", "F12")]
+[Slow]
 public sealed partial class SamplesTests
 {
     public static TheoryData<string, string> Expected => new()

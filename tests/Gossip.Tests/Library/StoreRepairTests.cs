@@ -6,6 +6,7 @@ namespace Gossip.Tests.Library;
 
 /// <summary>A damaged file is found, what is intact is saved, and peers bring the rest.</summary>
 [Row("E2")]
+[Slow]
 public sealed class StoreRepairTests
 {
     private const int Entries = 60;

@@ -13,6 +13,7 @@ namespace Gossip.Tests.Library;
 
 /// <summary>Every kind of reader degrades its node while it is stuck, and only then.</summary>
 [Row("G13")]
+[Slow]
 public sealed class StuckReaderTests : IAsyncLifetime
 {
     private readonly IEntryStore _store = DispatchProxy.Create<IEntryStore, UnreliableStore>();

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Memory;
 
 /// <summary>Memory topics between a hub and its sites.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryFleetTests : IAsyncLifetime
 {
     private const string Common = "memory:fleet/prices@hub";

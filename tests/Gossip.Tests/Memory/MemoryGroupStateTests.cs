@@ -8,6 +8,7 @@ namespace Gossip.Tests.Memory;
 
 /// <summary>A consumer group of a memory topic on two nodes, in virtual time.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryGroupStateTests
 {
     private static readonly GroupId Group = new(TopicId.OfPublic(new("memory:news")), "g");

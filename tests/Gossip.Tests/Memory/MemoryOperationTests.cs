@@ -7,6 +7,7 @@ namespace Gossip.Tests.Memory;
 
 /// <summary>What operators and the TestKit see of memory topics.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryOperationTests
 {
     private const string Topic = "memory:readings";

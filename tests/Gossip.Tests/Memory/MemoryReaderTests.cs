@@ -9,6 +9,7 @@ namespace Gossip.Tests.Memory;
 
 /// <summary>Groups, subscriptions and cursors of memory topics, on real nodes.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryReaderTests : IAsyncLifetime
 {
     private const string Topic = "memory:readings";

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Memory;
 
 /// <summary>The features that need a disk, and their output to memory topics.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryRefusalTests
 {
     private const string Topic = "memory:readings";

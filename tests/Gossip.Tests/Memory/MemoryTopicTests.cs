@@ -7,6 +7,7 @@ namespace Gossip.Tests.Memory;
 
 /// <summary>Memory topics on real nodes with SQLite.</summary>
 [Row("G38")]
+[Slow]
 public sealed class MemoryTopicTests : IAsyncLifetime
 {
     private const string Topic = "memory:readings";
@@ -31,6 +32,7 @@ public sealed class MemoryTopicTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
+    [Quick]
     public async Task Messages_ids_and_positions_never_reach_the_disk()
     {
         var (a, b) = await StartPairAsync();

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>What a node lists and logs about peers that come and go.</summary>
 [Row("G18")]
+[Slow]
 public sealed class AbsentPeerTests : IAsyncLifetime
 {
     private readonly LoggedWarnings _log = new() { Level = LogLevel.Information };

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>What happens when a topic actor keeps failing on a message.</summary>
 [Trait("Row", "G1")]
+[Slow]
 public sealed class ActorFailureTests
 {
     [Theory]

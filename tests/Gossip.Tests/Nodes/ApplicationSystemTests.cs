@@ -7,6 +7,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>A node in an actor system that an application starts itself.</summary>
 [Row("G17")]
+[Slow]
 public sealed class ApplicationSystemTests
 {
     [Fact]

@@ -10,6 +10,7 @@ public sealed class TcpConvergenceTests : ConvergenceSuite
 }
 
 [Row("C1")]
+[Slow]
 public sealed class WebSocketConvergenceTests : ConvergenceSuite
 {
     private protected override Cluster NewCluster() => new()
@@ -19,6 +20,7 @@ public sealed class WebSocketConvergenceTests : ConvergenceSuite
 }
 
 /// <summary>Over memory: every message is still encoded and decoded.</summary>
+[Slow]
 public sealed class MemoryConvergenceTests : ConvergenceSuite
 {
     private readonly MemoryNetwork _network = new();

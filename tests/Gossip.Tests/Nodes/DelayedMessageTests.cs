@@ -7,6 +7,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Checks delays and expiry on real nodes, for which the tests skip time.</summary>
 [Row("G31")]
+[Slow]
 public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
 {
     private const string Topic = "news";
@@ -363,6 +364,7 @@ public sealed class DelayedMessageTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Quick]
     public async Task Another_member_replaces_a_timer_and_publishes_it_alone()
     {
         var first = await StartAsync("a");

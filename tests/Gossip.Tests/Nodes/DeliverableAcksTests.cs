@@ -8,6 +8,7 @@ namespace Gossip.Tests.Nodes;
 /// <summary>A peer counts toward the acknowledgements of a publish only if it can deliver it.
 /// </summary>
 [Row("G27")]
+[Slow]
 public sealed class DeliverableAcksTests
 {
     private static readonly PublishOptions Order =

@@ -5,6 +5,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Do real nodes without an Akka cluster find each other?</summary>
 [Row("C4")]
+[Slow]
 public sealed class DiscoveryTests
 {
     private const int Nodes = 5;

@@ -5,6 +5,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>A publish that waits for a peer is sent to it while the author's commit runs.</summary>
+[Slow]
 public sealed class EarlyPushTests
 {
     private static readonly PublishOptions OnePeer = new() { Acks = Acks.Peers(1) };

@@ -3,6 +3,7 @@ using Gossip.Actors.Transport;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>What every runtime must do for a node, on our own.</summary>
+[Slow]
 public sealed class AccessTests : AccessSuite
 {
     private protected override Cluster NewCluster() => new();
@@ -13,11 +14,13 @@ public sealed class ErasureTests : ErasureSuite
     private protected override Cluster NewCluster() => new();
 }
 
+[Slow]
 public sealed class KeyRotationTests : KeyRotationSuite
 {
     private protected override Cluster NewCluster() => new();
 }
 
+[Slow]
 public sealed class TopicActorTests : TopicActorSuite
 {
     private readonly MemoryNetwork _network = new();

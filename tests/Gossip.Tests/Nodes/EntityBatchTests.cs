@@ -5,6 +5,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Commands of one entity that wait together.</summary>
 [Row("G16")]
+[Slow]
 public sealed class EntityBatchTests
 {
     [Fact]

@@ -8,10 +8,12 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Replicated entities on whole nodes.</summary>
 [Row("G16")]
+[Slow]
 public sealed class EntityTests
 {
     /// <summary>Both sides of a partition take commands; after it they are equal.</summary>
     [Fact]
+    [Quick]
     public async Task A_cart_takes_commands_on_both_sides_of_a_partition()
     {
         await using var nodes = new Cluster();

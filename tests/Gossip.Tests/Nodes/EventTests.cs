@@ -6,6 +6,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Does a watcher hear everything once, and can it hold up nobody?</summary>
 [Trait("Row", "F4")]
+[Slow]
 public sealed class EventTests
 {
     private readonly MemoryNetwork _network = new();

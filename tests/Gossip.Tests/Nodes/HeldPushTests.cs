@@ -1,6 +1,7 @@
 namespace Gossip.Tests.Nodes;
 
 /// <summary>Entries that wait for a shared push reach peers when their topic stops.</summary>
+[Slow]
 public sealed class HeldPushTests
 {
     private const int Publishes = 40;

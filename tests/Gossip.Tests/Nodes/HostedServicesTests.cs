@@ -11,6 +11,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Applications configure their node, and use it from services and actors.</summary>
 [Row("G9")]
+[Slow]
 public sealed class HostedServicesTests : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);

@@ -11,6 +11,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Publish keys after a restore, a lost disk, or a change of an actor's name.</summary>
 [Trait("Row", "G12")]
+[Slow]
 public sealed class KeyRecoveryTests : IAsyncLifetime, IDisposable
 {
     private static readonly CancellationToken Go = CancellationToken.None;

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Entity states follow an erasure that takes effect after its carrier was read.</summary>
 [Row("G14")]
+[Slow]
 public sealed class LateErasureTests
 {
     [Theory]

@@ -147,6 +147,7 @@ public abstract class LeaveTopicSuite : IAsyncLifetime
     }
 
     [StoreFact]
+    [Quick]
     public async Task Purged_messages_stay_away_and_new_ones_are_replicated()
     {
         var (node, peer) = await StartBothAsync();
@@ -230,6 +231,7 @@ public abstract class LeaveTopicSuite : IAsyncLifetime
     }
 }
 
+[Slow]
 public sealed class LeaveTopicInMemoryTests : LeaveTopicSuite
 {
     private readonly MemoryStore _store = new();
@@ -237,6 +239,7 @@ public sealed class LeaveTopicInMemoryTests : LeaveTopicSuite
     protected override Task<IEntryStore> OpenAsync() => Task.FromResult<IEntryStore>(_store);
 }
 
+[Slow]
 public sealed class LeaveTopicInSqliteTests : LeaveTopicSuite, IDisposable
 {
     private readonly TestDirectory _directory = new();

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Nodes;
 /// silent for days, until one of the two nodes restarts.
 /// </summary>
 [Row("A7")]
+[Slow]
 public sealed class LongPartitionTests
 {
     [Fact]

@@ -15,6 +15,7 @@ namespace Gossip.Tests.Nodes;
 /// past.
 /// </summary>
 [Trait("Row", "G1")]
+[Slow]
 public sealed class LostPastTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

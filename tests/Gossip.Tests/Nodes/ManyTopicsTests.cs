@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>More topics than a limit: all are exchanged, or whoever joins is told.</summary>
+[Slow]
 public sealed class ManyTopicsTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>What real nodes remember of members that have left.</summary>
+[Slow]
 public sealed class MemberExpiryTests
 {
     [Fact]

@@ -14,6 +14,7 @@ namespace Gossip.Tests.Nodes;
 /// <summary>Cluster members of a node in an application, and the setting members-only.</summary>
 [Row("G18")]
 [Row("G26")]
+[Slow]
 public sealed class MembersOnlyTests : IAsyncLifetime
 {
     private const string Refusals = "refused.not-member";

@@ -10,6 +10,7 @@ namespace Gossip.Tests.Nodes;
 /// events.
 /// </summary>
 [Trait("Row", "G1")]
+[Slow]
 public sealed class MessageActorTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

@@ -7,11 +7,13 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Publishes with message ids, on real nodes.</summary>
 [Row("G24")]
+[Slow]
 public sealed class MessageIdTests
 {
     private static readonly PublishOptions Order = new() { MessageId = "order-17" };
 
     [Fact]
+    [Quick]
     public async Task A_retry_writes_nothing_at_another_node_also_after_its_restart()
     {
         await using var cluster = new Cluster();

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>What the log, the status and a diagnosis say about settings that do not fit.</summary>
 [Row("G18")]
+[Slow]
 public sealed class MisconfiguredPeerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);

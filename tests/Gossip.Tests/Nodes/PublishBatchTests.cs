@@ -8,6 +8,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Batches whose messages have their own ids and headers, on real nodes.</summary>
 [Row("G24")]
+[Slow]
 public sealed class PublishBatchTests : IAsyncLifetime
 {
     private const string Trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";

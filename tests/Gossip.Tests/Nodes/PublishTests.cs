@@ -6,6 +6,7 @@ using Gossip.Actors.Transport;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>What does a publisher get: receipts, peers that hold it, and nothing twice?</summary>
+[Slow]
 public sealed class PublishTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;
@@ -94,6 +95,7 @@ public sealed class PublishTests
 
     [Fact]
     [Row("G11")]
+    [Quick]
     public async Task With_acks_a_publish_waits_for_peers_and_its_receipt_names_them()
     {
         await using var cluster = new Cluster();

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Gossip.Tests.Nodes;
 
 /// <summary>What healthy nodes log at the default level, and what they leave out.</summary>
+[Slow]
 public sealed class QuietLogTests : IAsyncLifetime
 {
     private readonly LoggedWarnings _log = new() { Level = LogLevel.Information };

@@ -9,6 +9,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Events and states keep their read-only members through a restart.</summary>
 [Row("G1")]
+[Slow]
 public sealed class ReadOnlyStateTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);

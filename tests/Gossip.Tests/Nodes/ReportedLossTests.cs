@@ -13,6 +13,7 @@ namespace Gossip.Tests.Nodes;
 /// stand beside the tests of the cluster (2497, 1359) and of partitions (6414, 3440).
 /// </summary>
 [Row("G17")]
+[Slow]
 public sealed class ReportedLossTests
 {
     private static readonly CancellationToken Stop = CancellationToken.None;

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Nodes;
 /// <summary>What becomes of entries that the owner had not seen when it revoked their author?
 /// </summary>
 [Row("D6")]
+[Slow]
 public sealed class RevokedLogTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

@@ -17,6 +17,7 @@ namespace Gossip.Tests.Nodes;
 /// themselves, so only the shutdown can move an entry.
 /// </summary>
 [Row("G27")]
+[Slow]
 public sealed class ShutdownHandoverTests : IAsyncLifetime
 {
     private const string Lost = "They are lost";
@@ -35,6 +36,7 @@ public sealed class ShutdownHandoverTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
+    [Quick]
     public async Task Own_and_relayed_entries_reach_a_member_before_the_node_stops()
     {
         var a = await _cluster.StartAsync("a", null);

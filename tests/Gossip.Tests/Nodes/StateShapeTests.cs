@@ -11,6 +11,7 @@ namespace Gossip.Tests.Nodes;
 /// an application; a test replaces the class name in a snapshot to give it to another version.
 /// </summary>
 [Trait("Row", "G1")]
+[Slow]
 public sealed class StateShapeTests : IDisposable
 {
     private static readonly Dictionary<string, string> NoShape = [];

@@ -5,12 +5,14 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Does a node remember where its consumers stand?</summary>
 [Trait("Row", "G13")]
+[Slow]
 public sealed class SubscriptionTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;
     private readonly MemoryNetwork _network = new();
 
     [Fact]
+    [Quick]
     public async Task What_was_acknowledged_does_not_come_again_after_a_restart()
     {
         await using var cluster = new Cluster(_network);

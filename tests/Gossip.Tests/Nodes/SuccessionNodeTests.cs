@@ -6,6 +6,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Runs changes of membership on both sides of a partition, and then heals it.</summary>
 [Row("D6")]
+[Slow]
 public sealed class SuccessionNodeTests : IAsyncLifetime
 {
     private static readonly CancellationToken Go = CancellationToken.None;

@@ -8,6 +8,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>What leaving a topic deletes, and when it is refused.</summary>
 [Row("G26")]
+[Slow]
 public sealed class TopicRemovalTests : IDisposable
 {
     private static readonly TopicName Orders = new("orders");

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>How far do entries of a topic get, between nodes that are all connected?</summary>
 [Row("B13")]
+[Slow]
 public sealed class TopicScopeTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;

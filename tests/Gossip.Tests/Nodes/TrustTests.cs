@@ -8,6 +8,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>Do attestations travel, and does each node compute the same scores?</summary>
 [Row("D10")]
+[Slow]
 public sealed class TrustTests
 {
     private static readonly CancellationToken Go = CancellationToken.None;
@@ -15,6 +16,7 @@ public sealed class TrustTests
     private readonly MemoryNetwork _network = new();
 
     [Fact]
+    [Quick]
     public async Task What_b_says_changes_the_score_at_a_and_a_withdrawal_takes_it_back()
     {
         await using var cluster = new Cluster();

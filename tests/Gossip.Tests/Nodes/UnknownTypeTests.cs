@@ -12,6 +12,7 @@ namespace Gossip.Tests.Nodes;
 /// <summary>Messages that version 1 of an actor skipped are handled once version 2 runs.</summary>
 [Trait("Row", "G1")]
 [Row("G20")]
+[Slow]
 public sealed class UnknownTypeTests
 {
     private const long Day = 86_400_000;

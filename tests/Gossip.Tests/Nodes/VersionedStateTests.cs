@@ -13,6 +13,7 @@ namespace Gossip.Tests.Nodes;
 /// <summary>A state is stored by name, and never comes back different without a refusal.</summary>
 [Trait("Row", "G1")]
 [Row("G20")]
+[Slow]
 public sealed class VersionedStateTests : IDisposable
 {
     private readonly Lazy<ActorSystem> _system = new(() => ActorSystem.Create("state"));

@@ -7,6 +7,7 @@ namespace Gossip.Tests.Nodes;
 
 /// <summary>A whole node that starts once with its wall clock far ahead.</summary>
 [Row("E3")]
+[Slow]
 public sealed class WrongClockTests
 {
     private const int Entries = 2100;

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Patterns;
 
 /// <summary>Consumer groups of patterns, on real nodes.</summary>
 [Row("G29")]
+[Slow]
 public sealed class PatternGroupTests : IAsyncLifetime
 {
     private const string Group = "invoicing";

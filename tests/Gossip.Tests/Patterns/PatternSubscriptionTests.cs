@@ -8,6 +8,7 @@ namespace Gossip.Tests.Patterns;
 
 /// <summary>Subscriptions to patterns, on real nodes.</summary>
 [Row("G29")]
+[Slow]
 public sealed class PatternSubscriptionTests : IAsyncLifetime, IDisposable
 {
     private readonly CancellationTokenSource _deadline = new(TimeSpan.FromMinutes(2));
@@ -39,6 +40,7 @@ public sealed class PatternSubscriptionTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Quick]
     public async Task Only_the_named_owners_match_and_overlapping_patterns_deliver_once()
     {
         var other = await Nodes.StartAsync("other", null, _hub);

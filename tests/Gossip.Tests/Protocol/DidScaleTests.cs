@@ -48,6 +48,7 @@ public sealed class DidScaleTests
     ];
 
     [Fact]
+    [Slow]
     public void A_hundred_thousand_keys_are_spelled_in_one_way_and_read_back()
     {
         // Whether a key is a point of the curve takes a hundred times as long: asked of some.
@@ -73,6 +74,7 @@ public sealed class DidScaleTests
     }
 
     [Fact]
+    [Slow]
     public void Ten_thousand_mutations_are_refused()
     {
         var random = new Random(15);

@@ -32,6 +32,7 @@ public sealed class DidTests
     }
 
     [Fact]
+    [Slow]
     public void Fresh_keys_come_back_as_they_were()
     {
         for (var i = 0; i < 2000; i++)

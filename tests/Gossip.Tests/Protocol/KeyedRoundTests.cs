@@ -17,6 +17,7 @@ public sealed class KeyedRoundTests
     [InlineData(1_000, 1_000, true, 15_250)]
     [InlineData(1_000, 1_000, false, 15_250)]
     [InlineData(100_000, 10, true, 66_500)]
+    [Slow]
     public void A_thousand_missing_entries_take_so_many_bytes(
         int logs, int entries, bool isFirstWhole, int bytes)
     {

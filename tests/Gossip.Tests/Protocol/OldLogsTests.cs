@@ -174,6 +174,7 @@ public sealed class OldLogsTests
     }
 
     [Fact]
+    [Slow]
     public void A_backlog_that_exceeds_the_cache_is_read_in_whole_pages()
     {
         var entries = WriteInTurn(30_000);

@@ -15,6 +15,7 @@ public sealed class PolicyOrderTests
     private const int Keys = 6;
 
     [Fact]
+    [Slow]
     public void Rights_do_not_depend_on_the_order_of_arrival()
     {
         var (differences, reopened) = (new List<string>(), 0);

@@ -38,6 +38,7 @@ public sealed class ReconciledRoundTests
     }
 
     [Fact]
+    [Slow]
     public void One_difference_in_a_hundred_thousand_is_found_in_three_round_trips()
     {
         var rig = new RoundRig("auto");
@@ -57,6 +58,7 @@ public sealed class ReconciledRoundTests
     [InlineData(0, 30_000)]
     [InlineData(30_000, 0)]
     [InlineData(20_000, 20_000)]
+    [Slow]
     public void Where_much_differs_everything_is_shown_in_pages(int here, int there)
     {
         var rig = new RoundRig("auto");
@@ -159,6 +161,7 @@ public sealed class ReconciledRoundTests
     /// A node that has fetched a part goes on from there, whoever begins the round.
     /// </summary>
     [Fact]
+    [Slow]
     public void Each_part_of_a_topic_can_be_completed()
     {
         int[] sizes = [0, 1, 50, 100, 250, 400, 490, 499];

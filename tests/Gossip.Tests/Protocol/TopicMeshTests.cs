@@ -139,6 +139,7 @@ public sealed class TopicMeshTests
     [InlineData(14)]
     [InlineData(25)]
     [InlineData(60)]
+    [Slow]
     public void All_nodes_keep_their_degree_and_both_ends_agree(int nodes)
     {
         var network = new MeshNetwork(nodes, Options);

@@ -11,6 +11,7 @@ namespace Gossip.Tests.Releases;
 /// A topic actor of release 228347b gets its state back, or does not run. Retention has removed
 /// most entries of the actor "sum", and none of those of the actor "careful".
 /// </summary>
+[Slow]
 public sealed class FormerActorTests : IDisposable
 {
     /// <summary>Payloads in "numbers": all that were published, and those that are left.</summary>

@@ -2,6 +2,7 @@ namespace Gossip.Tests.Releases;
 
 /// <summary>The current build continues to use what the hub of a release stored in SQLite.
 /// </summary>
+[Slow]
 public sealed class ReleaseHubTests
 {
     private static readonly string[] Archives = ["e742d7bf/hub-sqlite", "e742d7bf/hub-killed"];

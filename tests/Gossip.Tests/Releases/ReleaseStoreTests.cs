@@ -6,6 +6,7 @@ using Gossip.Actors.Storage;
 namespace Gossip.Tests.Releases;
 
 /// <summary>The current build opens the SQLite stores and the backups of each release.</summary>
+[Slow]
 public sealed class ReleaseStoreTests
 {
     [Theory]

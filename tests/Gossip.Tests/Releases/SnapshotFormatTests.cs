@@ -7,6 +7,7 @@ using ActorSnapshot = Gossip.Actors.Wire.Proto.ActorSnapshot;
 namespace Gossip.Tests.Releases;
 
 /// <summary>The snapshots of topic actors have a format version.</summary>
+[Slow]
 public sealed class SnapshotFormatTests : IDisposable
 {
     /// <summary>This actor could be replayed, which would overwrite its snapshot.</summary>

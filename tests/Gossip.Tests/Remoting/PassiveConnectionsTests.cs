@@ -2,6 +2,7 @@ using Gossip.Tests.Nodes;
 
 namespace Gossip.Tests.Remoting;
 
+[Slow]
 public sealed class PassiveConnectionsTests
 {
     private const string Off = "akka.remote.use-passive-connections = off";

@@ -15,6 +15,7 @@ namespace Gossip.Tests.Remoting;
 /// of a node's actor system can be reached, but by members.
 /// </summary>
 [Row("G18")]
+[Slow]
 public sealed class StrangerTests : IAsyncLifetime
 {
     /// <summary>Akka's serializer of strings.</summary>

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Requests;
 
 /// <summary>Who can ask, answer and read, in public topics, owned topics and fleets.</summary>
 [Row("G39")]
+[Slow]
 public sealed class RequestAccessTests : IAsyncLifetime
 {
     private readonly Cluster _cluster = new();

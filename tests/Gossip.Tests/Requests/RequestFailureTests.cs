@@ -7,6 +7,7 @@ namespace Gossip.Tests.Requests;
 
 /// <summary>Requests with deadlines, wrong clocks, overload and responders that stop.</summary>
 [Row("G39")]
+[Slow]
 public sealed class RequestFailureTests : IAsyncLifetime
 {
     private const string Topic = "stock";

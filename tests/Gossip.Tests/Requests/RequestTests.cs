@@ -10,6 +10,7 @@ namespace Gossip.Tests.Requests;
 
 /// <summary>Requests and replies between the instances of one cluster.</summary>
 [Row("G39")]
+[Slow]
 public sealed class RequestTests : IAsyncLifetime
 {
     private const string Topic = "stock";
@@ -28,6 +29,7 @@ public sealed class RequestTests : IAsyncLifetime
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [Fact]
+    [Quick]
     public async Task Each_request_is_answered_once_and_all_responders_get_some()
     {
         var a = await _cluster.StartAsync("a", null);

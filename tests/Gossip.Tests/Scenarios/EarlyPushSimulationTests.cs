@@ -4,6 +4,7 @@ using Gossip.Simulation.Scenarios;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>An entry that is pushed during its own commit never forks its author's log.</summary>
+[Slow]
 public sealed class EarlyPushSimulationTests
 {
     private const int Nodes = 5;

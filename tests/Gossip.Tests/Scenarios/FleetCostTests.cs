@@ -3,6 +3,7 @@ using Gossip.Simulation.Scenarios;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>What an idle site costs its hub, in the simulator.</summary>
+[Slow]
 public sealed class FleetCostTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Gossip.Simulation.Scenarios;
 namespace Gossip.Tests.Scenarios;
 
 /// <summary>Do nodes find each other again, keep one link a pair, and drop what is gone?</summary>
+[Slow]
 public sealed class PeerTests
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);

@@ -5,6 +5,7 @@ namespace Gossip.Tests.Scenarios;
 
 /// <summary>Catching up over slow links with default settings, on virtual time.</summary>
 [Row("G19")]
+[Slow]
 public sealed class SlowLinkTests
 {
     private const int KiB = 1024;

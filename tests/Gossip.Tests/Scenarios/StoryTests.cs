@@ -6,6 +6,7 @@ namespace Gossip.Tests.Scenarios;
 /// Do the stories go as they are told? With GOSSIP_REWRITE=1 the files take what really happens;
 /// commit that only if you understand what caused it.
 /// </summary>
+[Slow]
 public sealed class StoryTests
 {
     private const string Folder = "tests/Gossip.Tests/Scenarios/Stories";

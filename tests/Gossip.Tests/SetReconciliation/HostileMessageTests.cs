@@ -37,6 +37,7 @@ public sealed class HostileMessageTests
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Slow]
     public void Changed_bytes_do_no_harm(string name)
     {
         var method = Reconcilers.All.Single(r => r.Name == name);

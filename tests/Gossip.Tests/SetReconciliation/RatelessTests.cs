@@ -60,6 +60,7 @@ public sealed class RatelessTests
     [InlineData(5, 2000, 1.65, 1.85)]
     [InlineData(100, 300, 1.43, 1.48)]
     [InlineData(1000, 60, 1.36, 1.39)]
+    [Slow]
     public void A_difference_takes_so_many_cells(
         int differences, int trials, double min, double max)
     {

@@ -34,6 +34,7 @@ public sealed class DelegatingStoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Slow]
     public async Task Nested_wrappers_see_the_commits_and_keep_the_features(bool isSqlite)
     {
         using var warnings = new LoggedWarnings();

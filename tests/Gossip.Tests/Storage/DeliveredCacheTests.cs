@@ -75,6 +75,7 @@ public sealed class DeliveredCacheTests
     }
 
     [Fact]
+    [Slow]
     public void It_keeps_more_of_the_last_commit_than_of_earlier_ones_and_both_are_bounded()
     {
         _log.PayloadBytes = 512 * 1024;

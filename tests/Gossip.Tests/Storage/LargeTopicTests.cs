@@ -16,6 +16,7 @@ public sealed class LargeTopicTests : SqliteTestBase
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Slow]
     public async Task Retention_and_a_purge_delete_large_entries_in_several_commits(bool isPurged)
     {
         var clock = new ShiftedClock();
@@ -54,6 +55,7 @@ public sealed class LargeTopicTests : SqliteTestBase
     }
 
     [Fact]
+    [Slow]
     public async Task The_large_entries_of_a_left_topic_are_deleted_in_several_commits()
     {
         Log.PayloadBytes = EntryBytes;

@@ -49,6 +49,7 @@ public sealed class SqliteUpgradeTests : SqliteTestBase
 
     /// <summary>A crash leaves some beginning of the write-ahead log, torn anywhere.</summary>
     [Fact]
+    [Slow]
     public async Task A_crash_at_any_point_of_a_migration_leaves_the_old_schema_or_a_new_one()
     {
         Unpack("schema-6.db.gz");

@@ -56,6 +56,7 @@ public abstract class SweepSuite : IAsyncLifetime
     [StoreTheory]
     [InlineData(100_000, 0)]
     [InlineData(0, 100_000)]
+    [Slow]
     public async Task A_quota_keeps_the_newest_entries_of_all_logs(long ofTopic, long ofNode)
     {
         await StartAsync(new() { TopicBytesMax = ofTopic, BytesMax = ofNode });
@@ -180,6 +181,7 @@ public abstract class SweepSuite : IAsyncLifetime
     }
 
     [StoreFact]
+    [Slow]
     public async Task Old_logs_shrink_to_one_entry_and_then_neither_cost_reads_nor_fill_the_quota()
     {
         await StartAsync(new() { TopicBytesMax = 2 * _ann.Range(1, 5).Sum(e => e.Size) });

@@ -46,6 +46,7 @@ public sealed class TailTests : SqliteTestBase
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [Slow]
     public async Task Reads_and_crashes_show_what_a_store_without_a_tail_shows(int seed)
     {
         var random = new Random(seed);

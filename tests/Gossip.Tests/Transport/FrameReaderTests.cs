@@ -4,6 +4,7 @@ using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
 
+[Slow]
 public sealed class FrameReaderTests
 {
     private const int FrameBytesMax = 1024 * 1024;

@@ -10,6 +10,7 @@ using Gossip.Actors.Transport;
 
 namespace Gossip.Tests.Transport;
 
+[Slow]
 public sealed class TcpTransportTests : TransportTestBase
 {
     protected override string Free => "127.0.0.1:0";

@@ -10,6 +10,7 @@ using Gossip.Actors.Transport;
 namespace Gossip.Tests.Transport;
 
 /// <summary>Imitates a system without TLS 1.3, such as macOS, with the default setting.</summary>
+[Slow]
 public sealed class Tls12TransportTests : TransportTestBase
 {
     private static readonly TlsPolicy WithoutTls13 = new(TlsVersion.Tls13) { HasTls13 = false };

@@ -6,6 +6,7 @@ namespace Gossip.Tests.Trust;
 
 /// <summary>Can strangers, or liars among friends, move a score or fill the memory?</summary>
 [Row("D10")]
+[Slow]
 public sealed class TrustBoundsTests
 {
     private const int Max = 65_536;

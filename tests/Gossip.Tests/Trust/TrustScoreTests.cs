@@ -9,6 +9,7 @@ namespace Gossip.Tests.Trust;
 
 /// <summary>Is a score 0.7 × direct + 0.3 × the mean over intermediaries, and says why?</summary>
 [Row("D10")]
+[Slow]
 public sealed class TrustScoreTests
 {
     private const int People = 7;

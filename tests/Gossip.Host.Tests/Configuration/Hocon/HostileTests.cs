@@ -9,6 +9,7 @@ namespace Gossip.Host.Tests.Configuration.Hocon;
 /// Can a file hang its reader, exhaust it, or make it throw? It can only be refused.
 /// </summary>
 [Row("F1")]
+[Slow]
 public sealed class HostileTests
 {
     // Generous: a slow machine must not fail, a file that hangs must.

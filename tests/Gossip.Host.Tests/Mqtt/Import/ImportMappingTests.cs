@@ -7,6 +7,7 @@ namespace Gossip.Host.Tests.Mqtt.Import;
 
 /// <summary>Checks which settings a node gets for those of Mosquitto.</summary>
 [Row("G37")]
+[Slow]
 public sealed class ImportMappingTests
 {
     private const string Open = "allow_anonymous true;";

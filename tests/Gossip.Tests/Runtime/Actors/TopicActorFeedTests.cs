@@ -41,6 +41,7 @@ public sealed class TopicActorFeedTests()
     }
 
     [Fact]
+    [Slow]
     public async Task An_actor_that_is_busy_does_not_delay_publishes_and_misses_nothing()
     {
         var first = ExpectEntry(1);
