@@ -64,8 +64,9 @@ internal sealed class NodeApi(
         var hubNames = new HubNameResolver(node);
         Guard?[] guards =
         [
-            hubNames.ResolveJoined, authorize, ClusterOnlyTopics.Guard, RouteInput.Guard,
-            hubNames.ResolveMissing, reserve, new TopicWarning(node).Guard,
+            hubNames.ResolveJoined, authorize, new PathGuard(() => Endpoints).Guard,
+            ClusterOnlyTopics.Guard, RouteInput.Guard, hubNames.ResolveMissing, reserve,
+            new TopicWarning(node).Guard,
         ];
         foreach (var guard in guards.OfType<Guard>())
         {

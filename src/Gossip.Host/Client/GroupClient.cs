@@ -34,9 +34,8 @@ internal sealed class GroupClient(
     /// <summary>Where the group starts if it is new; null for the oldest message.</summary>
     public GroupStartShape? Start { get; init; }
 
-    public static string Path(string topic, string group) => group is "" or "." or ".."
-        ? throw CommandException.Usage($"The group '{group}' cannot be named in a URL.")
-        : NodeClient.Path(topic, $"/groups/{Uri.EscapeDataString(group)}");
+    public static string Path(string topic, string group) =>
+        NodeClient.Path(topic, $"/groups/{NodeClient.EncodeSegment(group)}");
 
     public string TopicOf(FetchedMessageShape message) =>
         TopicPattern.IsPattern(topic) ? message.Topic! : topic;

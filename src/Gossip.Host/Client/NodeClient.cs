@@ -67,12 +67,16 @@ internal sealed class NodeClient : IDisposable
     public Action<string>? Warn { get; init; }
 
     public static string Path(string topic, string rest = "") =>
-        topic is "." or ".."
-            ? throw CommandException.Usage($"The topic name '{topic}' cannot be used in a URL.")
-            : topic.Contains('%', StringComparison.Ordinal)
+        topic.Contains('%', StringComparison.Ordinal)
             ? throw CommandException.Usage(
                 "A topic name cannot contain %.") // It may be decoded twice.
-            : $"/topics/{Uri.EscapeDataString(topic)}{rest}";
+            : $"/topics/{EncodeSegment(topic)}{rest}";
+
+    /// <summary>Encodes a name or key as one segment of a path.</summary>
+    /// <exception cref="CommandException">The text would lead to another route.</exception>
+    public static string EncodeSegment(string text) => PathSegment.RefusalOf(text) is { } refusal
+        ? throw CommandException.Usage(refusal)
+        : Uri.EscapeDataString(text);
 
     public Task<byte[]> GetAsync(string path, CancellationToken stop) =>
         SendAsync(new(HttpMethod.Get, path), stop);

@@ -76,7 +76,6 @@ internal sealed class SubscriptionCursor(string topic, string name, bool takesOv
     public static HttpRequestMessage Put(string path, SubscriptionRequestShape request) =>
         new(HttpMethod.Put, path) { Content = ApiJson.Content(request) };
 
-    public static string Path(string topic, string name) => name is "." or ".." or ""
-        ? throw CommandException.Usage($"The subscription name '{name}' cannot be used in a URL.")
-        : NodeClient.Path(topic, $"/subscriptions/{Uri.EscapeDataString(name)}");
+    public static string Path(string topic, string name) =>
+        NodeClient.Path(topic, $"/subscriptions/{NodeClient.EncodeSegment(name)}");
 }

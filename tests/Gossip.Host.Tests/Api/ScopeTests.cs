@@ -95,6 +95,7 @@ public sealed class ScopeTests
         "POST /topics/{name}/accept-checkpoints: Admin",
         "POST /topics/{name}/actors/{actor}/resume: Admin",
         "POST /topics/{name}/appoint: Admin",
+        "POST /topics/{name}/cancel-delayed: Publish",
         "POST /topics/{name}/confirm: Admin",
         "POST /topics/{name}/counters/{key}: Publish",
         "POST /topics/{name}/end: Admin",

@@ -31,6 +31,21 @@ public sealed class BranchBrowserTests(Browser browser) : IClassFixture<Browser>
     public async Task DisposeAsync() => await _cluster.DisposeAsync();
 
     [BrowserFact]
+    public async Task The_page_sends_no_request_that_a_name_would_lead_to_another_route()
+    {
+        await using var rig = await ApiRig.StartAsync(new());
+        var page = await browser.OpenAsync($"{rig.Server.Address}/dashboard/");
+
+        var outcome = await page.EvaluateAsync<string>("""
+            import('/dashboard/feed.js')
+              .then(({ post }) => post('topics/news/groups/g/dead-letters/../discard'))
+              .then(() => 'sent', (failure) => failure.message)
+            """);
+
+        Assert.Equal("The name or key '..' cannot be used in a URL.", outcome);
+    }
+
+    [BrowserFact]
     public async Task A_head_office_names_its_shops_topics_types_and_entity_classes()
     {
         _cluster.Messages.Add<Sale>("sale-completed");

@@ -60,6 +60,9 @@ internal static class Operations
         },
         new($"GET {Topic}/delayed", "listDelayed", "Lists a page of the delayed messages."),
         new($"DELETE {Topic}/delayed/{{id}}", "cancelDelayed", "Cancels a delayed message."),
+        new(
+            $"POST {Topic}/cancel-delayed", "cancelDelayedByQuery",
+            "Cancels a delayed message, even if its key cannot be used in a path."),
         new("GET /withdrawn", "listWithdrawn", "Counts the withdrawn messages of all topics."),
         new($"GET {Topic}/withdrawn", "readWithdrawn", "Reads a page of withdrawn messages."),
         new(

@@ -35,6 +35,7 @@ internal static class Parameters
         ["sendRequest subject"] = "The subject of the request.",
         ["sendRequest header"] = "The headers of the request, each as NAME=VALUE.",
         ["cancelDelayed {id}"] = "The messageId in the receipt of the delayed message.",
+        ["cancelDelayedByQuery id"] = "The messageId in the receipt of the delayed message.",
         ["author"] = "Only the messages of the node with this DID.",
         ["next"] = "Continue here. It is the field next of the previous page.",
         ["after-id"] = "Start after this message id, which is next in the previous page.",

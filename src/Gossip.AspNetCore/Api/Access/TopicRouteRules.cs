@@ -49,7 +49,7 @@ internal static class TopicRouteRules
         (TopicRule.InPath, "POST",
         [
             $"{Topic}/entries", $"{Topic}/counters/{{key}}", $"{Topic}/sets/{{key}}",
-            $"{Topic}/requests",
+            $"{Topic}/requests", $"{Topic}/cancel-delayed",
             $"{Group}/fetch", $"{Group}/acknowledge", $"{Group}/reject", $"{Group}/release",
             $"{Group}/extend", $"{Group}/leave", $"{Group}/retry", $"{Group}/reset",
             $"{Group}/discard", $"{Letter}/retry", $"{Letter}/discard",

@@ -43,12 +43,28 @@ internal static class RequestParameters
     /// </summary>
     public static string LastSegment(HttpContext context)
     {
+        var path = RawPath(context);
+        return Uri.UnescapeDataString(path[(path.LastIndexOf('/') + 1)..]);
+    }
+
+    /// <summary>Returns the path as the client sent it, including any prefix.</summary>
+    public static string RawPath(HttpContext context)
+    {
         var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
 
         // ASP.NET Core's TestServer has no raw URL.
-        var path = target is null or "" ? context.Request.Path.Value! : target.Split('?')[0];
-        return Uri.UnescapeDataString(path[(path.LastIndexOf('/') + 1)..]);
+        return target is null or "" ? context.Request.Path.Value! : target.Split('?')[0];
     }
+
+    /// <summary>Reads a query parameter that can be missing, but not repeated.</summary>
+    public static string? Parameter(HttpContext context, string name) =>
+        context.Request.Query[name] is { Count: <= 1 } values
+            ? (string?)values
+            : throw ApiException.Invalid("query-invalid", $"The parameter {name} is repeated.");
+
+    /// <summary>Reads the required query parameter id.</summary>
+    public static string IdIn(HttpContext context) => Parameter(context, "id")
+        ?? throw ApiException.Invalid("query-invalid", "The parameter id is required.");
 
     public static ReadPosition? After(string? text) =>
         text is null ? null

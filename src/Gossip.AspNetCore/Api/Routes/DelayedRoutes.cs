@@ -17,7 +17,11 @@ internal sealed class DelayedRoutes(GossipNode node)
         routes.MapGet("/topics/{name}/delayed", Json(ListAsync))
             .ReadsQuery("after-id", "limit")
             .Needs(Scope.Read);
-        routes.MapDelete("/topics/{name}/delayed/{id}", Json(CancelAsync)).Needs(Scope.Publish);
+        routes.MapDelete("/topics/{name}/delayed/{id}", Json(CancelByPathAsync))
+            .Needs(Scope.Publish);
+        routes.MapPost("/topics/{name}/cancel-delayed", Json(CancelByQueryAsync))
+            .ReadsQuery("id")
+            .Needs(Scope.Publish);
     }
 
     private static DelayedMessageShape Shape(Schedule schedule)
@@ -39,11 +43,17 @@ internal sealed class DelayedRoutes(GossipNode node)
             found.Length > limit ? found[limit - 1].Name : null);
     }
 
-    private async Task<CancellationShape> CancelAsync(HttpContext context)
+    private Task<CancellationShape> CancelByPathAsync(HttpContext context) =>
+        CancelAsync(context, RequestParameters.LastSegment(context));
+
+    /// <summary>Unlike a path, a query can carry every delay key.</summary>
+    private Task<CancellationShape> CancelByQueryAsync(HttpContext context) =>
+        CancelAsync(context, RequestParameters.IdIn(context));
+
+    private async Task<CancellationShape> CancelAsync(HttpContext context, string id)
     {
         // Unlike the library, a request must not make the node join the topic.
         var topic = node.GetTopic(RequestParameters.Topic(context));
-        var id = RequestParameters.LastSegment(context);
         return new(id, await node.CancelDelayedAsync(topic.Name.Value, id, CancellationToken.None));
     }
 }

@@ -1,6 +1,7 @@
 using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
 using static Gossip.AspNetCore.Api.JsonAnswer;
+using static Gossip.AspNetCore.Api.RequestParameters;
 
 namespace Gossip.AspNetCore.Api;
 
@@ -26,14 +27,6 @@ internal sealed class MqttClientRoutes(GossipNode node)
             .ReadsQuery(ofClient)
             .Needs(Scope.Admin);
     }
-
-    private static string? Parameter(HttpContext context, string name) =>
-        context.Request.Query[name] is { Count: <= 1 } values
-            ? (string?)values
-            : throw ApiException.Invalid("query-invalid", $"The parameter {name} is repeated.");
-
-    private static string IdIn(HttpContext context) => Parameter(context, "id")
-        ?? throw ApiException.Invalid("query-invalid", "The parameter id is required.");
 
     private static MqttClientState? StateIn(HttpContext context) =>
         Parameter(context, "state") switch

@@ -10,6 +10,7 @@ internal sealed class RemovalRoutes(GossipNode node)
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.MapDelete("/topics/{name}", Json(context => RunAsync(context, node.LeaveTopicAsync)))
+            .WithMetadata(PathGuard.NoFinalSlash)
             .ReadsQuery("force")
             .Needs(Scope.Admin);
         routes

@@ -82,6 +82,13 @@ internal sealed class TopicRoutes(GossipNode node, GossipOptions options, Func<b
         {
             OnWarning = warning => AddWarning(context.Response, warning),
         };
+        if (PathSegment.IsDotSegment(how.DelayKey))
+        {
+            AddWarning(context.Response,
+                $"The delay key '{how.DelayKey}' cannot be used in a path. To cancel the message, "
+                + "use gossip delayed cancel or POST /topics/TOPIC/cancel-delayed?id=KEY.");
+        }
+
         var payloads = await PublishBody.ReadAsync(
             context.Request, options, context.RequestAborted);
         try

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Actors.Diagnostics;
 using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
@@ -70,7 +71,7 @@ internal static class DiagnoseCommand
         did ??= (await call.Node.SendAsync<StatusShape>(
             new(HttpMethod.Get, "/status"), call.Stop)).Did;
         await call.Node.SendAsync<MendedShape>(
-            new(HttpMethod.Post, $"/peers/{Uri.EscapeDataString(did)}/mend"), call.Stop);
+            new(HttpMethod.Post, $"/peers/{NodeClient.EncodeSegment(did)}/mend"), call.Stop);
     }
 
     private static async Task<int> FindMissingAsync(string path, ClientCall call)

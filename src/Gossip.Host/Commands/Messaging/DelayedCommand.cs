@@ -62,9 +62,7 @@ internal static class DelayedCommand
     {
         var topic = Topic();
         var id = Argument("ID", "The delay key or the message id, as gossip publish prints it.")
-            .Check(text => text is "" or "." or ".."
-                ? $"The id '{text}' cannot be used in a URL."
-                : null);
+            .Check(text => text is "" ? "The id cannot be empty." : null);
         return new Command("cancel", CommandHelp.Of(
             "Cancels a delayed message.",
             "Exits with 1 if no such message is waiting at this node. A node that does not learn "
@@ -74,15 +72,21 @@ internal static class DelayedCommand
             topic, id,
         }.Asks(async call =>
         {
-            var path = NodeClient.Path(
-                call.Result.GetValue(topic)!,
-                $"/delayed/{Uri.EscapeDataString(call.Result.GetValue(id)!)}");
             var result = await call.ShowAsync<CancellationShape>(
-                new(HttpMethod.Delete, path),
+                CreateCancellation(call.Result.GetValue(topic)!, call.Result.GetValue(id)!),
                 answer => call.Terminal.Print(answer.Canceled
                     ? $"canceled {answer.MessageId}"
                     : $"{answer.MessageId} is not waiting here; it may have been published"));
             return result.Canceled ? ExitCode.Done : ExitCode.Failed;
         });
+    }
+
+    /// <summary>Prefers the id in the path, because older nodes have only that route.</summary>
+    private static HttpRequestMessage CreateCancellation(string topic, string id)
+    {
+        var path = NodeClient.Path(topic);
+        return PathSegment.IsDotSegment(id)
+            ? new(HttpMethod.Post, $"{path}/cancel-delayed?id={Uri.EscapeDataString(id)}")
+            : new(HttpMethod.Delete, $"{path}/delayed/{NodeClient.EncodeSegment(id)}");
     }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Client;
 using static Gossip.Host.Commands.Inputs;
 
 namespace Gossip.Host.Commands;
@@ -27,7 +28,7 @@ internal static class EraseCommand
         }.Asks<ErasedShape>(
             result => new(
                 HttpMethod.Post,
-                $"/entries/{Uri.EscapeDataString(result.GetValue(id)!)}/erase"
+                $"/entries/{NodeClient.EncodeSegment(result.GetValue(id)!)}/erase"
                 + (result.GetValue(force) ? "?force=true" : "")),
             erased => $"erased {erased.Entry}");
     }

@@ -195,9 +195,7 @@ internal static class LatestCommand
     }
 
     private static Argument<string> Key() =>
-        Argument("KEY", "The key, of 1 to 1,024 bytes.").Check(key => key is "" or "." or ".."
-            ? $"The key '{key}' cannot be used in a URL. Choose another key."
-            : null);
+        Argument("KEY", "The key, of 1 to 1,024 bytes.").Check(PathSegment.RefusalOf);
 
     private static Argument<string?> Prefix() =>
         OptionalArgument("PREFIX", "Only the keys that begin with this text.");
@@ -210,7 +208,8 @@ internal static class LatestCommand
 
     private static string PathOf(
         ParseResult result, Argument<string> topic, Argument<string> key) => NodeClient.Path(
-        result.GetValue(topic)!, $"/latest/values/{Uri.EscapeDataString(result.GetValue(key)!)}");
+        result.GetValue(topic)!,
+        $"/latest/values/{NodeClient.EncodeSegment(result.GetValue(key)!)}");
 
     private static string QueryOf(
         ParseResult result, Argument<string?> prefix, Option<bool> wait) =>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gossip.Actors.Diagnostics;
 using Gossip.Actors.Protocol;
 using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Client;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
 using static Gossip.Host.Output.Heading;
@@ -140,7 +141,7 @@ internal static class PeersCommand
     }
 
     private static string Path(string peer, string verb) =>
-        $"/peers/{Uri.EscapeDataString(peer)}/{verb}";
+        $"/peers/{NodeClient.EncodeSegment(peer)}/{verb}";
 
     private static Command Decide(
         string verb, string description, Option<string?>? reason = null)

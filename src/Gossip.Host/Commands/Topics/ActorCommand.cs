@@ -118,7 +118,7 @@ internal static class ActorCommand
             topic, name, skip,
         }.Asks<ActorShape>(
             result => new(HttpMethod.Post, NodeClient.Path(result.GetValue(topic)!,
-                $"/actors/{Uri.EscapeDataString(result.GetValue(name)!)}/resume"
+                $"/actors/{NodeClient.EncodeSegment(result.GetValue(name)!)}/resume"
                 + (result.GetValue(skip) ? "?skip=true" : ""))),
             (actor, call) => call.Terminal.Print(call.Result.GetValue(skip)
                 ? DescribeSkip(actor)

@@ -30,8 +30,8 @@ internal static class EntityCommand
         {
             var path = NodeClient.Path(
                 call.Result.GetValue(topic)!,
-                $"/entities/{Uri.EscapeDataString(call.Result.GetValue(type)!)}"
-                + $"/{Uri.EscapeDataString(call.Result.GetValue(id)!)}");
+                $"/entities/{NodeClient.EncodeSegment(call.Result.GetValue(type)!)}"
+                + $"/{NodeClient.EncodeSegment(call.Result.GetValue(id)!)}");
             if (call.Result.GetValue(diff) is { } api)
             {
                 return await CompareAsync(call, path, api);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gossip.Actors;
 using Gossip.AspNetCore.Contracts;
+using Gossip.Host.Client;
 using Gossip.Host.Contracts;
 using Gossip.Host.Output;
 using static Gossip.Host.Commands.Inputs;
@@ -81,7 +82,9 @@ internal static class FleetCommand
         {
             name, nodes,
         }.Asks<SiteRemovedShape>(
-            result => new(HttpMethod.Post, $"/fleet/sites/{result.GetValue(name)}/remove")
+            result => new(
+                HttpMethod.Post,
+                $"/fleet/sites/{NodeClient.EncodeSegment(result.GetValue(name)!)}/remove")
             {
                 Content = ApiJson.Content(
                     new RemoveSiteShape(result.GetValue(nodes) is [_, ..] some ? some : null)),

@@ -28,9 +28,7 @@ internal static class KeyValueCommand
         Argument("TOPIC", "The topic that contains the keys.");
 
     private static Argument<string> Key() =>
-        Argument("KEY", "The key, of 1 to 256 bytes.").Check(key => key is "" or "." or ".."
-            ? $"The key '{key}' cannot be used in a URL. Choose another key."
-            : null);
+        Argument("KEY", "The key, of 1 to 256 bytes.").Check(PathSegment.RefusalOf);
 
     private static Task<JoinShape> JoinAsync(ClientCall call, string topic) =>
         call.Node.JoinForAsync(DurableFeature.Entities, topic, call.Terminal, call.Stop);
@@ -236,5 +234,6 @@ internal static class KeyValueCommand
     private static string Path(
         ParseResult result, Argument<string> topic, Argument<string> key, string what = "keys") =>
         NodeClient.Path(
-            result.GetValue(topic)!, $"/{what}/{Uri.EscapeDataString(result.GetValue(key)!)}");
+            result.GetValue(topic)!,
+            $"/{what}/{NodeClient.EncodeSegment(result.GetValue(key)!)}");
 }

@@ -108,6 +108,10 @@ export const get = (path) => ask('GET', path);
 export const post = (path, body) => ask('POST', path, body);
 
 async function ask(method, path, body) {
+  // The browser would resolve such a segment, and send the request to another route.
+  const unusable = path.split('?')[0].split('/').find((part) => ['', '.', '..'].includes(part));
+  if (unusable !== undefined)
+    throw new Error(`The name or key '${unusable}' cannot be used in a URL.`);
   const options = { method, headers: headers(), body, redirect: 'manual' };
   const answer = await fetch(new URL(path, API), options)
     .catch(() => { throw new Error('The node is unreachable.'); });

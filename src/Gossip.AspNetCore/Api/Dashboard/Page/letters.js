@@ -26,7 +26,8 @@ class DeadLetters {
 
   open(group, model) {
     Object.assign(this, { group, model, starts: [0], next: null, letters: null });
-    this.path = `topics/${encodeURIComponent(group.topic)}/groups/${group.name}`;
+    this.path = `topics/${encodeURIComponent(group.topic)}/groups/`
+      + encodeURIComponent(group.name);
     say($('h2', dialog), `Dead letters of ${group.name} in ${model.topicName(group.topic)}`);
     say($('.status', dialog), '');
     dialog.showModal();
