@@ -29,7 +29,8 @@ internal sealed class GossipProcess : IDisposable
 
     /// <summary>Starts the build in a folder, which may be that of an earlier release.</summary>
     private static GossipProcess Start(
-        string build, string[] arguments, IEnumerable<string>? variables = null)
+        string build, string[] arguments, IEnumerable<string>? variables = null,
+        int? openFilesMax = null)
     {
         var start = new ProcessStartInfo(OperatingSystem.IsLinux() ? "env" : "dotnet")
         {
@@ -42,6 +43,12 @@ internal sealed class GossipProcess : IDisposable
             // Whoever runs the tests in the background has them ignore these, and .NET goes by it.
             start.ArgumentList.Add("--default-signal=HUP,INT");
             variables?.ToList().ForEach(start.ArgumentList.Add);
+            if (openFilesMax is not null)
+            {
+                start.ArgumentList.Add("prlimit");
+                start.ArgumentList.Add($"--nofile={openFilesMax}");
+            }
+
             start.ArgumentList.Add("dotnet");
         }
 
@@ -77,12 +84,13 @@ internal sealed class GossipProcess : IDisposable
     public static Task<GossipProcess> StartReadyAsync(TextWriter log, params string[] arguments) =>
         StartBuildAsync(AppContext.BaseDirectory, log, arguments);
 
-    /// <summary>As above, with the build in a folder, and on Linux with NAME=value variables.
-    /// </summary>
+    /// <summary>As above, with the build in a folder, and on Linux with NAME=value variables
+    /// and a limit on open files.</summary>
     public static async Task<GossipProcess> StartBuildAsync(
-        string build, TextWriter log, string[] arguments, IEnumerable<string>? variables = null)
+        string build, TextWriter log, string[] arguments, IEnumerable<string>? variables = null,
+        int? openFilesMax = null)
     {
-        var node = Start(build, arguments, variables);
+        var node = Start(build, arguments, variables, openFilesMax);
         var errors = node.LogAsync(log);
         node._log = errors;
         var line = await node._process.StandardOutput.ReadLineAsync().WaitAsync(Deadline);

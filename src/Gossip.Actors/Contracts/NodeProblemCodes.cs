@@ -12,6 +12,9 @@ public static class NodeProblemCodes
     /// <summary>The node cannot listen at its address.</summary>
     public const string NotListening = "not-listening";
 
+    /// <summary>A listener refuses connections, because few file descriptors are left.</summary>
+    public const string FileDescriptorsLow = "file-descriptors-low";
+
     /// <summary>The node has not received the policy of an owned topic.</summary>
     public const string TopicNoPolicy = "topic-no-policy";
 

@@ -11,9 +11,6 @@ namespace Gossip.Actors.Transport;
 /// </summary>
 internal sealed class TcpAcceptor : IListener
 {
-    /// <summary>Pause after a failed accept: no spinning, and no delay that peers notice.</summary>
-    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(10);
-
     /// <summary>
     /// Scheduler for new connections: one at a time, and a few before other work has its turn. When
     /// a thousand come at once, they wait for each other, and no established peer waits for them.
@@ -75,18 +72,17 @@ internal sealed class TcpAcceptor : IListener
         {
             try
             {
-                var socket = await listening.AcceptAsync(_stop.Token).ConfigureAwait(true);
-                running.RemoveWhere(t => t.IsCompleted);
-                running.Add(AdmitAsync(socket));
+                var socket = await DescriptorReserve.Peers
+                    .TryAcceptAsync(listening, _time, _stop.Token).ConfigureAwait(true);
+                if (socket is not null)
+                {
+                    running.RemoveWhere(t => t.IsCompleted);
+                    running.Add(AdmitAsync(socket));
+                }
 
                 // While more wait, accepting ends at once: without this all of them are one work
                 // item.
                 await Task.Yield();
-            }
-            catch (SocketException)
-            {
-                // The socket closed before it was accepted, or no descriptors are left: try again.
-                await Task.Delay(AcceptRetryDelay, _time).ConfigureAwait(true);
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {

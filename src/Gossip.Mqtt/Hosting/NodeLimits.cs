@@ -1,3 +1,4 @@
+using Gossip.Actors.Packages;
 using Gossip.Mqtt.Sessions;
 using Gossip.Mqtt.Telemetry;
 using Microsoft.Extensions.Logging;
@@ -7,7 +8,7 @@ namespace Gossip.Mqtt.Hosting;
 /// <summary>Fits a listener's options to the limits of its node.</summary>
 internal static class NodeLimits
 {
-    /// <summary>Warns of each option that the node's limit on payloads defeats.</summary>
+    /// <summary>Warns of each option that a limit of the node or its process defeats.</summary>
     public static void WarnOfDefeated(MqttOptions options, int payloadLimit, ILogger logger)
     {
         if (options.OwnPayloadLimit is { } own && own > payloadLimit)
@@ -19,6 +20,11 @@ internal static class NodeLimits
         if (options.MaxSubscriptions > fitting)
         {
             logger.SubscriptionLimitDefeated(options.MaxSubscriptions, payloadLimit, fitting);
+        }
+
+        if (MqttDescriptors.MeasureRoom() is { } room && options.MaxConnections > room.Clients)
+        {
+            logger.ConnectionLimitDefeated(options.MaxConnections, room.Limit, room.Clients);
         }
     }
 

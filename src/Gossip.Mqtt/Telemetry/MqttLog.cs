@@ -85,6 +85,13 @@ internal static partial class MqttLog
     public static partial void SubscriptionLimitDefeated(
         this ILogger logger, int own, int limit, int fitting);
 
+    [LoggerMessage(1044, LogLevel.Warning,
+        "The setting mqtt.connections-max is {own}, but the process's limit of {limit} open files "
+        + "leaves room for at most {fitting} clients. Further ones are refused. To admit more, "
+        + "raise that limit (ulimit -n, or LimitNOFILE in systemd).")]
+    public static partial void ConnectionLimitDefeated(
+        this ILogger logger, int own, int limit, int fitting);
+
     [LoggerMessage(1042, LogLevel.Warning,
         "The MQTT client {client} may get messages from before its shared subscription, because "
         + "the consumer group could not begin again. {detail}")]

@@ -35,7 +35,7 @@ internal sealed class KestrelEndpoints(
         builder.Services.AddSingleton<IHostLifetime>(new NoLifetime());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
         builder.Services.RemoveAll<IConnectionListenerFactory>()
-            .AddSingleton<IConnectionListenerFactory>(new SocketAcceptor.Factory());
+            .AddSingleton<IConnectionListenerFactory>(new SocketAcceptor.Factory(time));
         _server = builder.Build();
         _server.UseWebSockets(new() { KeepAliveInterval = TimeSpan.Zero });
         _server.Run(new WebSocketEndpoint(ServeAsync, time).HandleAsync);

@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
+using Gossip.Actors.Packages;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
 namespace Gossip.Mqtt.Transport;
 
 /// <summary>Gives Kestrel a <see cref="SocketConnection"/> for each client of a port.</summary>
-internal sealed class SocketAcceptor(Socket socket) : IConnectionListener
+internal sealed class SocketAcceptor(Socket socket, TimeProvider time) : IConnectionListener
 {
     /// <summary>All clients of a failed node arrive at once.</summary>
     private const int Backlog = 4096;
@@ -21,12 +22,15 @@ internal sealed class SocketAcceptor(Socket socket) : IConnectionListener
             Socket? client = null;
             try
             {
-                client = await socket.AcceptAsync(cancellationToken).ConfigureAwait(false);
-                client.NoDelay = true;
-                return new SocketConnection(client);
+                client = await MqttDescriptors.TryAcceptAsync(socket, time, cancellationToken)
+                    .ConfigureAwait(false);
+                if (client is not null)
+                {
+                    client.NoDelay = true;
+                    return new SocketConnection(client);
+                }
             }
-            catch (Exception e) when (e is ObjectDisposedException
-                or SocketException { SocketErrorCode: SocketError.OperationAborted })
+            catch (ObjectDisposedException)
             {
                 return null;
             }
@@ -46,14 +50,14 @@ internal sealed class SocketAcceptor(Socket socket) : IConnectionListener
         return default;
     }
 
-    internal sealed class Factory : IConnectionListenerFactory
+    internal sealed class Factory(TimeProvider time) : IConnectionListenerFactory
     {
         public ValueTask<IConnectionListener> BindAsync(
             EndPoint endpoint, CancellationToken cancellationToken = default)
         {
             var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endpoint);
             socket.Listen(Backlog);
-            return new(new SocketAcceptor(socket));
+            return new(new SocketAcceptor(socket, time));
         }
     }
 }

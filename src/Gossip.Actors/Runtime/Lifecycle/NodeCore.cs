@@ -481,6 +481,11 @@ internal sealed class NodeCore : IAsyncDisposable
         Problems.AddSource(_forgotten.FindProblems);
         Problems.AddSource(_duplicates.FindProblems);
         Problems.AddSource(_sharedKeys.FindProblems);
+        foreach (var reserve in DescriptorReserve.All)
+        {
+            Problems.AddSource(new DescriptorShortage(reserve, Context.Time).FindProblems);
+        }
+
         Jobs.Start(Job.Every(
             NodeProblems.ReadInterval, "problem-log", "The node cannot log its problems",
             () => Problems.Read()));

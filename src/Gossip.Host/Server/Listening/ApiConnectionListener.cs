@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
+using Gossip.Actors.Transport;
 using Gossip.AspNetCore.Api;
 using Gossip.Host.Configuration;
 using Microsoft.AspNetCore.Connections;
@@ -19,9 +20,6 @@ internal sealed class ApiConnectionListener(
     Socket listener, SocketConnectionContextFactory connections, ApiSettings settings,
     Connections places, ApiRefusals refusals, TimeProvider time) : IConnectionListener
 {
-    /// <summary>Pause after a failed accept: avoids spinning, too short to be noticed.</summary>
-    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(10);
-
     /// <summary>
     /// Connections handled in a row before other work runs: a thousand that arrive at once delay
     /// each other, but no request.
@@ -112,16 +110,16 @@ internal sealed class ApiConnectionListener(
         {
             try
             {
-                _ = HoldAsync(await listener.AcceptAsync(_stop.Token));
+                var socket =
+                    await DescriptorReserve.Http.TryAcceptAsync(listener, time, _stop.Token);
+                if (socket is not null)
+                {
+                    _ = HoldAsync(socket);
+                }
 
                 // While more connections wait, accepting completes at once: yield, so that other
                 // work runs.
                 await Task.Yield();
-            }
-            catch (SocketException)
-            {
-                // The connection closed before it was accepted, or descriptors ran out: retry.
-                await Task.Delay(AcceptRetryDelay, time);
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
